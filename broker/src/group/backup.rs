@@ -34,10 +34,8 @@ pub(crate) async fn run_backups(coordinators: Arc<Groups>, parts: Arc<MonitorPar
     };
     loop {
         rounds.tick().await;
-        let listed = list_local_groups(&coordinators, &parts).await.into_iter();
-        let mut listings: GroupListings = listed
-            .map(|(partition, groups)| (partition, groups.iter().map(GroupOffsets::from).collect()))
-            .collect();
+        let mut listings: GroupListings =
+            list_local_groups(&coordinators, &parts, |it| GroupOffsets::from(&it)).await;
         backups.select(
             &mut listings,
             &parts.metadata.image(),

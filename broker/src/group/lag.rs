@@ -5,7 +5,9 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use futures::future::join_all;
-use headwater_core::group::{GroupDescription, GroupKey, Input, Response, coordinator_of};
+use headwater_core::group::{
+    GroupDescription, GroupEpoch, GroupKey, Input, Response, coordinator_of,
+};
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_log::PartitionKey;
@@ -18,6 +20,33 @@ use super::windows::{GroupSample, PartitionSample, Windows};
 use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_SAMPLE_PAGE_SIZE, GROUP_SERIES_MAX};
 use crate::runtime::metrics::{GroupLag, GroupTopic};
 use crate::storage::partition::published::PublishedState;
+
+/// The part of a group's description that a sample needs. All groups are in memory at once.
+struct Positions {
+    key: GroupKey,
+    epoch: GroupEpoch,
+    assigned: BTreeSet<PartitionKey>,
+    offsets: Vec<(PartitionKey, Offset)>,
+}
+
+impl From<GroupDescription> for Positions {
+    fn from(group: GroupDescription) -> Positions {
+        Positions {
+            key: group.summary.key,
+            epoch: group.summary.epoch,
+            assigned: group
+                .members
+                .into_iter()
+                .flat_map(|it| it.assigned)
+                .collect(),
+            offsets: group
+                .offsets
+                .iter()
+                .map(|(key, it)| (*key, it.offset))
+                .collect(),
+        }
+    }
+}
 
 /// Samples the groups until `stopped` completes.
 pub(crate) async fn run_monitor(
@@ -33,7 +62,7 @@ pub(crate) async fn run_monitor(
             _ = samples.tick() => {}
             () = &mut stopped => return,
         }
-        let listed = list_local_groups(&coordinators, &parts).await;
+        let listed = list_local_groups(&coordinators, &parts, Positions::from).await;
         let groups: Vec<_> = listed.into_values().flatten().collect();
         let offsets = tokio::select! {
             offsets = record_offsets(&parts, &groups) => offsets,
@@ -53,28 +82,32 @@ pub(crate) async fn run_monitor(
 
 /// Lists the groups that this broker coordinates, by partition of the groups topic. Omits a
 /// partition whose coordinator is unavailable.
-pub(super) async fn list_local_groups(
+pub(super) async fn list_local_groups<T>(
     coordinators: &Groups,
     parts: &MonitorParts,
-) -> BTreeMap<u32, Vec<GroupDescription>> {
+    convert: fn(GroupDescription) -> T,
+) -> BTreeMap<u32, Vec<T>> {
     let (image, own_id) = (parts.metadata.image(), parts.metadata.own_id());
     let lists = (0..GROUPS_TOPIC_PARTITIONS)
         .map(PartitionIdx)
         .filter(|&partition| coordinator_of(&image, partition) == Some(own_id))
         .map(|partition| async move {
-            Some((partition.0, list_groups(coordinators, partition).await?))
+            Some((
+                partition.0,
+                list_groups(coordinators, partition, convert).await?,
+            ))
         });
     join_all(lists).await.into_iter().flatten().collect()
 }
 
 /// Returns `None` while the coordinator is unavailable.
-pub(crate) async fn list_groups(
+pub(crate) async fn list_groups<T>(
     coordinators: &Groups,
     partition: PartitionIdx,
-) -> Option<Vec<GroupDescription>> {
-    let mut groups: Vec<GroupDescription> = Vec::new();
+    convert: fn(GroupDescription) -> T,
+) -> Option<Vec<T>> {
+    let (mut groups, mut after) = (Vec::new(), None);
     loop {
-        let after = groups.last().map(|group| group.summary.key.clone());
         let input = move |ticket| Input::List {
             is_brief: false,
             ticket,
@@ -87,7 +120,8 @@ pub(crate) async fn list_groups(
             return None;
         };
         let is_last = page.len() < GROUP_SAMPLE_PAGE_SIZE;
-        groups.extend(page);
+        after = page.last().map(|group| group.summary.key.clone());
+        groups.extend(page.into_iter().map(convert));
         if is_last {
             return Some(groups);
         }
@@ -97,7 +131,7 @@ pub(crate) async fn list_groups(
 /// Returns the offsets from the log start to the last record, for each of the groups' partitions.
 async fn record_offsets(
     parts: &MonitorParts,
-    groups: &[GroupDescription],
+    groups: &[Positions],
 ) -> BTreeMap<PartitionKey, Range<Offset>> {
     let mut offsets = remote_offsets(parts, groups).await;
     let mut lagging = BTreeSet::new();
@@ -105,7 +139,7 @@ async fn record_offsets(
         if let Some(published) = local_replica(parts, *key) {
             offsets.insert(*key, published.view.log_start()..published.high_watermark);
         }
-        let is_lagging = |range: &Range<Offset>| committed.offset.max(range.start) < range.end;
+        let is_lagging = |range: &Range<Offset>| (*committed).max(range.start) < range.end;
         if offsets.get(key).is_some_and(is_lagging) {
             lagging.insert(*key);
         }
@@ -132,7 +166,7 @@ fn local_replica(parts: &MonitorParts, key: PartitionKey) -> Option<Arc<Publishe
 /// Sends one request per leader and topic.
 async fn remote_offsets(
     parts: &MonitorParts,
-    groups: &[GroupDescription],
+    groups: &[Positions],
 ) -> BTreeMap<PartitionKey, Range<Offset>> {
     let image = parts.metadata.image();
     let committed = groups.iter().flat_map(|group| &group.offsets);
@@ -160,7 +194,7 @@ async fn remote_offsets(
 /// Samples each group's progress, and publishes the lag metrics.
 fn sample_groups(
     parts: &MonitorParts,
-    groups: &[GroupDescription],
+    groups: &[Positions],
     offsets: &BTreeMap<PartitionKey, Range<Offset>>,
 ) -> BTreeMap<GroupKey, GroupSample> {
     let image = parts.metadata.image();
@@ -170,19 +204,14 @@ fn sample_groups(
     // Abandoned groups often share their positions.
     let mut timestamps: BTreeMap<(PartitionKey, Offset), Option<i64>> = BTreeMap::new();
     for group in groups {
-        let key = &group.summary.key;
-        let assigned: BTreeSet<_> = group
-            .members
-            .iter()
-            .flat_map(|member| &member.assigned)
-            .collect();
+        let Positions { key, assigned, .. } = group;
         let mut partitions = BTreeMap::new();
         for (partition, committed) in &group.offsets {
             let topic = image.topic_by_id(TopicId(partition.topic));
             let Some((topic, offsets)) = topic.zip(offsets.get(partition)) else {
                 continue;
             };
-            let next_offset = committed.offset.max(offsets.start);
+            let next_offset = (*committed).max(offsets.start);
             let lag = offsets.end.get().saturating_sub(next_offset.get());
             let name = GroupTopic {
                 namespace: key.namespace().to_owned(),
@@ -206,15 +235,19 @@ fn sample_groups(
                 });
                 total.age_ms = total.age_ms.max(waited_ms.max(0) as u64);
             }
+            // A group without partitions can neither be stuck nor fall behind.
+            if assigned.is_empty() {
+                continue;
+            }
             let progress = PartitionSample {
                 name: format!("{}/{}", topic.name, partition.index),
                 is_assigned: assigned.contains(partition),
-                offset: committed.offset,
+                offset: *committed,
                 lag,
             };
             partitions.insert(*partition, progress);
         }
-        let epoch = group.summary.epoch;
+        let epoch = group.epoch;
         samples.insert(key.clone(), GroupSample { epoch, partitions });
     }
     parts.metrics.update(groups.len(), lags);

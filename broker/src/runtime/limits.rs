@@ -48,7 +48,7 @@ pub const GROUP_SAMPLE_INTERVAL: Duration = Duration::from_secs(15);
 pub const GROUP_BACKUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Number of groups that a coordinator lists in one step during sampling.
-pub const GROUP_SAMPLE_PAGE_SIZE: usize = 500;
+pub const GROUP_SAMPLE_PAGE_SIZE: usize = 50;
 
 /// Maximum number of group and topic pairs in the metrics. Each pair adds time series that the
 /// monitoring system must store.

@@ -40,7 +40,7 @@ pub(super) async fn commit_restored_offsets(
     let coordinator_count = image.groups_topic().map_or(0, |_| GROUPS_TOPIC_PARTITIONS);
     for partition in (0..coordinator_count).map(PartitionIdx) {
         loop {
-            if let Some(groups) = list_groups(coordinators, partition).await {
+            if let Some(groups) = list_groups(coordinators, partition, |it| it).await {
                 break stored.extend(groups.iter().map(GroupOffsets::from));
             }
             if Instant::now() >= deadline {

@@ -15,7 +15,7 @@ use crate::protocol::web::call::{Call, PAGE_ROWS, Reply, group_link, link};
 use crate::protocol::web::format::{age, count};
 use crate::protocol::web::layout::{Page, badge, empty, list_heading, pager, qualified, table};
 use crate::runtime::error::BrokerError;
-use crate::runtime::limits::{GROUP_SAMPLE_PAGE_SIZE, LIST_REPORT_TIMEOUT};
+use crate::runtime::limits::{LIST_PAGE_SIZE_MAX, LIST_REPORT_TIMEOUT};
 
 /// A filter that has not filled its page by then offers the next one.
 const FILTER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -79,7 +79,7 @@ async fn find(
     let wanted = if filter.is_empty() {
         PAGE_ROWS + 1
     } else {
-        4 * GROUP_SAMPLE_PAGE_SIZE
+        4 * LIST_PAGE_SIZE_MAX
     };
     loop {
         let groups = call
