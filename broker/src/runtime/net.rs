@@ -7,6 +7,7 @@ mod connection;
 mod frames;
 mod listeners;
 mod open;
+mod readers;
 mod transport;
 
 pub(crate) use accept::{ConnectionLimit, Incoming};
@@ -15,5 +16,6 @@ pub use connection::CloseHandle;
 pub(crate) use connection::Connection;
 pub use listeners::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners};
 pub(crate) use open::OpenConnections;
+pub(crate) use readers::BusyReader;
 pub(crate) use transport::RejectionHandler;
 pub(crate) use transport::TlsOffer;

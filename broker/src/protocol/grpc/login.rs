@@ -25,6 +25,7 @@ use crate::runtime::auth::{ClientInfo, ConnectionPermit, Principal};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::CALL_BYTES;
 use crate::runtime::memory::Reservation;
+use crate::runtime::net::BusyReader;
 
 /// Header sent by clients that connect to other brokers themselves. Their requests are not
 /// forwarded, but rejected with the address of the responsible broker.
@@ -70,6 +71,7 @@ where
             .get::<ConnectionInfo>()
             .cloned()
             .unwrap_or_default();
+        let busy = BusyReader::new(&connection.status);
         async move {
             let principal = match authenticate(&broker, &connection, request.headers()).await {
                 Ok(principal) => {
@@ -89,6 +91,7 @@ where
                 broker.clone(),
                 tenant.clone(),
                 connection,
+                busy,
                 &handler_memory,
             );
             broker.throttle(&principal, QuotaKind::Requests, 1).await;

@@ -28,6 +28,7 @@ use crate::runtime::limits::{
     CALL_UNRESERVED_BYTES, MEMORY_WAIT_MAX, REQUEST_BYTES_MAX, REQUEST_STALL_MAX,
 };
 use crate::runtime::memory::{Reservation, Tenant};
+use crate::runtime::net::BusyReader;
 
 /// A compression flag and a length.
 const PREFIX_BYTES: usize = 5;
@@ -88,6 +89,7 @@ pub(super) fn meter(
     broker: Arc<Broker>,
     tenant: Tenant,
     connection: ConnectionInfo,
+    busy: BusyReader,
     handler: &HandlerMemory,
 ) -> BodyEnd {
     let (end_sender, end) = oneshot::channel();
@@ -106,7 +108,7 @@ pub(super) fn meter(
         sender,
     };
     let task = tokio::spawn(async move {
-        if let Err(status) = reader.run().await {
+        if let Err(status) = busy.run(Box::pin(reader.run())).await {
             drop(reader.sender.send((Err(status), None)));
         }
         drop(end_sender);

@@ -41,6 +41,7 @@ pub(crate) struct ConnectionStatus {
     is_admitted: AtomicBool,
     pub(super) has_logged_in: AtomicBool,
     is_paused: AtomicBool,
+    pub(super) busy_readers: AtomicUsize,
     /// `None` once the connection has closed.
     pub(super) slot: Mutex<Option<ConnectionSlot>>,
     /// The holders of the quotas that count the connection. The last one is its tenant.

@@ -159,8 +159,8 @@ impl Connection {
         })
     }
 
-    /// Yields after each `frame_bytes`, so that the readers of HTTP/2 streams can pause the connection
-    /// in time. Holds `buffer` until the connection closes.
+    /// Waits for the readers of HTTP/2 streams after each `frame_bytes`, so that they can pause the
+    /// connection in time. Holds `buffer` until the connection closes.
     pub(crate) fn read_in_frames(
         &mut self,
         frame_bytes: usize,
@@ -305,7 +305,10 @@ impl AsyncRead for Connection {
             context.waker().wake_by_ref();
             return Poll::Pending;
         }
-        if self.status.poll_resumed(context).is_pending() {
+        // A reader pauses the connection before it becomes idle, so the order of the checks matters.
+        if (self.turn_bytes == 0 && self.status.poll_readers_idle(context).is_pending())
+            || self.status.poll_resumed(context).is_pending()
+        {
             return self.poll_io(context, |_, _| Poll::Pending);
         }
         let filled = buffer.filled().len();
