@@ -71,8 +71,12 @@ pub(crate) async fn logs_in_with_each_mechanism(client: &KafkaClient) {
     }
     for (round, (mechanism, audited, [right, wrong], cause)) in (1..).zip(mechanisms) {
         let mut rejected = produce_one(client, &cluster, &sasl(&cluster, mechanism, wrong));
-        let denial = format!(r#""action":"{}","allowed":false"#, audited.1);
-        let is_denied = async || cluster.brokers[0].log().contains(&denial);
+        let is_denied = async || {
+            let events = kafka_events(&cluster.brokers[0].log());
+            events
+                .iter()
+                .any(|it| it["action"] == audited.1 && it["allowed"] == false)
+        };
         WAIT.until("the broker rejects the login", is_denied).await;
         if client.has_login_errors {
             rejected.wait_for_error(cause).await;
@@ -179,13 +183,17 @@ pub(crate) async fn write_and_read(
     assert_eq!(read, expected, "{login:?}");
 }
 
-/// Asserts that exactly these principals have logged in with these methods, and that the least rules
-/// have denied them nothing.
-fn assert_audited(log: &str, expected: &[(&str, &str)]) {
+fn kafka_events(log: &str) -> Vec<Value> {
     let events = log
         .lines()
         .filter_map(|it| serde_json::from_str::<Value>(it).ok());
-    let events: Vec<Value> = events.filter(|it| it["protocol"] == "kafka").collect();
+    events.filter(|it| it["protocol"] == "kafka").collect()
+}
+
+/// Asserts that exactly these principals have logged in with these methods, and that the least rules
+/// have denied them nothing.
+fn assert_audited(log: &str, expected: &[(&str, &str)]) {
+    let events = kafka_events(log);
     let mut logins = Vec::new();
     for event in &events {
         let text = |name: &str| event[name].as_str().unwrap();
