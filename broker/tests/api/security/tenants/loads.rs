@@ -99,7 +99,10 @@ impl Client {
                 let request = kafka::InitProducerIdRequest::default()
                     .with_transactional_id(id.map(|it| StrBytes::from(it.to_owned()).into()))
                     .with_transaction_timeout_ms(60_000);
-                let response = client.call(4, &request).await;
+                let response = client
+                    .try_call(4, &request)
+                    .await
+                    .map_err(|it| it.to_string())?;
                 return match response.error_code {
                     0 => Ok((response.producer_id.0, response.producer_epoch)),
                     code => Err(code.to_string()),
@@ -333,6 +336,8 @@ impl Site {
     ) -> usize {
         self.repeat(protocol, count, async |it| {
             let Ok((id, epoch)) = it.init(None).await else {
+                // The broker closes a Kafka connection that has too many rejected producers.
+                *it = self.client(protocol, &SHOP).await;
                 return false;
             };
             let batch = first_batch(id, epoch);
