@@ -9,6 +9,7 @@ mod error;
 #[cfg(feature = "server")]
 mod generate;
 mod pem;
+#[cfg(feature = "server")]
 mod subject;
 #[cfg(test)]
 mod tests;
