@@ -192,6 +192,11 @@ impl Log {
             && self.producers.may_have_forgotten(producer_id)
     }
 
+    pub(crate) fn has_evicted_producers(&self) -> bool {
+        let account = self.producer_account.as_ref();
+        account.is_some_and(|it| it.evicted_append_ms.is_some())
+    }
+
     /// Returns the number of producers that do not expire, if memory is scarce.
     fn retained_when_scarce(&self) -> Option<usize> {
         let account = self.producer_account.as_ref()?;
@@ -206,6 +211,11 @@ impl Log {
             .retained_when_scarce()
             .unwrap_or(PRODUCERS_RETAINED_MIN);
         self.producers.expire(retained, self.end, now.monotonic_ms);
+        if let Some(account) = &mut self.producer_account {
+            account
+                .evicted_append_ms
+                .take_if(|it| now.wall_ms.saturating_sub(*it) >= PRODUCER_IDLE_MS_MIN);
+        }
         self.account_producers();
     }
 

@@ -455,6 +455,23 @@ fn a_log_with_more_producers_than_fit_opens_with_the_most_recent() {
 }
 
 #[test]
+fn a_restart_with_more_memory_brings_evicted_producers_back() {
+    let fixture = Fixture::new();
+    let mut log = fixture.open(with_memory_for(4_000));
+    (0..700).for_each(|id| append(&mut log, &producer_batch(id, 0, 0, 1), NOW));
+    log.close().unwrap();
+    let (mut log, _) = fixture.reopen(with_memory_for(100), true);
+    assert!(log.producer_count() < 700);
+    append(&mut log, &producer_batch(699, 0, 1, 1), NOW);
+    log.close().unwrap();
+    let (log, _) = fixture.reopen(with_memory_for(4_000), true);
+    assert!(matches!(
+        log.check_producer(&producer_batch(0, 0, 0, 1), NOW),
+        ProducerCheck::Duplicate(_)
+    ));
+}
+
+#[test]
 fn an_evicted_producer_waits_until_it_would_have_expired() {
     let fixture = Fixture::new();
     let mut log = fixture.open(with_memory_for(4_000));
