@@ -97,7 +97,12 @@ impl Security {
                     SecurityChange::Principal(name.clone(), PrincipalChange::RemoveRule(it.clone()))
                 }));
             }
-            if let SecurityChange::Principal(name, change) = &change {
+            if let SecurityChange::Principal(name, change) = &change
+                && matches!(
+                    change,
+                    PrincipalChange::RemoveRule(_) | PrincipalChange::Delete
+                )
+            {
                 extended.extend(self.revoke_from_aliases(name, change, default_namespace));
             }
             extended.push(change);
