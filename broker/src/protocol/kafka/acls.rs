@@ -228,6 +228,13 @@ fn parse(caller: &Caller, acl: &AclCreation) -> Result<SecurityChange, Failure> 
             _ => return Err(invalid("the permission must be allow or deny")),
         },
     };
+    // `describe` prints allow rules in this form, but this rule would deny none of their names.
+    let is_qualified = |(prefix, _)| caller.broker.tenants().contains(prefix);
+    if rule.is_deny && name.split_once('/').is_some_and(is_qualified) {
+        return Err(invalid(
+            "in a deny rule, write a dot after the namespace instead of a slash",
+        ));
+    }
     let principal = acl.principal.strip_prefix("User:");
     let principal = principal.ok_or_else(|| {
         invalid("write the principal as User:NAME, and a group as User:group:ISSUER/NAME")

@@ -131,6 +131,26 @@ async fn an_acl_for_the_default_namespace_is_created_as_it_is_described() {
 }
 
 #[tokio::test]
+async fn an_acl_that_would_deny_none_of_a_namespaces_groups_is_rejected() {
+    let site = Site::start(&[]).await;
+    let (group, prefixed, read, deny, invalid_request) = (3, 4, 3, 2, 42);
+    let acls = ["shop/", "shop.", "team/"].map(|name| {
+        kafka::create_acls_request::AclCreation::default()
+            .with_resource_type(group)
+            .with_resource_name(name.into())
+            .with_resource_pattern_type(prefixed)
+            .with_principal("User:guest".into())
+            .with_host("*".into())
+            .with_operation(read)
+            .with_permission_type(deny)
+    });
+    let request = kafka::CreateAclsRequest::default().with_creations(acls.into());
+    let results = site.kafka(&ADMIN).await.call(3, &request).await.results;
+    let codes = Vec::from_iter(results.iter().map(|it| it.error_code));
+    assert_eq!(codes, [invalid_request, 0, 0]);
+}
+
+#[tokio::test]
 async fn a_grant_reaches_a_running_consumer_with_a_pattern() {
     let site = Site::start(&[]).await;
     site.create("shop/orders", 1).await;
