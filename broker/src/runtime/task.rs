@@ -2,16 +2,14 @@
 
 use std::task::Poll;
 
+use futures::future::BoxFuture;
 use tokio_util::task::AbortOnDropHandle;
 
 /// Starts `work` in place, and moves it to a task if it has to wait. Dropping the result cancels it.
 ///
 /// HTTP/2 stops polling a response stream while the client's window is full. Work that is suspended
 /// there would keep its permits, its memory and its place in queues.
-pub(crate) async fn spawn_if_pending<T: Send + 'static>(
-    work: impl Future<Output = T> + Send + 'static,
-) -> T {
-    let mut work = Box::pin(work);
+pub(crate) async fn spawn_if_pending<T: Send + 'static>(mut work: BoxFuture<'static, T>) -> T {
     if let Poll::Ready(output) = futures::poll!(&mut work) {
         return output;
     }

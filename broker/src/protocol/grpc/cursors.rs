@@ -233,7 +233,7 @@ impl CursorReader {
         };
         let read = {
             let (broker, principal) = (broker.clone(), self.principal.clone());
-            async move { broker.fetch_for(&principal, fetch).await }
+            Box::pin(async move { broker.fetch_for(&principal, fetch).await })
         };
         let (mut fetched, memory) = spawn_if_pending(read).await;
         let mut fetched = fetched.pop().expect("one result per entry");
