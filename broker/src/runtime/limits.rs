@@ -73,6 +73,9 @@ pub const ADMISSION_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time that the gRPC port of an open cluster waits for a TLS handshake to start. An SDK with several addresses sends
 /// nothing until the server has, and waits a second for that.
 pub const TLS_SILENCE_MAX: Duration = Duration::from_millis(250);
+/// The same on loopback if logins are required. Version 0.1 of the command line waits 5 s for the
+/// server's first bytes in its tunnel to a pod.
+pub const TLS_SILENCE_IN_TUNNEL_MAX: Duration = Duration::from_secs(3);
 /// Bytes that are read from a connection before it has logged in. They hold the largest token.
 /// A TLS handshake has the same limit.
 pub const ADMISSION_BYTES_MAX: usize = 24 << 10;

@@ -16,7 +16,7 @@ use tokio_util::sync::PollSemaphore;
 use super::admission::{Admission, LoginGate};
 use super::connection::{Connection, ConnectionSlot};
 use super::transport::TlsOffer;
-use crate::runtime::limits::{ADMISSION_TIMEOUT, SPARE_CONNECTIONS};
+use crate::runtime::limits::{ADMISSION_TIMEOUT, SPARE_CONNECTIONS, TLS_SILENCE_IN_TUNNEL_MAX};
 
 /// Backoff after a failed accept. The missing resource, usually file descriptors, is unlikely to be
 /// back immediately.
@@ -172,7 +172,11 @@ impl futures::Stream for Incoming {
             let (admission, mut tls) = (self.admission(), self.tls.clone());
             // Logins need TLS, so a slow handshake matters more than a plain-text client's delay.
             if let (Some(tls), Admission::Authentication(..)) = (&mut tls, &admission) {
-                tls.silence_max = None;
+                let peer = stream.peer_addr();
+                let is_loopback = peer.is_ok_and(|it| it.ip().to_canonical().is_loopback());
+                tls.silence_max = tls
+                    .silence_max
+                    .and(is_loopback.then_some(TLS_SILENCE_IN_TUNNEL_MAX));
             }
             let Ok(connection) = Connection::new(stream, slot, tls, &admission) else {
                 continue;

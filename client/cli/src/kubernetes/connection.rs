@@ -21,6 +21,8 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time allowed for in-flight bytes after one side has closed.
 const LINGER: Duration = Duration::from_secs(1);
 
+const HTTP2_PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+
 /// A bidirectional byte stream.
 pub(crate) trait Duplex: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Duplex for T {}
@@ -60,9 +62,11 @@ impl PodConnection {
         })
     }
 
-    /// Waits for the HTTP/2 SETTINGS frame that a broker sends first on its gRPC port. The bytes
-    /// are not consumed, so the client still reads them from the stream.
-    pub(super) async fn wait_for_broker(&mut self) -> Outcome {
+    /// Checks that a broker responds on its gRPC port. A broker that offers TLS waits for the client's
+    /// first bytes, so this uses up the connection.
+    pub(super) async fn probe_broker(mut self) -> Outcome {
+        // The read reports a closed tunnel, with a better message.
+        let _ = self.stream.write_all(HTTP2_PREFACE).await;
         let why = tokio::select! {
             biased;
             Some(why) = &mut self.error => why.trim().to_owned(),

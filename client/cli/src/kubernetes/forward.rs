@@ -193,12 +193,8 @@ impl Router {
     /// Opens a connection only if the broker responds. Kubernetes lists a dead or frozen broker as
     /// ready until its probes fail.
     async fn open_if_alive(&self, pod: &ReadyPod) -> Result<PodConnection, ApiError> {
-        let mut grpc = self.open(pod, CLIENT_PORT).await?;
-        grpc.wait_for_broker().await?;
-        match self.port {
-            CLIENT_PORT => Ok(grpc),
-            port => self.open(pod, port).await,
-        }
+        self.open(pod, CLIENT_PORT).await?.probe_broker().await?;
+        self.open(pod, self.port).await
     }
 
     async fn open(&self, pod: &ReadyPod, port: u16) -> Result<PodConnection, ApiError> {

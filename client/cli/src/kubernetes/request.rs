@@ -31,9 +31,9 @@ pub(crate) async fn call_broker<T>(
             .unwrap_or_default(),
     };
     let (is_secured, pod) = (super::token::is_secured(pod), pod.name_any());
-    let mut connection =
-        PodConnection::open(kubernetes, &brokers.namespace, &pod, CLIENT_PORT).await?;
-    connection.wait_for_broker().await?;
+    let open = || PodConnection::open(kubernetes, &brokers.namespace, &pod, CLIENT_PORT);
+    open().await?.probe_broker().await?;
+    let connection = open().await?;
     let listener = bind_free_port().await?;
     let mut config = session.client_config(&listener.local_addr()?.to_string());
     if is_secured {

@@ -165,6 +165,17 @@ async fn a_slow_client_gets_its_tls_handshake() {
 }
 
 #[tokio::test]
+async fn a_silent_tunnel_gets_the_servers_settings() {
+    let site = Site::start(&[]).await;
+    let stream = tcp(site.process.grpc).await;
+    assert_eq!(stream.peek(&mut [0]).await.unwrap(), 1);
+    assert_eq!(
+        GUEST.principal(&channel(Box::new(stream)).await).await,
+        "guest"
+    );
+}
+
+#[tokio::test]
 async fn a_token_with_200_groups_logs_in_to_the_console() {
     let site = Site::start(&[]).await;
     site.create("t", 1).await;
