@@ -209,6 +209,10 @@ pub const SMALL_BUDGET_DIVISOR: u64 = 32;
 pub const LIST_BUDGET_DIVISOR: u64 = 8;
 /// Memory that a list reserves until its size is known: about 5,000 entries.
 pub const LIST_RESPONSE_BYTES: usize = 1 << 20;
+/// Interval at which the resident memory is compared with its limit.
+pub const PRESSURE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// Connections that each tenant keeps when memory is nearly full.
+pub const PRESSURE_CONNECTIONS_MIN: usize = 100;
 /// Memory of an open gRPC call: its tasks, its HTTP/2 stream and [`CALL_UNRESERVED_BYTES`].
 pub const CALL_BYTES: usize = 12 << 10;
 /// Size of a call's unprocessed messages that needs no reservation, so that heartbeats never wait.

@@ -4,10 +4,12 @@
 //! unsent responses ([`ResponseBudget`]), and the cluster's internal work ([`PeerBudget`]), which
 //! continues however busy clients are.
 
+mod allocator;
 mod detect;
 mod followers;
 mod held;
 mod pool;
+mod pressure;
 mod requests;
 mod responses;
 mod share;
@@ -19,6 +21,7 @@ pub use followers::FollowerMemory;
 use headwater_core::group::GroupMemory;
 pub use held::HeldMemory;
 pub use pool::{Pool, Reservation, Tenant};
+pub(crate) use pressure::relieve_pressure;
 pub use requests::{IngestBudget, PeerBudget};
 pub use responses::{ResponseBudget, ResponseMemory, SessionMemory};
 pub use split::{

@@ -1,6 +1,8 @@
 //! Properties of the machine that Linux and macOS expose differently.
 
+use std::fs::File;
 use std::io;
+use std::os::unix::fs::FileExt as _;
 
 use rustix::process::{Resource, getrlimit, setrlimit};
 
@@ -13,6 +15,25 @@ pub(crate) fn physical_memory_bytes() -> io::Result<u64> {
 #[cfg(not(target_os = "linux"))]
 pub(crate) fn physical_memory_bytes() -> io::Result<u64> {
     sysctl("hw.memsize")?.parse().map_err(io::Error::other)
+}
+
+/// The memory of this process. The file stays open, so that reading it needs no free descriptor.
+pub(crate) struct ResidentMemory(File);
+
+impl ResidentMemory {
+    pub(crate) fn open() -> io::Result<ResidentMemory> {
+        File::open("/proc/self/statm").map(ResidentMemory)
+    }
+
+    /// Returns the resident memory that no file backs, and that the kernel thus cannot reclaim.
+    pub(crate) fn anonymous_bytes(&self) -> Option<u64> {
+        let mut buffer = [0; 128];
+        let length = self.0.read_at(&mut buffer, 0).ok()?;
+        let fields = str::from_utf8(&buffer[..length]).ok()?.split(' ');
+        let mut pages = fields.map_while(|it| it.parse::<u64>().ok());
+        let (resident, shared) = (pages.nth(1)?, pages.next()?);
+        Some(resident.saturating_sub(shared) * rustix::param::page_size() as u64)
+    }
 }
 
 /// Returns the kernel's boot id, or an empty string if the platform has none.

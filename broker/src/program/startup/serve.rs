@@ -27,7 +27,7 @@ use crate::runtime::auth::Audit;
 use crate::runtime::lifecycle::Readiness;
 use crate::runtime::lifecycle::{BrokerStatus, Phase};
 use crate::runtime::limits::ADMISSION_TIMEOUT;
-use crate::runtime::memory::Memory;
+use crate::runtime::memory::{Memory, relieve_pressure};
 use crate::runtime::net::{Admission, ConnectionLimit, Incoming, LoginGate};
 use crate::runtime::tls::Listener;
 use crate::tier::{self, BrokerTier, HostParts};
@@ -333,6 +333,7 @@ impl LogsOpen {
         );
         process.spawn_until_stop(maintenance);
         process.spawn_until_stop(broker.clone().enforce_storage_quotas());
+        process.spawn_until_stop(relieve_pressure(settings.memory.limit.bytes, open.clone()));
         let metadata = data.metadata.clone();
         let gate = LoginGate {
             has_tenants: Arc::new(move || metadata.image().security().has_accounts()),

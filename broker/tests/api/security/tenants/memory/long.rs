@@ -13,7 +13,7 @@ const SCALE: usize = 10;
 struct Cap(PathBuf);
 
 impl Cap {
-    fn new() -> Cap {
+    fn new(limit_mib: u64) -> Cap {
         let (own, name) = (
             fs::read_to_string("/proc/self/cgroup").unwrap(),
             unique("headwater-test"),
@@ -28,7 +28,7 @@ impl Cap {
         };
         let cap = Cap(Path::new("/sys/fs/cgroup").join(path));
         fs::create_dir(&cap.0).expect("creating a cgroup needs root");
-        fs::write(cap.0.join(limit), (LIMIT_MIB << 20).to_string()).unwrap();
+        fs::write(cap.0.join(limit), (limit_mib << 20).to_string()).unwrap();
         fs::write(cap.0.join(swap), "0").unwrap();
         cap
     }
@@ -56,7 +56,7 @@ impl Drop for Cap {
 
 /// Applies the stages in turn, and then kills and restarts the broker.
 async fn survive(stages: &[&[(Load, Protocol)]]) {
-    let cap = Cap::new();
+    let cap = Cap::new(LIMIT_MIB);
     let mut site = cap.start(&[]).await;
     site.prepare_loads().await;
     let send_first = async |site: &Site| {
@@ -120,6 +120,16 @@ async fn capped_together() {
     survive(&[&stored, &others]).await;
 }
 
+/// The buffers of 2,000 active connections alone would fill this limit.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root and a release build"]
+async fn capped_at_half_the_limit_with_all_connections_active() {
+    let cap = Cap::new(LIMIT_MIB / 2);
+    let site = cap.start(&[("memory.limit_bytes", "256Mi")]).await;
+    site.prepare_loads().await;
+    site.measure(&[(Load::ThrottledProducers, Protocol::Grpc)], 22);
+}
+
 fn directory_bytes(path: &Path) -> u64 {
     let entries = fs::read_dir(path).into_iter().flatten().flatten();
     entries
@@ -168,7 +178,7 @@ async fn use_briefly(site: &Site, round: usize) {
 #[ignore = "needs root and an hour"]
 async fn soak_memory_descriptors_and_disk_use_level_off() {
     const PERIOD: Duration = Duration::from_secs(600);
-    let cap = Cap::new();
+    let cap = Cap::new(LIMIT_MIB);
     let site = cap
         .start(&[
             ("groups.offsets_retention", "2m"),

@@ -1,0 +1,55 @@
+//! Controls when mimalloc returns freed pages to the kernel.
+#![expect(unsafe_code, reason = "mimalloc's options have no safe binding")]
+
+use std::ffi::c_long;
+
+use libmimalloc_sys::{mi_collect, mi_option_get, mi_option_set, mi_option_t};
+
+/// `mi_option_purge_delay`, which the bindings omit.
+const PURGE_DELAY: mi_option_t = 15;
+
+/// While this exists, freed pages are returned at once. Otherwise they are reused for a second, which
+/// saves page faults, but leaves sparsely used pages fully resident.
+pub(super) struct ImmediatePurge {
+    previous_delay_ms: c_long,
+}
+
+impl ImmediatePurge {
+    pub(super) fn start() -> ImmediatePurge {
+        // Without a delay, mimalloc ignores the pages that already wait.
+        // SAFETY: the call has no preconditions.
+        unsafe { mi_collect(true) };
+        ImmediatePurge {
+            previous_delay_ms: replace_delay(0),
+        }
+    }
+}
+
+impl Drop for ImmediatePurge {
+    fn drop(&mut self) {
+        replace_delay(self.previous_delay_ms);
+    }
+}
+
+fn replace_delay(delay_ms: c_long) -> c_long {
+    // SAFETY: the option is one aligned word, and other threads work correctly with either value.
+    unsafe {
+        let previous = mi_option_get(PURGE_DELAY);
+        mi_option_set(PURGE_DELAY, delay_ms);
+        previous
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Fails if another version of mimalloc renumbers its options.
+    #[test]
+    fn the_default_delay_is_suspended_and_restored() {
+        let first = ImmediatePurge::start();
+        assert_eq!(ImmediatePurge::start().previous_delay_ms, 0);
+        drop(first);
+        assert_eq!(ImmediatePurge::start().previous_delay_ms, 1_000);
+    }
+}
