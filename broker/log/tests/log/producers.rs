@@ -462,6 +462,7 @@ fn a_restart_with_more_memory_brings_evicted_producers_back() {
     log.close().unwrap();
     let (mut log, _) = fixture.reopen(with_memory_for(100), true);
     assert!(log.producer_count() < 700);
+    fixture.start_epoch(&mut log, 5);
     append(&mut log, &producer_batch(699, 0, 1, 1), NOW);
     log.close().unwrap();
     let (log, _) = fixture.reopen(with_memory_for(4_000), true);
