@@ -148,6 +148,7 @@ pub struct Broker {
     producer_memory: Arc<ProducerMemory>,
     draining: watch::Receiver<bool>,
     quorum_contact: watch::Sender<QuorumConnectivity>,
+    disk_reads: fetch::DiskReads,
     shared: SharedState,
 }
 
@@ -180,6 +181,7 @@ struct SharedState {
 impl Broker {
     pub(crate) fn new(parts: BrokerParts) -> Broker {
         Broker {
+            disk_reads: fetch::DiskReads::new(parts.settings.memory.limit.bytes),
             settings: parts.settings,
             identity: parts.identity,
             advertised_address: parts.advertised_address,

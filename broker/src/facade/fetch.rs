@@ -18,12 +18,12 @@ use futures::future::join_all;
 use headwater_core::metadata::{RepairAction, ReplicaHealth};
 use headwater_log::LogError;
 use headwater_record::Offset;
-pub(super) use memory::StarvedReads;
+pub(super) use memory::{DiskReads, StarvedReads};
 use tokio::time::{Instant, timeout_at};
 
 use self::memory::Reserve;
 use self::progress::FetchProgress;
-use super::{Broker, Route, blocking};
+use super::{Broker, Route};
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
 use crate::runtime::limits::FETCH_GAP_READS_MAX;
@@ -222,7 +222,7 @@ impl Broker {
                     let read = move || hot::read_all(reads, bytes_max);
                     (reads, traffic) = if needs_disk {
                         let _permit = self.shared.starved_reads.admit(&memory).await;
-                        blocking(read).await
+                        self.disk_reads.run(read).await
                     } else {
                         read()
                     };

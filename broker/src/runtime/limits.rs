@@ -199,6 +199,10 @@ pub const UNREAD_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Maximum time that a fetch or a gRPC message waits for memory. It exceeds
 /// [`UNREAD_RESPONSE_TIMEOUT`], and ends before a client's request or a keepalive ping times out.
 pub const MEMORY_WAIT_MAX: Duration = Duration::from_secs(20);
+/// Fetches may run one disk read for this much of the memory limit, within the next two bounds.
+pub const MEMORY_PER_DISK_READ_BYTES: u64 = 32 * MIB;
+pub const DISK_READS_MIN: usize = 4;
+pub const DISK_READS_MAX: usize = 128;
 /// Maximum concurrent disk reads without a reservation. Each can return a batch of any size.
 pub const STARVED_READS_MAX: usize = 2;
 /// Maximum concurrent fetches from other brokers without a reservation.
@@ -211,7 +215,11 @@ pub const LIST_BUDGET_DIVISOR: u64 = 8;
 pub const LIST_RESPONSE_BYTES: usize = 1 << 20;
 /// Interval at which the resident memory is compared with its limit.
 pub const PRESSURE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
-/// Connections that each tenant keeps when memory is nearly full.
+/// Minimum interval between two warnings about nearly full memory.
+pub const PRESSURE_WARNING_INTERVAL: Duration = Duration::from_secs(10);
+/// A read of this size makes a connection's buffers grow.
+pub const LARGE_READ_BYTES: usize = 4 << 10;
+/// Connections with large buffers that each tenant keeps when memory is nearly full.
 pub const PRESSURE_CONNECTIONS_MIN: usize = 100;
 /// Memory of an open gRPC call: its tasks, its HTTP/2 stream and [`CALL_UNRESERVED_BYTES`].
 pub const CALL_BYTES: usize = 12 << 10;

@@ -1,16 +1,51 @@
 //! The steps of a fetch that keep it within the response budget.
 
+use std::sync::Arc;
+
 use headwater_core::ids::TopicId;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::timeout;
 
-use super::super::Broker;
+use super::super::{Broker, blocking};
 use super::FetchRequest;
-use crate::runtime::limits::{MEMORY_WAIT_MAX, STARVED_FORWARDED_READS_MAX, STARVED_READS_MAX};
+use crate::runtime::limits::{
+    DISK_READS_MAX, DISK_READS_MIN, MEMORY_PER_DISK_READ_BYTES, MEMORY_WAIT_MAX,
+    STARVED_FORWARDED_READS_MAX, STARVED_READS_MAX,
+};
 use crate::runtime::memory::ResponseMemory;
+use crate::runtime::task::spawn_if_pending;
 
 /// Reserves memory for one read, and returns the allowed size with it.
 pub(super) type Reserve<'a> = &'a (dyn Fn() -> (usize, ResponseMemory) + Sync);
+
+/// Limits the threads that read from the disk. The allocator keeps pages of up to 4 MiB for each.
+pub(in crate::facade) struct DiskReads(Arc<Semaphore>);
+
+impl DiskReads {
+    pub(in crate::facade) fn new(memory_limit_bytes: u64) -> DiskReads {
+        let count = (memory_limit_bytes / MEMORY_PER_DISK_READ_BYTES) as usize;
+        DiskReads(Arc::new(Semaphore::new(
+            count.clamp(DISK_READS_MIN, DISK_READS_MAX),
+        )))
+    }
+
+    pub(super) async fn run<T: Send + 'static>(
+        &self,
+        read: impl FnOnce() -> T + Send + 'static,
+    ) -> T {
+        let permits = self.0.clone();
+        spawn_if_pending(Box::pin(async move {
+            // The thread holds the permit, because it outlives a cancelled request.
+            let permit = permits.acquire_owned().await;
+            blocking(move || {
+                let _permit = permit;
+                read()
+            })
+            .await
+        }))
+        .await
+    }
+}
 
 /// The queues of the reads without a reservation. A slow leader must not delay those of the disk.
 pub(in crate::facade) struct StarvedReads {
@@ -76,5 +111,26 @@ impl Broker {
             reserved = timeout(MEMORY_WAIT_MAX, reserved) => reserved.is_ok(),
             _ = draining.wait_for(|draining| *draining) => false,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_cancelled_read_counts_until_its_thread_ends() {
+        let reads = DiskReads::new(0);
+        let disks = [(); DISK_READS_MIN].map(|()| {
+            let (disk, data) = std::sync::mpsc::channel::<()>();
+            assert!(reads.run(move || data.recv()).now_or_never().is_none());
+            disk
+        });
+        tokio::task::yield_now().await;
+        assert_eq!(reads.0.available_permits(), 0);
+        drop(disks);
+        assert_eq!(reads.run(|| 7).await, 7);
     }
 }

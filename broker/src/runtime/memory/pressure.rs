@@ -4,11 +4,13 @@
 use std::path::Path;
 
 use headwater_core::security::PrincipalName;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
-use super::MemoryLimit;
 use super::allocator::ImmediatePurge;
-use crate::runtime::limits::{PRESSURE_CHECK_INTERVAL, PRESSURE_CONNECTIONS_MIN};
+use super::{LimitSource, MemoryLimit};
+use crate::runtime::limits::{
+    PRESSURE_CHECK_INTERVAL, PRESSURE_CONNECTIONS_MIN, PRESSURE_WARNING_INTERVAL,
+};
 use crate::runtime::net::OpenConnections;
 use crate::runtime::platform::ResidentMemory;
 
@@ -26,9 +28,14 @@ pub(crate) async fn relieve_pressure(limit_bytes: u64, connections: OpenConnecti
         return;
     };
     // Only a limit that would kill the process justifies closing connections.
-    let detected = MemoryLimit::detect(Path::new("/"));
-    let hard_limit_bytes = limit_bytes.max(detected.map_or(0, |it| it.bytes));
-    let mut purge = None;
+    let hard_limit_bytes = match MemoryLimit::detect(Path::new("/")) {
+        Ok(MemoryLimit {
+            bytes,
+            source: LimitSource::Cgroup(_),
+        }) => bytes,
+        _ => u64::MAX,
+    };
+    let (mut purge, mut next_warning) = (None, Instant::now());
     while let Some(resident_bytes) = resident.anonymous_bytes() {
         if resident_bytes > limit_bytes / 100 * PURGE_START_PERCENT {
             purge.get_or_insert_with(ImmediatePurge::start);
@@ -38,7 +45,9 @@ pub(crate) async fn relieve_pressure(limit_bytes: u64, connections: OpenConnecti
         let excess = resident_bytes.saturating_sub(hard_limit_bytes / 100 * SHED_PERCENT);
         if let count @ 1.. = (excess / SHED_STEP_BYTES) as usize
             && let Some((tenant, closed)) = connections.shed(count, PRESSURE_CONNECTIONS_MIN)
+            && next_warning <= Instant::now()
         {
+            next_warning = Instant::now() + PRESSURE_WARNING_INTERVAL;
             tracing::warn!(
                 tenant = tenant.as_ref().map(PrincipalName::as_str),
                 closed,

@@ -41,6 +41,8 @@ pub(crate) struct ConnectionStatus {
     is_admitted: AtomicBool,
     pub(super) has_logged_in: AtomicBool,
     is_paused: AtomicBool,
+    /// Set by a large read or a blocked write. The budget counts only the buffers of an idle connection.
+    pub(super) has_large_buffers: AtomicBool,
     pub(super) busy_readers: AtomicUsize,
     /// `None` once the connection has closed.
     pub(super) slot: Mutex<Option<ConnectionSlot>>,

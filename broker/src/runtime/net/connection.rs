@@ -19,7 +19,7 @@ use tokio::time::{Sleep, sleep};
 use super::admission::{Admission, ConnectionStatus};
 use super::frames::{FrameGate, HTTP2_PREFACE_BYTES};
 use super::transport::{TlsOffer, Transport};
-use crate::runtime::limits::ADMISSION_BYTES_MAX;
+use crate::runtime::limits::{ADMISSION_BYTES_MAX, LARGE_READ_BYTES};
 
 /// A handle that closes a connection.
 #[derive(Clone, Default)]
@@ -220,6 +220,18 @@ impl Connection {
         self.close_handle.poll_closed(context).map(aborted)
     }
 
+    fn poll_output<T>(
+        &mut self,
+        context: &mut Context<'_>,
+        operation: impl FnOnce(Pin<&mut dyn Stream>, &mut Context<'_>) -> Poll<io::Result<T>>,
+    ) -> Poll<io::Result<T>> {
+        let result = self.poll_io(context, operation);
+        if result.is_pending() && self.status.is_admitted() {
+            self.status.has_large_buffers.store(true, Ordering::Relaxed);
+        }
+        result
+    }
+
     fn poll_read_unadmitted(
         &mut self,
         context: &mut Context<'_>,
@@ -313,7 +325,11 @@ impl AsyncRead for Connection {
         }
         let filled = buffer.filled().len();
         ready!(self.poll_io(context, |stream, context| stream.poll_read(context, buffer)))?;
-        self.turn_bytes += buffer.filled().len() - filled;
+        let bytes = buffer.filled().len() - filled;
+        self.turn_bytes += bytes;
+        if bytes >= LARGE_READ_BYTES {
+            self.status.has_large_buffers.store(true, Ordering::Relaxed);
+        }
         Poll::Ready(Ok(()))
     }
 }
@@ -324,7 +340,7 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.poll_io(context, |stream, context| stream.poll_write(context, bytes))
+        self.poll_output(context, |stream, context| stream.poll_write(context, bytes))
     }
 
     fn poll_write_vectored(
@@ -332,7 +348,7 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.poll_io(context, |stream, context| {
+        self.poll_output(context, |stream, context| {
             stream.poll_write_vectored(context, slices)
         })
     }
@@ -342,7 +358,7 @@ impl AsyncWrite for Connection {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.poll_io(context, |stream, context| stream.poll_flush(context))
+        self.poll_output(context, |stream, context| stream.poll_flush(context))
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {

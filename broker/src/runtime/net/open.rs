@@ -139,15 +139,18 @@ impl OpenConnections {
         }
     }
 
-    /// Closes up to `count` of the newest connections of the tenant that has most, but leaves it
-    /// `kept_min`. Returns that tenant and the number, if any were closed.
+    /// Closes up to `count` of the newest connections with large buffers of the tenant that has most,
+    /// but leaves it `kept_min`. Returns that tenant and the number, if any were closed.
     pub(crate) fn shed(
         &self,
         count: usize,
         kept_min: usize,
     ) -> Option<(Option<PrincipalName>, usize)> {
         let open = self.0.lock();
-        let tenants = group_by(&open, |it| Some(it.status.subjects.lock().last().cloned()));
+        let tenants = group_by(&open, |it| {
+            let is_large = it.status.has_large_buffers.load(Ordering::Relaxed);
+            is_large.then(|| it.status.subjects.lock().last().cloned())
+        });
         let (tenant, largest) = tenants.into_iter().max_by_key(|(_, it)| it.len())?;
         let count = count.min(largest.len().saturating_sub(kept_min));
         for connection in largest.iter().rev().take(count) {
@@ -184,20 +187,26 @@ mod tests {
     fn only_the_newest_connections_of_the_largest_tenant_are_shed() {
         let name = |it| PrincipalName::parse(it).unwrap();
         let open = OpenConnections::default();
-        let handles = ["shop", "shop", "bank", "shop", "shop", "bank"].map(|tenant| {
+        let connect = |tenant| {
             let (close_handle, status) = (CloseHandle::default(), ConnectionStatus::default());
             *status.subjects.lock() = vec![name(tenant)];
+            status
+                .has_large_buffers
+                .store(tenant != "idle", Ordering::Relaxed);
             open.0.lock().push(OpenConnection {
                 address: IpAddr::from([127, 0, 0, 1]),
                 close_handle: close_handle.clone(),
                 status: Arc::new(status),
             });
             close_handle
-        });
+        };
+        let handles = ["shop", "shop", "bank", "shop", "shop", "bank"].map(connect);
+        let idle = ["idle"; 9].map(connect);
         for count in [1, 100] {
             assert_eq!(open.shed(count, 2), Some((Some(name("shop")), 1)));
         }
         assert_eq!(open.shed(100, 2), None);
+        assert!(!idle.iter().any(CloseHandle::is_closed));
         let closed = handles.map(|it| it.is_closed());
         assert_eq!(closed, [false, false, false, true, true, false]);
     }

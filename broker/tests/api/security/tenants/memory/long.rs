@@ -120,14 +120,20 @@ async fn capped_together() {
     survive(&[&stored, &others]).await;
 }
 
-/// The buffers of 2,000 active connections alone would fill this limit.
+/// This limit has almost no memory beyond the minimum for idle connections.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs root and a release build"]
-async fn capped_at_half_the_limit_with_all_connections_active() {
-    let cap = Cap::new(LIMIT_MIB / 2);
-    let site = cap.start(&[("memory.limit_bytes", "256Mi")]).await;
+async fn capped_small_broker_sheds_active_connections() {
+    let cap = Cap::new(176);
+    let settings = [
+        ("memory.limit_bytes", "176Mi"),
+        ("limits.partitions_max", "500"),
+    ];
+    let site = cap.start(&settings).await;
     site.prepare_loads().await;
-    site.measure(&[(Load::ThrottledProducers, Protocol::Grpc)], 22);
+    let loads = [Load::ThrottledProducers, Load::StalledReaders];
+    site.measure(&loads.map(|it| (it, Protocol::Grpc)), 18);
+    assert!(site.process.log().contains("memory is nearly full"));
 }
 
 fn directory_bytes(path: &Path) -> u64 {
