@@ -46,6 +46,8 @@ pub(super) struct Disasters {
     pub(super) lost_batches: BTreeSet<BatchId>,
     /// The groups whose offsets an operator has moved back or deleted.
     edited_groups: BTreeSet<GroupKey>,
+    /// The offsets with which the groups started after the previous disaster.
+    resumed_offsets: offsets::Offsets,
     /// The time at which the operator ends the pause of the cleanup.
     resume_ms: u64,
     pub(super) awaits_snapshot: bool,

@@ -95,5 +95,6 @@ impl Simulation {
                 }
             }
         }
+        self.disasters.resumed_offsets = stored;
     }
 }

@@ -42,12 +42,16 @@ impl Expected {
         }
     }
 
-    pub(super) fn require_as_much_as(&mut self, restore: &RestorePlan) {
+    pub(super) fn require_as_much_as(&mut self, restore: &RestorePlan, resumed: &Offsets) {
         for scan in &restore.scan.partition_scans {
             self.require(scan.key, scan.seed.end, "a restore");
         }
-        self.offsets
-            .push((flatten(&restore.offsets.groups), "a restore"));
+        // A restore can use a backup from before the previous disaster, which has rewound the group.
+        let mut offsets = flatten(&restore.offsets.groups);
+        for (entry, offset) in &mut offsets {
+            *offset = resumed.get(entry).map_or(*offset, |it| *it.min(offset));
+        }
+        self.offsets.push((offsets, "a restore"));
     }
 }
 

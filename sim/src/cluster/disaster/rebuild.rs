@@ -113,7 +113,7 @@ impl Simulation {
     }
 
     fn recover_from(&mut self, id: MachineId, expected: &mut Expected) -> anyhow::Result<Image> {
-        expected.require_as_much_as(&self.plan_restore(None)?);
+        expected.require_as_much_as(&self.plan_restore(None)?, &self.disasters.resumed_offsets);
         self.founder = id;
         let machine = self.machine_mut(id);
         machine.heal_disk();
