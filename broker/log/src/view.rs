@@ -598,7 +598,8 @@ impl<'a> SegmentView<'a> {
         let start_offset = scanner.offset;
         match scanner.step()? {
             Step::Batch(position, batch) => return Ok(ScanItem::Batch(position, batch)),
-            Step::End if start_offset >= self.end => return Ok(ScanItem::End),
+            // Recovery keeps invalid bytes after the last batch of a sealed segment. They hold no offset.
+            Step::End | Step::Invalid if start_offset >= self.end => return Ok(ScanItem::End),
             Step::End | Step::Invalid => {}
         }
         let range = match scanner.resync()? {

@@ -193,6 +193,25 @@ fn a_lost_marker_is_data_loss_and_not_a_commit() {
 }
 
 #[test]
+fn bytes_after_the_last_batch_of_a_segment_hide_no_marker() {
+    let mut writer = Writer::new();
+    writer.send(0, 0);
+    seal(&writer.fixture, &mut writer.log);
+    writer.end(0, TransactionOutcome::Commit);
+    seal(&writer.fixture, &mut writer.log);
+    let disk = &writer.fixture.disk;
+    let segment = disk.open(&writer.files(".log")[0], false).unwrap();
+    segment
+        .write_at(&[b"torn"], segment.len().unwrap())
+        .unwrap();
+    for index in writer.files(".aborts") {
+        disk.remove_file(&index).unwrap();
+    }
+    writer.reopen();
+    assert_eq!(read_committed(&writer.log).unwrap(), [0]);
+}
+
+#[test]
 fn compaction_removes_aborted_records_at_once_and_markers_below_the_tombstone_removal_offset() {
     let mut writer = Writer::filled();
     writer.send(0, 1_000);
