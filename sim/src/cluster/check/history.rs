@@ -196,7 +196,9 @@ impl History {
         let earlier = self.losses.iter().map(|loss| loss.state_start).min();
         let fork = earlier.filter(|_| self.is_internal && end <= log_start);
         if !offsets.is_empty() || fork.is_some() {
-            let lacks_rewrite = self.rewrite_ends.get(&log_start) > Some(&end);
+            // A follower can start its log below the leader's start, between two rewrites.
+            let rewrite = self.rewrite_ends.range(log_start..).next();
+            let lacks_rewrite = log_start > Offset::ZERO && rewrite.is_some_and(|it| *it.1 > end);
             self.losses.push(Loss {
                 state_start: if lacks_rewrite {
                     Offset::ZERO
