@@ -386,6 +386,15 @@ impl Simulation {
                             let check = &self.groups.groups[call.group].check;
                             call.allow_stale_heartbeat(check, last_current_ms);
                         }
+                        // An unclean election does not wait for it, and may discard what it acknowledges.
+                        let is_superseded = context
+                            .led_epoch
+                            .is_some_and(|epoch| epoch < self.check.history(key()).loss_epoch);
+                        let result = if is_superseded {
+                            Err(Rejection::NotCoordinator)
+                        } else {
+                            result
+                        };
                         self.respond_to_group_call(call, result, available_since_ms);
                     }
                 }
