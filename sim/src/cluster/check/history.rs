@@ -162,7 +162,11 @@ impl History {
             if is_forgotten {
                 self.sequences.remove(&(id, producer.epoch));
             }
+            let may_skip = self.may_skip_to(id, sequence);
             let next = self.sequences.entry((id, producer.epoch)).or_insert(first);
+            if may_skip {
+                *next = sequence.max(*next);
+            }
             assert_eq!(sequence, *next, "producer {id} is out of order at {offset}");
             *next += header.record_count as i32;
         }
@@ -177,6 +181,13 @@ impl History {
         self.end = header.end_offset();
         self.apply(&batch);
         self.batches.insert(offset, batch);
+    }
+
+    /// Whether a producer may continue after its lost batches. Compaction may have removed all its
+    /// earlier ones from the elected log, whose leader then does not know it.
+    fn may_skip_to(&self, producer: i64, sequence: i32) -> bool {
+        let has_loss = self.has_lost() || self.loss_epoch > LeaderEpoch::default();
+        has_loss && self.compaction.is_keyed && self.resume_points.contains(&(producer, sequence))
     }
 
     /// Returns the first committed batch after `tier_end` that a new leader lacks.
