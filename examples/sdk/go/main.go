@@ -1,0 +1,40 @@
+// Produces a record to the topic orders, then prints the topic's records as the group billing.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"headwater.dev/sdk/headwater"
+)
+
+func run(ctx context.Context) (err error) {
+	client, err := headwater.NewClient(nil)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, client.Close()) }()
+
+	order := headwater.Record{Key: []byte("alice"), Value: []byte("tea")}
+	if _, err := client.Producer("orders", nil).Send(ctx, order).Wait(ctx); err != nil {
+		return err
+	}
+
+	return client.Group("billing", []string{"orders"}, nil).Each(ctx, func(record headwater.Record) error {
+		_, err := fmt.Printf("%d %d %s %s\n", record.Partition, record.Offset, record.Key, record.Value)
+		return err
+	})
+}
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err := run(ctx); err != nil && !errors.Is(err, context.Canceled) {
+		log.Fatal(err)
+	}
+}

@@ -1,0 +1,176 @@
+// The conformance suite's driver for the Go SDK. It prints one line for each event.
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"google.golang.org/genproto/googleapis/rpc/code"
+
+	"headwater.dev/sdk/headwater"
+)
+
+const (
+	sendInterval   = 20 * time.Millisecond
+	outstandingMax = 500
+)
+
+var errUsage = errors.New("usage: driver produce TOPIC PREFIX | consume GROUP TOPIC | " +
+	"read TOPIC offset PARTITION OFFSET | read TOPIC time UNIX_MS | topics NAME")
+
+func main() {
+	if err := run(os.Args[1:]); err != nil {
+		if _, isPrinted := errors.AsType[printedError](err); !isPrinted {
+			printError(err)
+		}
+		log.Fatal(err)
+	}
+}
+
+func run(args []string) (err error) {
+	client, err := headwater.NewClient(&headwater.Config{RequestTimeout: 5 * time.Second})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, client.Close()) }()
+	switch {
+	case len(args) == 3 && args[0] == "produce":
+		return produce(client, args[1], args[2])
+	case len(args) == 3 && args[0] == "consume":
+		return consume(client, args[1], args[2])
+	case len(args) == 5 && args[0] == "read" && args[2] == "offset":
+		options := headwater.ReadOptions{Partition: new(int32(number(args[3]))), Start: headwater.AtOffset(number(args[4]))}
+		return read(client, args[1], options)
+	case len(args) == 4 && args[0] == "read" && args[2] == "time":
+		return read(client, args[1], headwater.ReadOptions{Start: headwater.AtTime(time.UnixMilli(number(args[3])))})
+	case len(args) == 2 && args[0] == "topics":
+		return topics(client, args[1])
+	}
+	return errUsage
+}
+
+func produce(client *headwater.Client, topic, prefix string) (failure error) {
+	sending, stop := untilEndOfInput()
+	defer stop()
+	producer := client.Producer(topic, nil)
+	// One more future is being awaited, and one is waiting to enter the channel.
+	futures := make(chan *headwater.Future, outstandingMax-2)
+	go func() {
+		defer close(futures)
+		ticks := time.Tick(sendInterval)
+		for n := 0; sending.Err() == nil; n++ {
+			record := headwater.Record{Key: fmt.Appendf(nil, "k%d", n%32), Value: fmt.Appendf(nil, "%s-%d", prefix, n)}
+			futures <- producer.Send(context.Background(), record)
+			<-ticks
+		}
+	}()
+	n := 0
+	for future := range futures {
+		if stored, err := future.Wait(context.Background()); err == nil {
+			fmt.Printf("ack %s-%d %d %d\n", prefix, n, stored.Partition, stored.Offset)
+		} else if failure == nil {
+			stop()
+			printError(err)
+			failure = printedError{err}
+		}
+		n++
+	}
+	return failure
+}
+
+func consume(client *headwater.Client, name, topic string) error {
+	ctx, stop := untilEndOfInput()
+	defer stop()
+	group := client.Group(name, []string{topic}, &headwater.GroupOptions{ProcessingTimeout: 20 * time.Second})
+	for batch, err := range group.Batches(ctx) {
+		if err != nil && !errors.Is(err, context.Canceled) {
+			return err
+		}
+		for _, record := range batch {
+			printRecord(record)
+		}
+	}
+	return group.Close()
+}
+
+func read(client *headwater.Client, topic string, options headwater.ReadOptions) error {
+	for record, err := range client.Read(context.Background(), topic, &options) {
+		if err != nil {
+			return err
+		}
+		printRecord(record)
+	}
+	return nil
+}
+
+func topics(client *headwater.Client, name string) error {
+	ctx := context.Background()
+	topic, err := client.CreateTopic(ctx, name, &headwater.TopicOptions{Partitions: 2})
+	if err != nil {
+		return err
+	}
+	fmt.Println("created", topic.Partitions)
+	if topic, err = client.AddPartitions(ctx, name, 3); err != nil {
+		return err
+	}
+	fmt.Println("grown", topic.Partitions)
+	if topic, err = client.GetTopic(ctx, name); err != nil {
+		return err
+	}
+	fmt.Println("found", topic.Partitions)
+	listed, err := client.ListTopics(ctx)
+	if err != nil {
+		return err
+	}
+	if !slices.ContainsFunc(listed, func(other *headwater.Topic) bool { return other.Name == topic.Name }) {
+		return fmt.Errorf("the list lacks %s", topic.Name)
+	}
+	fmt.Println("listed")
+	if err := client.DeleteTopic(ctx, name); err != nil {
+		return err
+	}
+	fmt.Println("deleted")
+	return nil
+}
+
+func untilEndOfInput() (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		defer cancel()
+		if _, err := io.Copy(io.Discard, os.Stdin); err != nil {
+			log.Print(err)
+		}
+	}()
+	return ctx, cancel
+}
+
+func number(argument string) int64 {
+	parsed, err := strconv.ParseInt(argument, 10, 64)
+	if err != nil {
+		log.Fatal(errors.Join(err, errUsage))
+	}
+	return parsed
+}
+
+func printRecord(record headwater.Record) {
+	fmt.Printf("record %s %d %d\n", record.Value, record.Partition, record.Offset)
+}
+
+// printedError marks a failure whose line is already on stdout.
+type printedError struct{ error }
+
+func printError(err error) {
+	name := code.Code_UNKNOWN.String()
+	if failure, ok := errors.AsType[*headwater.Error](err); ok {
+		name = cmp.Or(failure.Reason, code.Code(failure.Code).String())
+	}
+	fmt.Println("error", name)
+}

@@ -1,0 +1,195 @@
+package headwater
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+	"google.golang.org/grpc/test/bufconn"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	v1 "headwater.dev/sdk/gen/headwater/v1"
+)
+
+const (
+	firstBroker  = "127.0.0.1:1"
+	secondBroker = "127.0.0.1:2"
+	downBroker   = "127.0.0.1:3"
+)
+
+// fakeCluster serves all addresses in memory. The test receives each call, and decides its result.
+type fakeCluster struct {
+	*testing.T
+	client *Client
+	calls  chan *fakeCall
+
+	mu     sync.Mutex
+	dialed []string
+	logged strings.Builder
+}
+
+type fakeCall struct {
+	method  string
+	headers metadata.MD
+	body    []byte
+	result  chan any // a message or an error
+}
+
+// withCluster runs the test on a virtual clock, which advances only while all goroutines wait.
+func withCluster(t *testing.T, config Config, test func(*fakeCluster), options ...grpc.ServerOption) {
+	clearEnvironment(t)
+	synctest.Test(t, func(t *testing.T) {
+		f := &fakeCluster{T: t, calls: make(chan *fakeCall)}
+		listener := bufconn.Listen(1 << 20)
+		server := grpc.NewServer(append(options, grpc.UnknownServiceHandler(f.serve))...)
+		go server.Serve(listener)
+
+		if config.Endpoint == "" {
+			config.Endpoint = firstBroker + "," + secondBroker
+		}
+		config.Logger = slog.New(slog.NewTextHandler(f, nil))
+		f.client = must(NewClient(&config))
+		dial := func(ctx context.Context, address string) (net.Conn, error) {
+			f.mu.Lock()
+			f.dialed = append(f.dialed, address)
+			f.mu.Unlock()
+			if address == downBroker {
+				return nil, fmt.Errorf("%s is down", address)
+			}
+			return listener.DialContext(ctx)
+		}
+		f.client.caller.pool.options = append(f.client.caller.pool.options, grpc.WithContextDialer(dial))
+		defer server.Stop()
+		defer f.client.caller.pool.close()
+		test(f)
+	})
+}
+
+func (f *fakeCluster) serve(_ any, stream grpc.ServerStream) error {
+	var request emptypb.Empty
+	if err := stream.RecvMsg(&request); err != nil {
+		return err
+	}
+	call := &fakeCall{body: request.ProtoReflect().GetUnknown(), result: make(chan any, 1)}
+	call.method, _ = grpc.MethodFromServerStream(stream)
+	call.headers, _ = metadata.FromIncomingContext(stream.Context())
+	for calls := f.calls; ; calls = nil {
+		select {
+		case calls <- call:
+		case result := <-call.result:
+			if err, ok := result.(error); ok {
+				return err
+			}
+			return stream.SendMsg(result)
+		case <-stream.Context().Done():
+			return stream.Context().Err()
+		}
+	}
+}
+
+func (f *fakeCluster) Write(line []byte) (int, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.logged.Write(line)
+}
+
+func (f *fakeCluster) log() string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.logged.String()
+}
+
+func (f *fakeCluster) addresses() []string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.Clone(f.dialed)
+}
+
+// receive decodes the next call, which must belong to the request's method.
+func (f *fakeCluster) receive(request proto.Message) *fakeCall {
+	f.Helper()
+	method := "/" + strings.TrimSuffix(string(request.ProtoReflect().Descriptor().Name()), "Request")
+	select {
+	case call := <-f.calls:
+		if err := proto.Unmarshal(call.body, request); err != nil || !strings.HasSuffix(call.method, method) {
+			f.Fatalf("received %s, expected %s: %v", call.method, method, err)
+		}
+		return call
+	case <-time.After(time.Hour):
+		f.Fatalf("received no call of %s", method)
+		return nil
+	}
+}
+
+// respond completes the next call, and returns its request.
+func respond[R any, P interface {
+	*R
+	proto.Message
+}](f *fakeCluster, result any) P {
+	f.Helper()
+	request := P(new(R))
+	f.receive(request).result <- result
+	return request
+}
+
+func (f *fakeCluster) getTopic() <-chan error {
+	return start(func() error {
+		_, err := f.client.GetTopic(f.Context(), "orders")
+		return err
+	})
+}
+
+func topicResponse(partitions int32) *v1.GetTopicResponse {
+	return &v1.GetTopicResponse{Topic: &Topic{Name: "default/orders", TopicId: "id", Partitions: partitions}}
+}
+
+func rejection(code codes.Code, reason string) error {
+	info := &errdetails.ErrorInfo{Domain: "headwater.dev", Reason: reason, Metadata: map[string]string{"limit": "3"}}
+	return must(status.New(code, "rejected").WithDetails(info)).Err()
+}
+
+func withRetryInfo(err error, delay time.Duration) error {
+	return must(status.Convert(err).WithDetails(&errdetails.RetryInfo{RetryDelay: durationpb.New(delay)})).Err()
+}
+
+func start[T any](task func() T) <-chan T {
+	result := make(chan T, 1)
+	go func() { result <- task() }()
+	return result
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func equal[T any](t testing.TB, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Fatalf("got %+v, want %+v", got, want)
+	}
+}
+
+func contains(t testing.TB, got any, part string) {
+	t.Helper()
+	if !strings.Contains(fmt.Sprint(got), part) {
+		t.Fatalf("%q lacks %q", fmt.Sprint(got), part)
+	}
+}

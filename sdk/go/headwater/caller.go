@@ -1,0 +1,151 @@
+package headwater
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/peer"
+)
+
+const (
+	backoffMin      = 50 * time.Millisecond
+	backoffMax      = time.Second
+	warningInterval = 5 * time.Second
+)
+
+// caller is the [grpc.ClientConnInterface] of all stubs. It adds logins, deadlines and retries.
+// Copies share their connections.
+type caller struct {
+	pool           *pool
+	credentials    *Credentials
+	clientID       string
+	requestTimeout time.Duration
+	retryTimeout   time.Duration
+	log            *warningLog
+	// If set, this can turn a response into the failure of its attempt.
+	inspect func(response any) *Error
+}
+
+func newCaller(pool *pool, config Config) caller {
+	return caller{
+		pool:           pool,
+		credentials:    config.Credentials,
+		clientID:       config.ClientID,
+		requestTimeout: config.RequestTimeout,
+		retryTimeout:   config.RetryTimeout,
+		log:            &warningLog{logger: config.Logger},
+	}
+}
+
+// Invoke repeats the identical request until it succeeds, fails for good, or the retry timeout passes.
+func (c caller) Invoke(ctx context.Context, method string, request, response any, _ ...grpc.CallOption) error {
+	deadline := time.Now().Add(c.retryTimeout)
+	wasReceived := false
+	for backoff := 2 * backoffMin; ; backoff = min(2*backoff, backoffMax) {
+		authorization, err := c.authorization(ctx, false)
+		if err != nil {
+			return err
+		}
+		conn, err := c.pool.get()
+		if err != nil {
+			return err
+		}
+		var broker peer.Peer
+		failure := c.attempt(c.withHeaders(ctx, authorization), conn, method, request, response, &broker)
+		if failure == nil {
+			return nil
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		failure.isRepeat = wasReceived
+		wasReceived = wasReceived || broker.Addr != nil
+
+		if failure.retriable {
+			c.pool.failOver(conn, failure.Reason == "" || failure.Code == codes.DeadlineExceeded)
+		} else if failure.Code != codes.Unauthenticated || !c.hasNewCredentials(ctx, authorization) {
+			return failure
+		}
+		delay := max(backoff/2+rand.N(backoff/2), failure.retryDelay)
+		if delay > time.Until(deadline) {
+			return failure
+		}
+		c.log.warn("headwater: retrying", "method", method, "address", c.pool.addresses[conn.index], "error", failure)
+		select {
+		case <-time.After(delay):
+		case <-c.pool.closed:
+			return ErrClosed
+		case <-ctx.Done():
+			return fmt.Errorf("%w; the last attempt failed: %w", ctx.Err(), failure)
+		}
+	}
+}
+
+// NewStream completes the interface. The SDK makes only unary calls.
+func (caller) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.CallOption) (grpc.ClientStream, error) {
+	return nil, errors.ErrUnsupported
+}
+
+// attempt sets broker only if the request was sent.
+func (c caller) attempt(ctx context.Context, conn connection, method string, request, response any, broker *peer.Peer) *Error {
+	timeout := c.requestTimeout
+	if waiting, ok := request.(interface{ GetMaxWaitMs() int32 }); ok {
+		timeout += time.Duration(waiting.GetMaxWaitMs()) * time.Millisecond
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if err := conn.Invoke(ctx, method, request, response, grpc.Peer(broker)); err != nil {
+		return statusError(err)
+	}
+	if c.inspect != nil {
+		return c.inspect(response)
+	}
+	return nil
+}
+
+// withHeaders replaces the context's metadata, which is meant for the application's own services.
+func (c caller) withHeaders(ctx context.Context, authorization string) context.Context {
+	headers := metadata.Pairs("headwater-client-id", c.clientID, "headwater-client-version", Version)
+	if authorization != "" {
+		headers.Set("authorization", authorization)
+	}
+	return metadata.NewOutgoingContext(ctx, headers)
+}
+
+func (c caller) authorization(ctx context.Context, reread bool) (string, error) {
+	if c.credentials == nil {
+		return "", nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.requestTimeout)
+	defer cancel()
+	return c.credentials.header(ctx, reread)
+}
+
+func (c caller) hasNewCredentials(ctx context.Context, rejected string) bool {
+	current, err := c.authorization(ctx, true)
+	return err == nil && current != rejected
+}
+
+// warningLog drops the warnings that follow another within warningInterval.
+type warningLog struct {
+	logger   *slog.Logger
+	mu       sync.Mutex
+	loggedAt time.Time
+}
+
+func (l *warningLog) warn(message string, attributes ...any) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if time.Since(l.loggedAt) >= warningInterval {
+		l.loggedAt = time.Now()
+		l.logger.Warn(message, attributes...)
+	}
+}

@@ -1,0 +1,93 @@
+// Package headwater is the Go client for Headwater. It produces records, consumes them with or
+// without a group, and manages topics. Calls are retried across brokers, and a retry neither
+// duplicates nor skips a record.
+package headwater
+
+import (
+	"errors"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// Version is the version of this package, which brokers receive with each call.
+const Version = "0.2.0"
+
+// Client is a connection to a cluster. It is safe for concurrent use.
+type Client struct {
+	caller    caller
+	namespace string
+	producers closerSet
+	groups    closerSet
+}
+
+// NewClient validates the configuration, which may be nil. The first call connects.
+func NewClient(config *Config) (*Client, error) {
+	resolved, err := resolveConfig(valueOrZero(config))
+	if err != nil {
+		return nil, err
+	}
+	pool, err := newPool(resolved)
+	if err != nil {
+		return nil, err
+	}
+	return &Client{caller: newCaller(pool, resolved), namespace: resolved.Namespace}, nil
+}
+
+// Close closes the client's producers, then its groups, then its connections. It returns the errors
+// of [Producer.Close] and [Group.Close].
+func (c *Client) Close() error {
+	defer c.caller.pool.close()
+	return errors.Join(c.producers.closeAll(), c.groups.closeAll())
+}
+
+func (c *Client) qualify(topic string) string {
+	if c.namespace == "" || strings.Contains(topic, "/") {
+		return topic
+	}
+	return c.namespace + "/" + topic
+}
+
+type closerSet struct {
+	mu   sync.Mutex
+	open map[io.Closer]struct{}
+}
+
+func (s *closerSet) add(closer io.Closer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.open == nil {
+		s.open = map[io.Closer]struct{}{}
+	}
+	s.open[closer] = struct{}{}
+}
+
+func (s *closerSet) remove(closer io.Closer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.open, closer)
+}
+
+// closeAll works concurrently, so that the timeouts of an unreachable cluster do not add up.
+func (s *closerSet) closeAll() error {
+	s.mu.Lock()
+	closers := slices.Collect(maps.Keys(s.open))
+	s.mu.Unlock()
+
+	errs := make([]error, len(closers))
+	var closing sync.WaitGroup
+	for i, closer := range closers {
+		closing.Go(func() { errs[i] = closer.Close() })
+	}
+	closing.Wait()
+	return errors.Join(errs...)
+}
+
+func valueOrZero[T any](pointer *T) (value T) {
+	if pointer != nil {
+		value = *pointer
+	}
+	return value
+}

@@ -1,0 +1,84 @@
+package headwater
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	v1 "headwater.dev/sdk/gen/headwater/v1"
+)
+
+// ErrClosed is the result of using a closed client, producer or group.
+var ErrClosed = errors.New("headwater: the client, producer or group is closed")
+
+// Error is the failure of a call or of one partition. It may be wrapped, so use [errors.As].
+type Error struct {
+	// Code is the gRPC status code.
+	Code codes.Code
+	// Reason is a stable identifier, such as TOPIC_NOT_FOUND. It is empty for a transport failure.
+	Reason string
+	// Message describes the failure, with the limit and the remedy where they apply.
+	Message string
+	// Metadata holds named details, such as the valid range of offsets.
+	Metadata map[string]string
+
+	retriable  bool
+	retryDelay time.Duration
+	// An earlier attempt reached a broker, and may have taken effect.
+	isRepeat bool
+}
+
+// Error returns the reason, or else the code, and the message.
+func (e *Error) Error() string {
+	return fmt.Sprintf("%s: %s", cmp.Or(e.Reason, e.Code.String()), e.Message)
+}
+
+// Reason returns the reason of the [Error] in err's tree, or the empty string.
+func Reason(err error) string {
+	if failure, ok := errors.AsType[*Error](err); ok {
+		return failure.Reason
+	}
+	return ""
+}
+
+func isRepeat(err error) bool {
+	failure, ok := errors.AsType[*Error](err)
+	return ok && failure.isRepeat
+}
+
+func statusError(err error) *Error {
+	received := status.Convert(err)
+	failure := &Error{Code: received.Code(), Message: received.Message()}
+	for _, detail := range received.Details() {
+		switch detail := detail.(type) {
+		case *errdetails.ErrorInfo:
+			if detail.Domain == "headwater.dev" {
+				failure.Reason, failure.Metadata = detail.Reason, detail.Metadata
+			}
+		case *errdetails.RetryInfo:
+			failure.retriable, failure.retryDelay = true, detail.RetryDelay.AsDuration()
+		}
+	}
+	switch failure.Code {
+	case codes.Unavailable, codes.DeadlineExceeded:
+		failure.retriable = true
+	case codes.Canceled, codes.Internal, codes.Unknown:
+		failure.retriable = failure.retriable || failure.Reason == ""
+	}
+	return failure
+}
+
+func entryError(entry *v1.Error) *Error {
+	return &Error{
+		Code:      codes.Code(entry.Code),
+		Reason:    entry.Reason,
+		Message:   entry.Message,
+		Metadata:  entry.Metadata,
+		retriable: entry.Retriable,
+	}
+}

@@ -1,0 +1,146 @@
+package headwater
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"os"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/keepalive"
+)
+
+const responseBytesMax = 128 << 20
+
+// pool holds at most one connection for each address, and selects the address that all calls use.
+type pool struct {
+	addresses []string
+	options   []grpc.DialOption
+	loadTLS   func() (*tls.Config, error) // nil for plain text
+	closed    chan struct{}
+
+	mu       sync.Mutex
+	security credentials.TransportCredentials
+	current  int
+	conns    []*grpc.ClientConn
+}
+
+type connection struct {
+	*grpc.ClientConn
+	index int
+}
+
+func newPool(config Config) (*pool, error) {
+	addresses, useTLS, err := parseEndpoint(config)
+	if err != nil {
+		return nil, err
+	}
+	reconnect := backoff.Config{BaseDelay: backoffMin, Multiplier: 2, MaxDelay: backoffMax}
+	p := &pool{
+		addresses: addresses,
+		options: []grpc.DialOption{
+			grpc.WithDisableServiceConfig(),
+			grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: config.RequestTimeout}),
+			// Detects a frozen broker even if the callers' contexts end before their attempts time out.
+			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 15 * time.Second, Timeout: 5 * time.Second}),
+			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(responseBytesMax)),
+		},
+		closed:   make(chan struct{}),
+		security: insecure.NewCredentials(),
+		conns:    make([]*grpc.ClientConn, len(addresses)),
+	}
+	if config.ClientKeyFile != "" && config.ClientCertFile == "" {
+		return nil, fmt.Errorf("headwater: the client key %s needs a client certificate", config.ClientKeyFile)
+	}
+	if useTLS {
+		p.loadTLS = func() (*tls.Config, error) { return loadTLS(config) }
+	}
+	return p, p.reloadTLS()
+}
+
+func (p *pool) get() (connection, error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.conns == nil {
+		return connection{}, ErrClosed
+	}
+	if p.conns[p.current] == nil {
+		// Files that are being replaced keep their earlier contents.
+		_ = p.reloadTLS()
+		options := append([]grpc.DialOption{grpc.WithTransportCredentials(p.security)}, p.options...)
+		conn, err := grpc.NewClient("dns:///"+p.addresses[p.current], options...)
+		if err != nil {
+			return connection{}, fmt.Errorf("headwater: %w", err)
+		}
+		p.conns[p.current] = conn
+	}
+	return connection{p.conns[p.current], p.current}, nil
+}
+
+// failOver selects the next address, unless a concurrent call has done so. Dropping the connection
+// also interrupts its other calls, which then retry.
+func (p *pool) failOver(failed connection, drop bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	isOpen := p.conns != nil && p.conns[failed.index] == failed.ClientConn
+	if isOpen && p.current == failed.index {
+		p.current = (p.current + 1) % len(p.addresses)
+	}
+	if isOpen && drop {
+		p.conns[failed.index] = nil
+		// In the background, because closing waits for a frozen broker to read the GOAWAY frame.
+		go failed.Close()
+	}
+}
+
+func (p *pool) close() {
+	p.mu.Lock()
+	conns := p.conns
+	p.conns = nil
+	p.mu.Unlock()
+	if conns != nil {
+		close(p.closed)
+	}
+	for _, conn := range conns {
+		if conn != nil {
+			conn.Close()
+		}
+	}
+}
+
+func (p *pool) reloadTLS() error {
+	if p.loadTLS == nil {
+		return nil
+	}
+	config, err := p.loadTLS()
+	if err == nil {
+		p.security = credentials.NewTLS(config)
+	}
+	return err
+}
+
+func loadTLS(config Config) (*tls.Config, error) {
+	var loaded tls.Config
+	if config.CAFile != "" {
+		pem, err := os.ReadFile(config.CAFile)
+		if err != nil {
+			return nil, fmt.Errorf("headwater: CA file: %w", err)
+		}
+		if loaded.RootCAs = x509.NewCertPool(); !loaded.RootCAs.AppendCertsFromPEM(pem) {
+			return nil, fmt.Errorf("headwater: the CA file %s holds no PEM certificate", config.CAFile)
+		}
+	}
+	if config.ClientCertFile != "" {
+		certificate, err := tls.LoadX509KeyPair(config.ClientCertFile, config.ClientKeyFile)
+		if err != nil {
+			return nil, fmt.Errorf("headwater: client certificate %s: %w", config.ClientCertFile, err)
+		}
+		loaded.Certificates = []tls.Certificate{certificate}
+	}
+	return &loaded, nil
+}

@@ -1,0 +1,68 @@
+package headwater
+
+import (
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	v1 "headwater.dev/sdk/gen/headwater/v1"
+)
+
+func (f *fakeCluster) createTopic() <-chan error {
+	return start(func() error {
+		_, err := f.client.CreateTopic(f.Context(), "orders", &TopicOptions{Partitions: 2})
+		return err
+	})
+}
+
+func TestAfterALostResponseOnlyAMatchingTopicCountsAsCreated(t *testing.T) {
+	for partitions, reason := range map[int32]string{2: "", 3: "TOPIC_EXISTS"} {
+		withCluster(t, Config{}, func(f *fakeCluster) {
+			result := f.createTopic()
+			f.receive(&v1.CreateTopicRequest{})
+			respond[v1.CreateTopicRequest](f, rejection(codes.AlreadyExists, "TOPIC_EXISTS"))
+			respond[v1.GetTopicRequest](f, topicResponse(partitions))
+			equal(f, Reason(<-result), reason)
+		})
+	}
+}
+
+func TestAFailedConnectionDoesNotHideAnExistingTopic(t *testing.T) {
+	withCluster(t, Config{Endpoint: downBroker + "," + firstBroker}, func(f *fakeCluster) {
+		result, began := f.createTopic(), time.Now()
+		respond[v1.CreateTopicRequest](f, rejection(codes.AlreadyExists, "TOPIC_EXISTS"))
+		equal(f, Reason(<-result), "TOPIC_EXISTS")
+		equal(f, time.Since(began) < backoffMax, true)
+	})
+}
+
+func TestARepeatedDeletionPinsTheTopicAndSucceeds(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		result := start(func() error { return f.client.DeleteTopic(f.Context(), "orders") })
+		respond[v1.GetTopicRequest](f, topicResponse(1))
+		f.receive(&v1.DeleteTopicRequest{})
+		equal(f, respond[v1.DeleteTopicRequest](f, rejection(codes.NotFound, "TOPIC_NOT_FOUND")).TopicId, "id")
+		equal(f, <-result, nil)
+	})
+}
+
+func TestListingReadsAllPages(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		result := start(func() []*Topic { return must(f.client.ListTopics(f.Context())) })
+		respond[v1.ListTopicsRequest](f, &v1.ListTopicsResponse{Topics: []*Topic{{}}, NextPageToken: "next"})
+		equal(f, respond[v1.ListTopicsRequest](f, &v1.ListTopicsResponse{Topics: []*Topic{{}}}).PageToken, "next")
+		equal(f, len(<-result), 2)
+	})
+}
+
+func TestAnUpdateNamesTheChangedAndTheResetSettings(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		result := start(func() *Topic {
+			return must(f.client.UpdateTopic(f.Context(), "orders", &TopicConfig{Tiering: new(false)}, "retention_ms"))
+		})
+		request := respond[v1.UpdateTopicRequest](f, &v1.UpdateTopicResponse{Topic: &Topic{Revision: 2}})
+		equal(f, request.UpdateMask.Paths, []string{"config.tiering", "config.retention_ms"})
+		equal(f, (<-result).Revision, 2)
+	})
+}
