@@ -1,0 +1,125 @@
+import type { Connection } from "./connection.js";
+import { fromEntry, integer } from "./errors.js";
+import { ConsumerServiceService, FetchRequest, type FetchResponse } from "./gen/headwater/v1/consumer_service.js";
+import { ListOffsetsRequest, type Topic, TopicServiceService } from "./gen/headwater/v1/topic_service.js";
+import { Isolation, type Position } from "./gen/headwater/v1/types.js";
+import { type ConsumerRecord, fromWire, type Start, toPosition } from "./records.js";
+
+const WAIT_MS = 5000;
+const TOPIC_REFRESH_MS = 5000;
+
+export interface ReadOptions {
+  /** A bigint is an offset, and applies to every partition that is read. Default: `"earliest"`. */
+  start?: Start | bigint;
+  /** Default: all partitions. */
+  partition?: number;
+  /** Waits for new records and new partitions, instead of ending at the current end. */
+  follow?: boolean;
+  /** The approximate size limit of a batch. Default: 1 MiB. */
+  maxBytes?: number;
+  /** Default: `Isolation.COMMITTED`. */
+  isolation?: Isolation;
+  /** Ends the iteration, also while it waits. */
+  signal?: AbortSignal;
+}
+
+/** Reads a topic without a group. */
+export class Reader {
+  readonly #connection: Connection;
+  readonly #name: string;
+  readonly #options: ReadOptions;
+  /** The partitions that are not read to their end, starting with the one that has waited longest for records. */
+  readonly #partitions = new Map<number, { position: Position; end?: bigint }>();
+
+  constructor(connection: Connection, topic: string, options: ReadOptions) {
+    this.#connection = connection;
+    this.#name = connection.qualify(topic);
+    this.#options = options;
+    integer("partition", options.partition, 0);
+    integer("maxBytes", options.maxBytes, 1);
+  }
+
+  async *batches(): AsyncGenerator<ConsumerRecord[], void> {
+    const { follow, partition, signal } = this.#options;
+    try {
+      const topic = await this.#getTopic();
+      await this.#resolveStart(partition === undefined ? [...Array(topic.partitions).keys()] : [partition]);
+      let refreshedAt = performance.now();
+      while (this.#partitions.size > 0) {
+        const batch = this.#advance(await this.#fetch(topic.topicId));
+        if (batch.length > 0) yield batch;
+        if (follow && partition === undefined && performance.now() - refreshedAt >= TOPIC_REFRESH_MS) {
+          const { partitions } = await this.#getTopic();
+          while (this.#partitions.size < partitions) {
+            this.#partitions.set(this.#partitions.size, { position: toPosition("earliest") });
+          }
+          refreshedAt = performance.now();
+        }
+      }
+    } catch (error) {
+      if (!signal?.aborted) throw error;
+    }
+  }
+
+  async #getTopic(): Promise<Topic> {
+    const { signal } = this.#options;
+    const { topic } = await this.#connection.call(TopicServiceService.getTopic, { name: this.#name }, { signal });
+    return topic as Topic;
+  }
+
+  async #resolveStart(indexes: number[]): Promise<void> {
+    const { start, follow, isolation, signal } = this.#options;
+    const partitions = indexes.map((partition) => ({ partition, position: toPosition(start) }));
+    const request = ListOffsetsRequest.create({ topic: this.#name, partitions, isolation });
+    const { offsets, stableEnds } = await this.#connection.call(TopicServiceService.listOffsets, request, {
+      signal,
+      validate(response) {
+        for (const { error } of response.offsets) if (error) throw fromEntry(error);
+      },
+    });
+    offsets.forEach(({ partition, offset, highWatermark }, index) => {
+      const end = isolation === Isolation.UNCOMMITTED ? highWatermark : (stableEnds[index] ?? highWatermark);
+      if (follow) this.#partitions.set(partition, { position: { offset } });
+      else if (offset < end) this.#partitions.set(partition, { position: { offset }, end });
+    });
+  }
+
+  #fetch(topicId: string): Promise<FetchResponse> {
+    const { maxBytes, isolation, signal } = this.#options;
+    const topic = this.#name;
+    const partitions = [...this.#partitions].map(([partition, { position }]) => ({
+      topic,
+      topicId,
+      partition,
+      position,
+    }));
+    const request = FetchRequest.create({ partitions, maxWaitMs: WAIT_MS, minBytes: 1, maxBytes, isolation });
+    return this.#connection.call(ConsumerServiceService.fetch, request, {
+      signal,
+      waitMs: WAIT_MS,
+      validate({ partitions }) {
+        const errors = partitions.flatMap(({ error }) => error ?? []);
+        // An unavailable partition delays the request only if the others have no records.
+        const hasRecords = partitions.some(({ records }) => records.length > 0);
+        const failure = errors.find(({ retriable }) => !retriable) ?? (hasRecords ? undefined : errors[0]);
+        if (failure) throw fromEntry(failure);
+      },
+    });
+  }
+
+  #advance({ partitions }: FetchResponse): ConsumerRecord[] {
+    return partitions.flatMap((data) => {
+      if (data.error) {
+        this.#connection.warn("retry", `retrying partition ${data.partition} of ${this.#name}: ${data.error.message}`);
+        return [];
+      }
+      const end = this.#partitions.get(data.partition)?.end;
+      const isComplete = end !== undefined && data.nextOffset >= end;
+      // The broker fills a response in request order, so a partition with records moves to the back.
+      if (isComplete || data.records.length > 0) this.#partitions.delete(data.partition);
+      if (isComplete) return fromWire(data).filter(({ offset }) => offset < end);
+      this.#partitions.set(data.partition, { position: { offset: data.nextOffset }, end });
+      return fromWire(data);
+    });
+  }
+}
