@@ -1,0 +1,83 @@
+"""The conformance driver for the blocking client."""
+
+import itertools
+import sys
+import threading
+from concurrent.futures import Future
+from functools import partial
+
+import events
+import headwater
+
+
+def produce(client: headwater.Client, topic: str, prefix: str) -> None:
+    ended, capacity = threading.Event(), threading.Semaphore(events.OUTSTANDING_MAX)
+    events.on_end_of_input(ended.set)
+
+    def report(value: str, future: Future[headwater.RecordMetadata]) -> None:
+        try:
+            events.emit("ack", value, *future.result())
+        except headwater.Error as error:
+            events.emit_error(error)
+            ended.set()
+        capacity.release()
+
+    producer = client.producer(topic)
+    for number in itertools.count():
+        capacity.acquire()
+        if ended.wait(events.SEND_INTERVAL):
+            break
+        value = f"{prefix}-{number}"
+        producer.send(value, key=f"k{number % 32}").add_done_callback(partial(report, value))
+
+
+def consume(client: headwater.Client, group: str, topic: str) -> None:
+    consumer = client.group(group, topic, processing_timeout=events.PROCESSING_TIMEOUT)
+    events.on_end_of_input(consumer.stop)
+    for batch in consumer:
+        for record in batch:
+            events.emit_record(record)
+
+
+def manage_topic(topics: headwater.Topics, name: str) -> None:
+    events.emit("created", topics.create(name, partitions=2).partitions)
+    events.emit("grown", topics.add_partitions(name, total=3).partitions)
+    found = topics.get(name)
+    events.emit("found", found.partitions)
+    if any(topic.name == found.name for topic in topics.list()):
+        events.emit("listed")
+    topics.delete(name)
+    events.emit("deleted")
+
+
+def run(client: headwater.Client) -> None:
+    match sys.argv[1:]:
+        case ["produce", topic, prefix]:
+            produce(client, topic, prefix)
+        case ["consume", group, topic]:
+            consume(client, group, topic)
+        case ["read", topic, "offset", partition, offset]:
+            for record in client.read(topic, partition=int(partition), start=int(offset)):
+                events.emit_record(record)
+        case ["read", topic, "time", unix_ms]:
+            for record in client.read(topic, start=events.parse_time(unix_ms)):
+                events.emit_record(record)
+        case ["topics", name]:
+            manage_topic(client.topics, name)
+        case _:
+            sys.exit("usage: driver [--asyncio] (produce | consume | read | topics) ARGUMENT...")
+
+
+def main() -> None:
+    try:
+        with headwater.Client(request_timeout=events.REQUEST_TIMEOUT) as client:
+            try:
+                run(client)
+            except headwater.Error as error:  # Closing can take long, and fail for another reason.
+                events.emit_error(error)
+    except headwater.Error as error:
+        events.emit_error(error)
+
+
+main()
+sys.exit(int(events.has_failed()))

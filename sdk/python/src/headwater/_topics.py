@@ -1,0 +1,136 @@
+"""Topic administration."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any, Literal, TypeAlias
+
+from headwater._errors import Error, invalid_setting
+from headwater._records import enum_choices, enum_name
+from headwater._transport import Transport
+from headwater.v1 import topic_service_pb2 as pb
+
+Setting: TypeAlias = int | bool | str
+
+_FIELDS = pb.TopicConfig.DESCRIPTOR.fields_by_name
+
+
+@dataclass(frozen=True)
+class Topic:
+    """A topic. `name` is `namespace/name`, and `settings` includes the defaults in effect."""
+
+    name: str
+    topic_id: str
+    partitions: int
+    replication_factor: int
+    settings: Mapping[str, Setting]
+
+
+class Topics:
+    """Manages topics. Settings are the fields of `headwater.v1.TopicConfig`, with enum values such as "compact"."""
+
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+        self._qualify = transport.config.qualify
+
+    async def create(
+        self,
+        /,
+        name: str,
+        *,
+        partitions: int | None = None,
+        replication_factor: int | None = None,
+        retention_ms: int | None = None,
+        retention_bytes: int | None = None,
+        cleanup_policy: Literal["delete", "compact", "compact_and_delete"] | None = None,
+        **settings: Setting | None,
+    ) -> Topic:
+        """Creates a topic. None selects the cluster's default.
+
+        After an attempt with an unknown outcome, an existing topic with the requested settings counts as created.
+        """
+        settings.update(retention_ms=retention_ms, retention_bytes=retention_bytes, cleanup_policy=cleanup_policy)
+        topic = pb.Topic(
+            name=self._qualify(name),
+            partitions=partitions,
+            replication_factor=replication_factor,
+            config=_encode_settings(settings),
+        )
+        try:
+            return _decode(
+                (await self._transport.call(pb.CreateTopicRequest(topic=topic), pb.CreateTopicResponse)).topic
+            )
+        except Error as error:
+            if error.reason == "TOPIC_EXISTS" and error.was_repeated:
+                existing = await self._get(name)
+                if (
+                    existing.config == topic.config
+                    and topic.partitions in (0, existing.partitions)
+                    and topic.replication_factor in (0, existing.replication_factor)
+                ):
+                    return _decode(existing)
+            raise
+
+    async def get(self, name: str) -> Topic:
+        """Returns a topic, or raises `TOPIC_NOT_FOUND`."""
+        return _decode(await self._get(name))
+
+    async def add_partitions(self, name: str, *, total: int) -> Topic:
+        """Raises the number of partitions to `total`, which changes the partition of most keys."""
+        return await self._update(pb.Topic(name=self._qualify(name), partitions=total), ["partitions"])
+
+    async def update(self, /, name: str, **settings: Setting | None) -> Topic:
+        """Changes the given settings. None resets one to its default."""
+        topic = pb.Topic(name=self._qualify(name), config=_encode_settings(settings))
+        return await self._update(topic, [f"config.{setting}" for setting in settings])
+
+    async def delete(self, name: str) -> None:
+        """Deletes a topic with all its records."""
+        # With the id, a repeated request cannot delete a newer topic of the same name.
+        topic = await self._get(name)
+        request = pb.DeleteTopicRequest(name=topic.name, topic_id=topic.topic_id)
+        try:
+            await self._transport.call(request, pb.DeleteTopicResponse)
+        except Error as error:
+            if not (error.was_repeated and error.reason in ("TOPIC_NOT_FOUND", "TOPIC_REPLACED")):
+                raise
+
+    async def _get(self, name: str) -> pb.Topic:
+        return (await self._transport.call(pb.GetTopicRequest(name=self._qualify(name)), pb.GetTopicResponse)).topic
+
+    async def _update(self, topic: pb.Topic, paths: list[str]) -> Topic:
+        request = pb.UpdateTopicRequest(topic=topic, update_mask={"paths": paths})
+        return _decode((await self._transport.call(request, pb.UpdateTopicResponse)).topic)
+
+    # Last, because it hides the built-in `list` from the annotations after it.
+    async def list(self) -> list[Topic]:
+        """Returns the topics of the client's namespace, or of all namespaces if it has none."""
+        request = pb.ListTopicsRequest(namespace=self._transport.config.namespace)
+        topics: list[Topic] = []
+        while True:
+            page = await self._transport.call(request, pb.ListTopicsResponse)
+            topics.extend(map(_decode, page.topics))
+            if not page.next_page_token:
+                return topics
+            request.page_token = page.next_page_token
+
+
+def _encode_settings(settings: Mapping[str, Setting | None]) -> pb.TopicConfig:
+    fields: dict[str, Any] = {}
+    for name, value in settings.items():
+        if name not in _FIELDS:
+            raise invalid_setting(f"a topic has no setting {name}; its settings are {', '.join(_FIELDS)}")
+        enum = _FIELDS[name].enum_type
+        fields[name] = (
+            enum_name(name, value, enum_choices(enum.values_by_name)) if enum and value is not None else value
+        )
+    return pb.TopicConfig(**fields)
+
+
+def _decode(topic: pb.Topic) -> Topic:
+    settings: dict[str, Setting] = {}
+    for field, value in topic.effective_config.ListFields():
+        settings[field.name] = value
+        if enum := field.enum_type:
+            names = {enum.values_by_name[name].number: it for it, name in enum_choices(enum.values_by_name).items()}
+            settings[field.name] = names.get(value, value)
+    return Topic(topic.name, topic.topic_id, topic.partitions, topic.replication_factor, settings)
