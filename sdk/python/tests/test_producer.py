@@ -122,7 +122,7 @@ def test_threads_share_a_small_queue_and_keep_their_order(client, broker, backgr
     values = []
     while len(values) < 100:
         batch = acknowledge(broker.expect("ProduceRecords"))
-        assert len(batch) <= 4
+        assert len(batch) <= 3
         values += batch
     assert all(future.result() for sender in senders for future in sender.result())
     assert sorted(values, key=lambda value: value[0]) == sorted(set(values))

@@ -21,7 +21,7 @@ from headwater.v1.producer_service_pb2 import ProduceRecordsRequest, ProduceReco
 _BATCH_HEADER_BYTES = 61
 _RECORDS_AND_HEADERS_MAX = 100_000
 # The memory of a queued record's message and future, beside its contents.
-_ENTRY_OVERHEAD_BYTES = 2048
+_ENTRY_OVERHEAD_BYTES = 2560
 
 
 class Entry(NamedTuple):

@@ -36,8 +36,8 @@ _CHANNEL_OPTIONS = (
 class _Connection:
     """A channel to one address.
 
-    It uses the futures of gRPC's threaded API. `grpc.aio` has one poller for the whole process, which the
-    blocking client's event loop would have to share with the application's.
+    It uses the futures of gRPC's threaded API, whose calls end with a status when the channel is closed. Those of
+    `grpc.aio` raise `CancelledError`, as if their callers had been cancelled.
     """
 
     def __init__(self, address: str, config: Config) -> None:
