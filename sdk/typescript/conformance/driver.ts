@@ -91,4 +91,6 @@ try {
 } catch (error) {
   fail(error);
 }
-process.stdin.destroy();
+await write("");
+// A TLS handshake with a frozen broker would keep the process alive.
+process.exit();
