@@ -1,10 +1,9 @@
-// Sends an order through Headwater's gRPC API, and reads all orders.
+// Sends an order through Headwater's gRPC API, and reads the orders as a consumer group.
 package main
 
 import (
 	"context"
 	"fmt"
-	"io"
 	"log"
 	"os"
 
@@ -12,24 +11,40 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 
-	v1 "example/order/headwater/v1"
+	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
+// gRPC repeats the identical request. The cursors make that safe.
+const retries = `{"methodConfig": [{"name": [{}], "timeout": "60s", "waitForReady": true, "retryPolicy": {
+	"maxAttempts": 5, "initialBackoff": "0.5s", "maxBackoff": "4s", "backoffMultiplier": 2,
+	"retryableStatusCodes": ["UNAVAILABLE"]}}]}`
+
 func main() {
-	address := append(os.Args, "localhost:7650")[1]
-	channel := must(grpc.NewClient(address, grpc.WithTransportCredentials(insecure.NewCredentials())))
-	order := fmt.Sprintf(`{"id":"%s","customer":"alice","product":"tea","quantity":1}`, uuid.New())
-	produce := &v1.ProduceRequest{Topic: "orders", Records: []*v1.Record{{Key: []byte("alice"), Value: []byte(order)}}}
-	for _, ack := range must(v1.NewProducerServiceClient(channel).Produce(context.Background(), produce)).Acks {
-		fmt.Printf("partition %d, offset %d %s\n", ack.Partition, ack.BaseOffset, ack.Error.GetMessage())
-	}
-	subscribe := &v1.SubscribeRequest{Subscriptions: []*v1.Subscription{{Topic: "orders"}}, UntilLatest: true}
-	answers := must(v1.NewConsumerServiceClient(channel).Subscribe(context.Background(), subscribe))
-	for answer, err := answers.Recv(); err != io.EOF; answer, err = answers.Recv() {
-		for _, stored := range must(answer, err).GetData().GetRecords() {
-			fmt.Printf("%d %d %s\n", stored.Partition, stored.Offset, stored.Value)
+	ctx, address := context.Background(), append(os.Args, "localhost:7650")[1]
+	plaintext := grpc.WithTransportCredentials(insecure.NewCredentials())
+	conn := must(grpc.NewClient(address, plaintext, grpc.WithDefaultServiceConfig(retries)))
+	defer conn.Close()
+
+	producer := v1.NewProducerServiceClient(conn)
+	cursor := must(producer.ProduceRecords(ctx, &v1.ProduceRecordsRequest{Topic: "orders"})).Cursor
+	order := fmt.Appendf(nil, `{"id":"%s","customer":"alice","product":"tea","quantity":1}`, uuid.New())
+	records := []*v1.Record{{Key: []byte("alice"), Value: order}}
+	must(producer.ProduceRecords(ctx, &v1.ProduceRecordsRequest{Topic: "orders", Cursor: cursor, Records: records}))
+
+	consumer := v1.NewConsumerServiceClient(conn)
+	poll := &v1.PollRequest{Group: "example-go", Topics: []string{"orders"}, MemberId: uuid.NewString(), MaxWaitMs: new(int32(1000))}
+	for previous := ""; !poll.Leave; {
+		response := must(consumer.Poll(ctx, poll))
+		for _, partition := range response.Partitions {
+			for _, record := range partition.Records {
+				fmt.Printf("%d %d %s\n", partition.Partition, record.Offset, record.Value)
+			}
 		}
+		// Sending the cursor commits these records. A new assignment can end a poll before it has read any.
+		assignment := fmt.Sprint(response.Assignment)
+		poll.Cursor, poll.Leave, previous = response.Cursor, len(response.Partitions) == 0 && assignment == previous, assignment
 	}
+	must(consumer.Poll(ctx, poll))
 }
 
 func must[T any](value T, err error) T {
