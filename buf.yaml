@@ -20,3 +20,6 @@ lint:
 breaking:
   use:
     - FILE
+  except:
+    # Released files have no `go_package`, so their users already set the package when they generate, which takes precedence.
+    - FILE_SAME_GO_PACKAGE
