@@ -104,7 +104,8 @@ pub(super) struct Cursors {
 
 impl Cursors {
     pub(super) fn add(&mut self, mut cursor: Cursor) {
-        cursor.is_queued = true;
+        // The task of a cursor that was paused or moved would wake its former id.
+        (cursor.wake_task, cursor.is_queued) = (None, true);
         self.ready.push_back(self.next_id);
         self.cursors.insert(self.next_id, cursor);
         self.next_id += 1;
@@ -285,7 +286,7 @@ impl CursorReader {
             return false;
         }
         if let Some(route) = broker.route_by_key(&self.principal, cursor.partition.key()) {
-            cursor.partition = route;
+            cursor.partition = route.with_isolation(self.isolation);
         }
         cursor
             .leader_lost_since

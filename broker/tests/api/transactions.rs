@@ -305,3 +305,52 @@ async fn a_deleted_topic_does_not_block_the_commit_and_markers_are_no_lag() {
     let partition = group.unwrap().into_inner().partitions.remove(0);
     assert_eq!((partition.high_watermark, partition.lag), (4, Some(0)));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stream_keeps_its_isolation_when_the_leader_changes() {
+    let mut brokers = cluster::start((0..3).map(|_| cluster::empty_dir()).collect()).await;
+    let harness = &mut brokers[0];
+    harness.create_replicated("t", 1, 3).await;
+    cluster::wait_for_partitions(harness, "t", |it| it.leader.is_some()).await;
+    let mut till = Till::start(harness, "till").await;
+    till.send(0, "before").await.unwrap();
+    let subscriptions = [message!(Subscription {
+        topic: "t",
+        start: earliest()
+    })];
+    let request = message!(SubscribeRequest {
+        subscriptions,
+        isolation: Uncommitted
+    });
+    let mut stream = harness
+        .consumer
+        .subscribe(request)
+        .await
+        .unwrap()
+        .into_inner();
+    let mut next_value = async || loop {
+        let message = stream.message().await.unwrap().unwrap().message;
+        if let Some(v1::subscribe_response::Message::Data(data)) = message {
+            return data.records[0].value.clone().unwrap();
+        }
+    };
+    assert_eq!(next_value().await, "before");
+
+    let image = harness.broker.image();
+    let name = harness.broker.facade().topic_name("topic", "t").unwrap();
+    let leader = image
+        .topic(&name)
+        .unwrap()
+        .partitions
+        .iter()
+        .find_map(|it| it.leader)
+        .unwrap();
+    let request = message!(DrainBrokerRequest {
+        broker_id: leader.0 as i32
+    });
+    harness.cluster.drain_broker(request).await.unwrap();
+    cluster::wait_for_partitions(harness, "t", |it| it.leader != Some(leader)).await;
+    till.send(0, "after").await.unwrap();
+    let value = tokio::time::timeout(std::time::Duration::from_secs(20), next_value());
+    assert_eq!(value.await.expect("the open transaction is read"), "after");
+}
