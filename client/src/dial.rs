@@ -8,6 +8,7 @@ use http::Uri;
 use hyper_util::client::legacy::connect::HttpConnector;
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tower::{BoxError, Service as _};
 
@@ -198,12 +199,15 @@ async fn dial_tls(
     Err(tls_failure.map_or(failure, BoxError::from))
 }
 
-/// Whether the server sends any data within `timeout`. HTTP/2 requires a server to send a SETTINGS
-/// frame first, so a responsive one always does.
+/// Whether the server of `tcp` responds to HTTP/2's preface within `timeout`. The probe has its own
+/// connection, because a broker lets a silent one wait in case an HTTP/1 request follows.
 async fn sends_preface(tcp: &TcpStream, timeout: Duration) -> bool {
-    let mut byte = [0];
-    let peek = tcp.peek(&mut byte);
-    matches!(tokio::time::timeout(timeout, peek).await, Ok(Ok(1)))
+    let probe = async {
+        let mut probe = TcpStream::connect(tcp.peer_addr()?).await?;
+        probe.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").await?;
+        probe.read_u8().await
+    };
+    matches!(tokio::time::timeout(timeout, probe).await, Ok(Ok(_)))
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use axum::body::{Body, to_bytes};
 use axum::response::{IntoResponse as _, Response};
 use headwater_broker_service::facade::authorization_header::log_in;
 use headwater_broker_service::runtime::auth::{ClientInfo, Principal};
+use headwater_broker_service::runtime::browser::{self, Host};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::net::CloseHandle;
 use headwater_core::security::Identity;
@@ -17,7 +18,6 @@ use hyper::body::Incoming;
 use url::form_urlencoded;
 
 use super::call::{Call, Reply, link, redirect};
-use super::guard::{self, Host};
 use super::pages::{brokers, group, groups, login, overview, plan, reset, topic, topics, users};
 use super::records::{download, list, produce, record, tail};
 use super::{Console, layout};
@@ -43,7 +43,9 @@ pub(super) async fn respond(
     request: Request<Incoming>,
 ) -> Response {
     let (request, body) = request.into_parts();
-    let Some(host) = guard::host(&request, &console.settings.hosts) else {
+    let Some(host) = browser::host(&request, |name| {
+        console.settings.hosts.iter().any(|it| it == name)
+    }) else {
         return (
             StatusCode::MISDIRECTED_REQUEST,
             "this host name is not in web.hosts\n",
@@ -62,10 +64,10 @@ pub(super) async fn respond(
     if request.method == Method::HEAD && COSTLY_PATHS.contains(&path) {
         return (StatusCode::METHOD_NOT_ALLOWED, [("allow", "GET")]).into_response();
     }
-    if is_post && !guard::is_from_console(&request) {
+    if is_post && !browser::is_same_origin(&request) {
         return (StatusCode::FORBIDDEN, "cross-site requests are rejected\n").into_response();
     }
-    if guard::is_from_other_site(&request) && COSTLY_PATHS.contains(&path) {
+    if browser::is_from_other_site(&request) && COSTLY_PATHS.contains(&path) {
         return layout::confirm_link(target);
     }
     if let Some(asset) = asset(path) {
@@ -90,7 +92,7 @@ pub(super) async fn respond(
         form_urlencoded::parse(request.uri.query().unwrap_or_default().as_bytes())
             .into_owned()
             .collect();
-    if let Some(position) = guard::header(&request, "last-event-id") {
+    if let Some(position) = browser::header(&request, "last-event-id") {
         fields.insert(0, ("cursor".to_owned(), position.to_owned()));
     }
     let mut call = Call {

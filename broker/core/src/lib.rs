@@ -2,6 +2,7 @@
 //!
 //! - [`compaction`]: the schedule of compaction on the local disk.
 //! - [`coordinator`]: log, replay and memory of state machines on a replicated partition.
+//! - [`cursor`]: the envelope of state that clients keep for the brokers.
 //! - [`group`]: consumer groups and their committed offsets.
 //! - [`groups_topic`]: the groups and transactions of one partition, and their life cycle.
 //! - [`health`]: findings about the cluster, and the report that merges them.
@@ -11,6 +12,7 @@
 //! - [`node`]: the decisions of one broker process, which tie the other modules together.
 //! - [`peer`]: addresses of other brokers, routing and forwarding.
 //! - [`placement`]: replica and leader placement.
+//! - [`produce`]: partitions and sequences of plain records.
 //! - [`quorum`]: Raft consensus on the metadata.
 //! - [`reason`]: error reasons of rejected requests.
 //! - [`replica`]: one partition on one broker.
@@ -26,6 +28,7 @@
 
 pub mod compaction;
 pub mod coordinator;
+pub mod cursor;
 #[cfg(test)]
 mod golden;
 pub mod group;
@@ -42,6 +45,7 @@ pub mod node;
 mod pb;
 pub mod peer;
 pub mod placement;
+pub mod produce;
 pub mod quorum;
 pub mod replica;
 pub mod role;

@@ -331,3 +331,7 @@ pub const COMPACTION_STEPS_PER_SECOND_MIN: u64 = 100;
 pub const COMPACTION_RETRY_FACTOR: u64 = 10;
 /// Interval at which a pass checks whether the replica has installed its last result.
 pub const COMPACTION_INSTALL_POLL_MS: u64 = 1;
+
+/// Maximum size of a client's cursor. A member needs at most 9 bytes for each of its partitions, and
+/// 18 for each topic.
+pub const CURSOR_BYTES_MAX: usize = 1 << 20;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use headwater_core::group::{
-    Assignor, Caller, Client, CommittedOffset, GroupEpoch, Join, MemberId, Rejection, Request,
-    Response, Subscription, TopicInfo, Topology,
+    Assignor, Caller, Client, CommitCondition, CommittedOffset, GroupEpoch, Join, MemberId,
+    Rejection, Request, Response, Subscription, TopicInfo, Topology,
 };
 use headwater_core::groups_topic::{Coordinator, GroupConfig, Input, Output, Replay};
 use headwater_core::ids::TopicId;
@@ -97,7 +97,16 @@ fn add_group(
         .iter()
         .map(|partition| (*partition, offset.clone()))
         .collect();
-    send(coordinator, &group, Request::Commit { caller, offsets }).map(drop)
+    send(
+        coordinator,
+        &group,
+        Request::Commit {
+            caller,
+            offsets,
+            condition: CommitCondition::Always,
+        },
+    )
+    .map(drop)
 }
 
 #[test]

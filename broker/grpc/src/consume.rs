@@ -8,6 +8,7 @@ mod event;
 mod member;
 mod open;
 mod responses;
+mod session;
 
 use std::sync::Arc;
 
@@ -62,7 +63,7 @@ async fn join(
         return Err(BrokerError::invalid("open", message).into());
     };
     let options = ConsumeOptions::parse(&broker, &principal, origin, held_memory, open)?;
-    let response = options.response();
+    let response = options.response(&broker);
     let ConsumeOptions {
         group,
         join,

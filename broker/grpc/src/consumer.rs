@@ -19,7 +19,7 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::fetched::{PartitionName, isolation, partition_data, read_format};
 use super::transport::{self, ConnectionInfo};
-use super::{Service, convert, subscribe};
+use super::{Service, convert, poll, subscribe};
 
 #[tonic::async_trait]
 impl ConsumerService for Service {
@@ -94,6 +94,15 @@ impl ConsumerService for Service {
         let mut response = Response::new(v1::FetchResponse { partitions });
         response.extensions_mut().insert(held);
         Ok(response)
+    }
+
+    async fn poll(
+        &self,
+        request: Request<v1::PollRequest>,
+    ) -> Result<Response<v1::PollResponse>, Status> {
+        let principal = self.proxied_principal(&request);
+        let response = poll::respond(&self.broker, &principal, request).await;
+        Ok(response.inspect_err(|error| self.broker.observe_error(error))?)
     }
 
     type SubscribeStream =

@@ -4,11 +4,12 @@
 use bytes::Buf;
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::{PLAIN_RECORDS_MAX, REQUEST_PARTITIONS_MAX};
+use headwater_core::group::limits::SUBSCRIPTION_TOPICS_MAX;
 use prost::DecodeError;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use tonic::Status;
 
-/// Limits the records and headers of a `ProduceRequest`.
+/// Limits the records and headers of a `ProduceRequest` or a `ProduceRecordsRequest`.
 pub(super) fn check_produce(message: &mut dyn Buf) -> Result<(), Status> {
     check_record_count(message, &[8, 3])
 }
@@ -21,6 +22,12 @@ pub(super) fn check_produce_stream(message: &mut dyn Buf) -> Result<(), Status> 
 /// Limits the partitions of a `FetchRequest`.
 pub(super) fn check_fetch(message: &mut dyn Buf) -> Result<(), Status> {
     check_partition_count(message, "partitions", &[1])
+}
+
+/// Limits the topics of a `PollRequest`.
+pub(super) fn check_poll(message: &mut dyn Buf) -> Result<(), Status> {
+    let remedy = "use several groups";
+    check_limit(SUBSCRIPTION_TOPICS_MAX, "topics", remedy, message, &[3])
 }
 
 /// Limits the subscriptions and partitions of a `SubscribeRequest`.

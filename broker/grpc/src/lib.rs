@@ -2,6 +2,7 @@
 //! status codes.
 
 mod cluster;
+mod connect;
 mod connection;
 mod consume;
 mod consumer;
@@ -10,12 +11,15 @@ mod cursors;
 mod element_limits;
 mod fetched;
 mod group;
+mod http1;
 pub mod internal;
+mod join;
 mod list_memory;
 mod login;
 mod members;
 mod offsets;
 mod operate;
+mod poll;
 mod producer;
 mod request_memory;
 mod security;
@@ -47,5 +51,10 @@ impl Service {
     fn principal<T>(&self, request: &tonic::Request<T>) -> Principal {
         let principal = request.extensions().get::<Principal>().cloned();
         principal.expect("every listener authenticates a call before it routes it")
+    }
+
+    /// Ignores `headwater-direct`, for the calls that any broker serves.
+    fn proxied_principal<T>(&self, request: &tonic::Request<T>) -> Principal {
+        self.principal(request).with_direct(false)
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use headwater_broker_service::facade::Broker;
 use headwater_broker_service::runtime::auth::{Action, Principal};
 use headwater_broker_service::runtime::error::BrokerError;
-use headwater_core::group::{Caller, CommittedOffset, Request, Response};
+use headwater_core::group::{Caller, CommitCondition, CommittedOffset, Request, Response};
 use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
@@ -91,6 +91,7 @@ pub(super) async fn commit(
     let request = Request::Commit {
         caller,
         offsets: committed,
+        condition: CommitCondition::Always,
     };
     let Response::Partitions(results) = broker.group_request(principal, group, request).await?
     else {

@@ -1,21 +1,58 @@
 //! `ProducerService`.
 
+use std::time::Duration;
+
 use futures::stream::Empty;
-use headwater_broker_service::facade::{ProduceRequest, ProduceResult, RecordsRequest};
+use headwater_broker_service::facade::{
+    CompleteRequest, ProduceRequest, ProduceResult, RecordsRequest,
+};
 use headwater_broker_service::runtime::auth::Action;
 use headwater_broker_service::runtime::error::BrokerError;
+use headwater_core::reason::Reason;
 use headwater_core::replica::{Acks, DuplicateMatch, Outcome, PipelinePosition};
 use headwater_proto::v1;
 use headwater_proto::v1::producer_service_server::ProducerService;
+use headwater_record::Offset;
 use prost::Message as _;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::request_memory::MessageHandle;
 use super::transaction::produced_in;
-use super::{Service, convert, status};
+use super::{Service, convert, status, transport};
 
 #[tonic::async_trait]
 impl ProducerService for Service {
+    async fn produce_records(
+        &self,
+        request: Request<v1::ProduceRecordsRequest>,
+    ) -> Result<Response<v1::ProduceRecordsResponse>, Status> {
+        let principal = self.proxied_principal(&request);
+        let timeout = transport::deadline(request.metadata());
+        let request = request.into_inner();
+        self.broker
+            .throttle_received(&principal, request.encoded_len())
+            .await?;
+        let request = CompleteRequest {
+            topic: request.topic,
+            cursor: request.cursor,
+            partition: request.partition,
+            records: convert::records(request.records)?,
+            compression: convert::compression(request.compression)?,
+            timeout,
+        };
+        let stored = self.broker.produce_complete(&principal, request).await;
+        let stored = stored.inspect_err(|error| self.broker.observe_error(error))?;
+        let metadata = |(partition, offset): (u32, Offset)| v1::RecordMetadata {
+            partition: partition as i32,
+            offset: offset.to_i64(),
+        };
+        Ok(Response::new(v1::ProduceRecordsResponse {
+            records: stored.locations.into_iter().map(metadata).collect(),
+            cursor: stored.cursor,
+            batch_bytes_max: stored.batch_bytes_max.into(),
+        }))
+    }
+
     async fn produce(
         &self,
         request: Request<v1::ProduceRequest>,
@@ -28,6 +65,7 @@ impl ProducerService for Service {
             .throttle_received(&principal, request.encoded_len())
             .await?;
         let transaction = produced_in(&self.broker, &principal, &request.transactional_id)?;
+        let mut is_idempotent = request.producer.is_some();
         let produced = if request.batch.is_empty() {
             let request = RecordsRequest {
                 transaction,
@@ -45,6 +83,7 @@ impl ProducerService for Service {
                 .broker
                 .validate(&partition, self.broker.verify(request.batch)?)
                 .await?;
+            is_idempotent = batch.header().producer.is_some();
             let expected_offset = convert::expected_offset(request.expected_offset)?;
             let request = ProduceRequest {
                 partition,
@@ -67,12 +106,15 @@ impl ProducerService for Service {
         ] = produced.as_slice()
         {
             self.broker.observe_error(error);
-            return Err(status::status(error));
+            return Err(status::status_with_retry(
+                error,
+                retry_after(error, is_idempotent),
+            ));
         }
         let hide_offsets = acks == Acks::None;
         let acks = produced
             .iter()
-            .map(|part| ack(part, hide_offsets))
+            .map(|part| ack(part, hide_offsets, is_idempotent))
             .collect();
         Ok(Response::new(v1::ProduceResponse { acks }))
     }
@@ -104,15 +146,30 @@ impl ProducerService for Service {
     }
 }
 
+/// A batch with a producer id may be repeated although it may be stored.
+fn retry_after(error: &BrokerError, is_idempotent: bool) -> Option<Duration> {
+    match error.reason() {
+        Reason::OutcomeUnknown if is_idempotent => Reason::ProduceIncomplete.retry_after(),
+        reason => reason.retry_after(),
+    }
+}
+
 /// Converts one partition's produce result.
-pub(super) fn ack(produced: &ProduceResult, hide_offsets: bool) -> v1::PartitionAck {
+pub(super) fn ack(
+    produced: &ProduceResult,
+    hide_offsets: bool,
+    is_idempotent: bool,
+) -> v1::PartitionAck {
     let failed = |error: &BrokerError| v1::PartitionAck {
         partition: produced.partition as i32,
         base_offset: -1,
         last_offset: -1,
         append_time_ms: 0,
         duplicate: false,
-        error: Some(status::entry_error(error)),
+        error: Some(v1::Error {
+            retriable: retry_after(error, is_idempotent).is_some(),
+            ..status::entry_error(error)
+        }),
     };
     match &produced.result {
         Ok(Outcome::Appended {
@@ -120,8 +177,7 @@ pub(super) fn ack(produced: &ProduceResult, hide_offsets: bool) -> v1::Partition
             duplicate,
             ..
         }) => {
-            let offset =
-                |offset: headwater_record::Offset| if hide_offsets { -1 } else { offset.to_i64() };
+            let offset = |offset: Offset| if hide_offsets { -1 } else { offset.to_i64() };
             v1::PartitionAck {
                 partition: produced.partition as i32,
                 base_offset: offset(appended.base_offset),
@@ -135,5 +191,28 @@ pub(super) fn ack(produced: &ProduceResult, hide_offsets: bool) -> v1::Partition
             unreachable!("the request appends records")
         }
         Err(error) => failed(error),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_core::replica::Rejection;
+
+    use super::*;
+
+    #[test]
+    fn an_unknown_outcome_is_retriable_only_with_a_producer_id() {
+        let unknown = ProduceResult {
+            partition: 0,
+            result: Err(BrokerError::Rejected {
+                topic: "orders".to_owned(),
+                partition: 0,
+                rejection: Rejection::OutcomeUnknown,
+            }),
+        };
+        for is_idempotent in [false, true] {
+            let error = ack(&unknown, false, is_idempotent).error.unwrap();
+            assert_eq!(error.retriable, is_idempotent);
+        }
     }
 }

@@ -77,7 +77,7 @@ impl BodyEnd {
     }
 }
 
-fn stalled(_: Elapsed) -> Status {
+pub(super) fn stalled(_: Elapsed) -> Status {
     Status::unavailable("the rest of a message did not arrive in time")
 }
 

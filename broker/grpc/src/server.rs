@@ -1,4 +1,4 @@
-//! The client listener: all services on one port.
+//! The client listener: all services on one port, through gRPC and the Connect protocol.
 
 use std::io;
 use std::sync::Arc;
@@ -9,12 +9,12 @@ use headwater_broker_service::config::Settings;
 use headwater_broker_service::facade::Broker;
 use headwater_broker_service::peer::contact::QuorumConnectivity;
 use headwater_broker_service::runtime::limits::{
-    HEALTH_REQUEST_BYTES_MAX, HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_CONNECTION_WINDOW_BYTES_MIN,
-    HTTP2_FRAME_BYTES, HTTP2_SMALL_FRAME_BYTES, HTTP2_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL,
-    KEEPALIVE_TIMEOUT,
+    HEALTH_REQUEST_BYTES_MAX, HTTP1_BUFFER_BYTES, HTTP2_CONNECTION_WINDOW_BYTES,
+    HTTP2_CONNECTION_WINDOW_BYTES_MIN, HTTP2_FRAME_BYTES, HTTP2_SMALL_FRAME_BYTES,
+    HTTP2_STREAM_WINDOW_BYTES, JSON_CONVERSIONS_MAX, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT,
 };
 use headwater_broker_service::runtime::metrics::Metrics;
-use headwater_broker_service::runtime::net::Connections;
+use headwater_broker_service::runtime::net::{Connection, Connections};
 use headwater_broker_service::runtime::task::spawn;
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
@@ -26,14 +26,18 @@ use headwater_proto::v1::topic_service_server::TopicServiceServer;
 use headwater_proto::v1::transaction_service_server::TransactionServiceServer;
 use tokio::sync::Semaphore;
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+use tokio::task::JoinSet;
 use tokio_stream::wrappers::UnboundedReceiverStream;
+use tonic::service::Routes;
 use tonic::transport::Server;
+use tower::Layer as _;
 
-use super::Service;
+use super::connect::{AcceptConnect, Transcode};
 use super::connection::GrpcConnection;
 use super::login::LoginService;
 use super::transport::ResponseLayer;
 use super::zero_copy_routes::ZeroCopyRoutes;
+use super::{Service, http1};
 
 /// Service names under which `grpc.health.v1` reports whether this broker serves.
 const HEALTH_SERVICE_NAMES: [&str; 10] = [
@@ -98,6 +102,8 @@ pub fn serve(
         let descriptors = [
             headwater_proto::FILE_DESCRIPTOR_SET,
             tonic_health::pb::FILE_DESCRIPTOR_SET,
+            // Lets tools such as grpcurl print the details of errors.
+            tonic_types::pb::FILE_DESCRIPTOR_SET,
         ];
         let reflection = || {
             descriptors.iter().fold(
@@ -111,7 +117,36 @@ pub fn serve(
         let reflection_v1alpha = reflection()
             .build_v1alpha()
             .expect("our own descriptors are valid");
-        let (stopped, broker) = (stopped.shared(), &broker);
+        let routes = Routes::new(health.max_decoding_message_size(HEALTH_REQUEST_BYTES_MAX))
+            .add_service(reflection_v1)
+            .add_service(reflection_v1alpha)
+            .add_service(ZeroCopyRoutes {
+                service: service.clone(),
+                generated: ProducerServiceServer::new(service.clone()),
+            })
+            .add_service(ZeroCopyRoutes {
+                service: service.clone(),
+                generated: ConsumerServiceServer::new(service.clone()),
+            })
+            .add_service(TopicServiceServer::new(service.clone()))
+            .add_service(GroupServiceServer::new(service.clone()))
+            .add_service(TransactionServiceServer::new(service.clone()))
+            .add_service(TierServiceServer::new(service.clone()))
+            .add_service(SecurityServiceServer::new(service.clone()))
+            .add_service(ClusterServiceServer::new(service))
+            .prepare();
+        let calls = ResponseLayer { metrics }.layer(AcceptConnect {
+            broker: broker.clone(),
+            inner: LoginService {
+                broker: broker.clone(),
+                inner: Transcode {
+                    broker,
+                    permits: Arc::new(Semaphore::new(JSON_CONVERSIONS_MAX)),
+                    inner: routes,
+                },
+            },
+        });
+        let stopped = stopped.shared();
         let serve =
             |frame_bytes: u32, connections: UnboundedReceiver<io::Result<GrpcConnection>>| {
                 Server::builder()
@@ -121,35 +156,8 @@ pub fn serve(
                     .max_concurrent_streams(limits.streams_per_connection_max)
                     .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
                     .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-                    .layer(ResponseLayer {
-                        metrics: metrics.clone(),
-                    })
-                    .layer(tower::layer::layer_fn(move |inner| LoginService {
-                        inner,
-                        broker: broker.clone(),
-                    }))
-                    .add_service(
-                        health
-                            .clone()
-                            .max_decoding_message_size(HEALTH_REQUEST_BYTES_MAX),
-                    )
-                    .add_service(reflection_v1.clone())
-                    .add_service(reflection_v1alpha.clone())
-                    .add_service(ZeroCopyRoutes {
-                        service: service.clone(),
-                        generated: ProducerServiceServer::new(service.clone()),
-                    })
-                    .add_service(ZeroCopyRoutes {
-                        service: service.clone(),
-                        generated: ConsumerServiceServer::new(service.clone()),
-                    })
-                    .add_service(TopicServiceServer::new(service.clone()))
-                    .add_service(GroupServiceServer::new(service.clone()))
-                    .add_service(TransactionServiceServer::new(service.clone()))
-                    .add_service(TierServiceServer::new(service.clone()))
-                    .add_service(SecurityServiceServer::new(service.clone()))
-                    .add_service(ClusterServiceServer::new(service.clone()))
                     .serve_with_incoming_shutdown(
+                        calls.clone(),
                         UnboundedReceiverStream::new(connections),
                         stopped.clone(),
                     )
@@ -159,17 +167,35 @@ pub fn serve(
         let ((large, large_connections), (small, small_connections)) =
             (unbounded_channel(), unbounded_channel());
         let buffers = Arc::new(Semaphore::new(settings.memory.large_frame_connections()));
-        let distribute = async {
-            let mut incoming = incoming.take_until(stopped.clone());
-            while let Some(Ok(mut connection)) = incoming.next().await {
-                let buffer = buffers.clone().try_acquire_owned().ok();
+        let assign = |mut connection: Connection| {
+            let (large, small, buffers) = (large.clone(), small.clone(), buffers.clone());
+            let (calls, stopped) = (calls.clone(), stopped.clone());
+            async move {
+                let Ok(is_http1) = connection.is_http1().await else {
+                    return;
+                };
+                if is_http1 {
+                    connection.read_in_frames(HTTP1_BUFFER_BYTES, None);
+                    return Box::pin(http1::serve(GrpcConnection(connection), calls, stopped))
+                        .await;
+                }
+                let buffer = buffers.try_acquire_owned().ok();
                 let (server, frame_bytes) = match buffer {
-                    Some(_) => (&large, HTTP2_FRAME_BYTES),
-                    None => (&small, HTTP2_SMALL_FRAME_BYTES),
+                    Some(_) => (large, HTTP2_FRAME_BYTES),
+                    None => (small, HTTP2_SMALL_FRAME_BYTES),
                 };
                 connection.read_in_frames(frame_bytes as usize, buffer);
                 drop(server.send(Ok(GrpcConnection(connection))));
             }
+        };
+        let distribute = async {
+            let (mut incoming, mut tasks) = (incoming.take_until(stopped.clone()), JoinSet::new());
+            while let Some(Ok(connection)) = incoming.next().await {
+                while tasks.try_join_next().is_some() {}
+                tasks.spawn(assign(connection));
+            }
+            drop(incoming);
+            while tasks.join_next().await.is_some() {}
         };
         let (first, second, ()) = tokio::join!(
             serve(HTTP2_FRAME_BYTES, large_connections),

@@ -45,6 +45,7 @@ struct InFlightBatch {
     request_seq: i64,
     bytes: usize,
     record_count: u32,
+    is_idempotent: bool,
     result: Option<Result<Outcome, BrokerError>>,
     /// One of [`STREAM_BATCHES_UNACKED_MAX`] permits, released with the ack.
     _permit: OwnedSemaphorePermit,
@@ -338,6 +339,7 @@ impl Reader {
             request_seq,
             bytes,
             record_count: 0,
+            is_idempotent: false,
             result: None,
             _permit: permit,
         };
@@ -403,6 +405,7 @@ impl Reader {
         let mut shared = self.shared.lock();
         if let Some(last) = shared.queues[slot.queue].in_flight.back_mut() {
             last.record_count = batch.header().record_count;
+            last.is_idempotent = batch.header().producer.is_some();
         }
     }
 
@@ -509,7 +512,7 @@ impl Responses {
         if let Err(error) = &produced.result {
             self.broker.observe_error(error);
         }
-        let ack = Some(producer::ack(&produced, hide_offsets));
+        let ack = Some(producer::ack(&produced, hide_offsets, batch.is_idempotent));
         v1::ProduceStreamAck {
             request_seq: batch.request_seq,
             ack,

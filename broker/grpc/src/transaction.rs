@@ -68,11 +68,6 @@ fn member(
 }
 
 impl Service {
-    /// Any broker serves these calls, and forwards them to the coordinator.
-    fn proxied_principal<T>(&self, request: &Request<T>) -> Principal {
-        self.principal(request).with_direct(false)
-    }
-
     fn transaction_offset(
         &self,
         principal: &Principal,

@@ -55,6 +55,20 @@ where
                 Ok(into_http_response(produced.await.map(single_response)))
             }
             .boxed(),
+            "/headwater.v1.ProducerService/ProduceRecords" => async move {
+                let request =
+                    single_request(request, REQUEST_BYTES_MAX, element_limits::check_produce);
+                let produced = async { service.produce_records(request.await?).await };
+                Ok(into_http_response(produced.await.map(single_response)))
+            }
+            .boxed(),
+            "/headwater.v1.ConsumerService/Poll" => async move {
+                let request =
+                    single_request(request, READ_REQUEST_BYTES_MAX, element_limits::check_poll);
+                let polled = async { service.poll(request.await?).await };
+                Ok(into_http_response(polled.await.map(single_response)))
+            }
+            .boxed(),
             "/headwater.v1.ProducerService/ProduceStream" => async move {
                 let request = Request::from_http(request);
                 let principal = service.principal(&request);

@@ -56,7 +56,7 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::StorageQuotaExceeded
         | Reason::TransactionBusy
         | Reason::Draining => Code::NotEnoughReplicas,
-        Reason::OutcomeUnknown => Code::NotEnoughReplicasAfterAppend,
+        Reason::OutcomeUnknown | Reason::ProduceIncomplete => Code::NotEnoughReplicasAfterAppend,
         // Kafka requests carry no expected revision. A mismatch therefore means that the broker's
         // own retries after concurrent updates ran out of time.
         Reason::QuorumLost | Reason::ChangeUnknown | Reason::RevisionMismatch => {

@@ -228,6 +228,12 @@ pub enum Bug {
     ConsumerEpochReleases,
     /// A partition that was granted and revoked between two heartbeats waits for a report.
     ConsumerUnseenStaysRevoking,
+    /// A repeated request hashes its keys with the topic's current partition count.
+    RepeatUsesNewPartitions,
+    /// A delayed `Poll` moves a committed offset back.
+    CommitConditionIgnored,
+    /// A `Poll` releases partitions before its client knows that they are revoked.
+    PollReleasesEarly,
 }
 
 #[cfg(feature = "planted")]

@@ -13,6 +13,7 @@ mod cleanup;
 mod cluster;
 mod compaction;
 mod console_links;
+mod failover;
 mod fetch;
 mod forwarded;
 mod full_disk;
@@ -46,7 +47,8 @@ pub use admin::{TopicChange, TopicPlan};
 pub use compaction::PartitionCompaction;
 pub use fetch::FetchRequest;
 pub use group::{
-    ClassicJoin, GroupView, Lag, OffsetReset, PartitionView, RemoteRead, ResetTo, StartPositions,
+    ClassicJoin, GroupView, Lag, OffsetReset, PartitionView, PollRequest, Polled, RemoteRead,
+    ResetTo, StartPositions,
 };
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::Image;
@@ -56,7 +58,7 @@ use headwater_core::security::Tenants;
 use headwater_log::{Now, ProducerMemory};
 pub use login::Credential;
 pub use nearest::nearest_follower;
-pub use produce::{ProduceRequest, ProduceResult, RecordsRequest};
+pub use produce::{CompleteRequest, ProduceRequest, ProduceResult, RecordsRequest, StoredRecords};
 pub use reports::{QuorumView, Reports};
 pub use route::key_of;
 pub use tier::PartitionTier;
@@ -213,6 +215,13 @@ impl Broker {
         &self.settings.limits
     }
 
+    /// Whether this name is the broker's own, or one of `web.hosts`.
+    pub fn is_own_host(&self, name: &str) -> bool {
+        let advertised = self.advertised_address.rsplit_once(':');
+        advertised.is_some_and(|(host, _)| host.eq_ignore_ascii_case(name))
+            || self.settings.web.hosts.iter().any(|host| host == name)
+    }
+
     pub fn memory(&self) -> &Memory {
         &self.memory
     }
@@ -266,7 +275,7 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
 }
 
 /// Waits for a permit first. The thread holds it, because it outlives a cancelled request.
-async fn blocking_with_permit<T: Send + 'static>(
+pub async fn blocking_with_permit<T: Send + 'static>(
     permits: Arc<Semaphore>,
     work: impl FnOnce() -> T + Send + 'static,
 ) -> T {

@@ -1,6 +1,7 @@
 //! Process-wide infrastructure that every other layer uses.
 
 pub mod auth;
+pub mod browser;
 pub mod clock;
 #[cfg(test)]
 pub(crate) mod documentation;

@@ -184,6 +184,9 @@ reasons! {
         "a write or sync failed; the broker stops", "";
     OutcomeUnknown "OUTCOME_UNKNOWN" Unknown After("only with a producer id"),
         "the batch may or may not be stored", "";
+    ProduceIncomplete "PRODUCE_INCOMPLETE" Unavailable Soon,
+        "a partition has not acknowledged its records of a request with a cursor",
+        "repeat the request with the same cursor";
     OffsetOutOfRange "OFFSET_OUT_OF_RANGE" OutOfRange No,
         "the offset cannot be read; `log_start_offset` and `high_watermark` are the bounds", "";
     DataLoss "DATA_LOSS" DataLoss No,

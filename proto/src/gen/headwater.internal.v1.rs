@@ -2478,6 +2478,9 @@ pub mod group_request {
         pub member: ::core::option::Option<super::ConsumerIdentity>,
         #[prost(message, repeated, tag = "2")]
         pub offsets: ::prost::alloc::vec::Vec<super::PartitionOffset>,
+        /// Coordinators before version 0.2.0 ignore it.
+        #[prost(enumeration = "super::CommitCondition", tag = "3")]
+        pub condition: i32,
     }
     #[derive(Clone, PartialEq, ::prost::Message)]
     pub struct FetchOffsets {
@@ -3065,7 +3068,7 @@ pub struct ClassicMemberData {
 pub struct GroupError {
     #[prost(
         oneof = "group_error::Kind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31"
     )]
     pub kind: ::core::option::Option<group_error::Kind>,
 }
@@ -3259,6 +3262,37 @@ pub mod group_error {
         TooManyTopics(TooManyTopics),
         #[prost(message, tag = "30")]
         Transaction(super::TransactionError),
+        #[prost(message, tag = "31")]
+        OffsetSuperseded(super::Empty),
+    }
+}
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum CommitCondition {
+    Unspecified = 0,
+    NotBehind = 1,
+    First = 2,
+}
+impl CommitCondition {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "COMMIT_CONDITION_UNSPECIFIED",
+            Self::NotBehind => "COMMIT_CONDITION_NOT_BEHIND",
+            Self::First => "COMMIT_CONDITION_FIRST",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "COMMIT_CONDITION_UNSPECIFIED" => Some(Self::Unspecified),
+            "COMMIT_CONDITION_NOT_BEHIND" => Some(Self::NotBehind),
+            "COMMIT_CONDITION_FIRST" => Some(Self::First),
+            _ => None,
+        }
     }
 }
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]

@@ -2990,6 +2990,76 @@ pub struct SubscribeDraining {
     #[prost(int64, tag = "1")]
     pub reconnect_after_ms: i64,
 }
+/// Request for `Poll`. Send the same fields with each call, and change only the cursor.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PollRequest {
+    /// The group's namespace. If empty, the cluster's default namespace is used.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// The group name: any string of at most 1 KiB. The group is created if it does not exist.
+    #[prost(string, tag = "2")]
+    pub group: ::prost::alloc::string::String,
+    /// The topics, each as `name` or `namespace/name`. They must exist at the first call.
+    #[prost(string, repeated, tag = "3")]
+    pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The cursor of the last response whose records are processed, or empty for the first call.
+    /// It grants no access: each call needs the permission to read the group and the topics.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub cursor: ::prost::bytes::Bytes,
+    /// The start position in partitions without a committed offset. Defaults to the earliest offset.
+    /// Partitions that were added after the group started to read the topic always start at their
+    /// first record.
+    #[prost(message, optional, tag = "5")]
+    pub start: ::core::option::Option<Position>,
+    /// The maximum number of records in the response. If 0, the default of 500 applies.
+    #[prost(int32, tag = "6")]
+    pub max_records: i32,
+    /// The approximate maximum size of the records, in bytes. If 0, the default of 1 MiB applies. The
+    /// first record is returned even if it is larger.
+    #[prost(int32, tag = "7")]
+    pub max_bytes: i32,
+    /// The maximum time to wait for a record, in milliseconds. Defaults to 5 seconds. Capped by the
+    /// broker and by the call's deadline. A new assignment ends the wait, also in the first call.
+    #[prost(int32, optional, tag = "8")]
+    pub max_wait_ms: ::core::option::Option<i32>,
+    /// The member is removed if its next call does not arrive within this many milliseconds of a
+    /// response. The partitions of a crashed member wait that long. If 0, the default of 60 seconds
+    /// applies.
+    #[prost(int32, tag = "9")]
+    pub processing_timeout_ms: i32,
+    /// Commits the cursor and leaves the group, without reading. To leave without committing the last
+    /// response, send the cursor before it.
+    #[prost(bool, tag = "10")]
+    pub leave: bool,
+    /// The member id for a call without a cursor, unique among the running members. A random UUID is
+    /// recommended. If empty, the broker generates one; if the response is then lost, the unused member
+    /// keeps its partitions until its processing timeout.
+    #[prost(string, tag = "11")]
+    pub member_id: ::prost::alloc::string::String,
+    /// A client-chosen label, shown in descriptions of the group.
+    #[prost(string, tag = "12")]
+    pub client_id: ::prost::alloc::string::String,
+    /// The records of transactions that are read.
+    #[prost(enumeration = "Isolation", tag = "13")]
+    pub isolation: i32,
+}
+/// Response for `Poll`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PollResponse {
+    /// The partitions that have records. None has an `error`.
+    #[prost(message, repeated, tag = "1")]
+    pub partitions: ::prost::alloc::vec::Vec<PartitionData>,
+    /// The cursor for the next call, also if there are no records. Empty after `leave`.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub cursor: ::prost::bytes::Bytes,
+    /// All partitions of the member.
+    #[prost(message, repeated, tag = "3")]
+    pub assignment: ::prost::alloc::vec::Vec<TopicPartitions>,
+    /// Conditions to log, after which the member continues: it exceeded its processing timeout, a topic
+    /// was deleted, a partition is unavailable, or its position was outside the log.
+    #[prost(message, repeated, tag = "4")]
+    pub warnings: ::prost::alloc::vec::Vec<Error>,
+}
 /// A client message on a `Consume` stream. The first message, and only the first, must be `open`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ConsumeRequest {
@@ -3107,9 +3177,8 @@ pub struct ConsumeHeartbeat {
 /// Grants flow-control credit for more records.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ConsumeCredit {
-    /// The number of bytes that the application has consumed, counting `batches` and `records` as
-    /// encoded on the wire. The broker sends records while any credit remains, so the last message may
-    /// exceed the credit.
+    /// The sum of `ConsumeResponse.charged_bytes` of the messages that the application has consumed.
+    /// The broker sends records while any credit remains, so the last message may exceed the credit.
     #[prost(int64, tag = "1")]
     pub bytes: i64,
 }
@@ -3150,6 +3219,13 @@ pub struct ConsumeLeave {}
 /// A broker message on a `Consume` stream.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ConsumeResponse {
+    /// The credit that this message has used: the size of `batches` and `records` as encoded on the
+    /// wire. Return it with `credit`. Brokers before version 0.2.0 do not set it.
+    #[prost(int64, tag = "8")]
+    pub charged_bytes: i64,
+    /// True while no credit is left. The broker then sends no records.
+    #[prost(bool, tag = "9")]
+    pub awaits_credit: bool,
     /// Exactly one is set.
     #[prost(oneof = "consume_response::Message", tags = "1, 2, 3, 4, 5, 6, 7")]
     pub message: ::core::option::Option<consume_response::Message>,
@@ -3198,6 +3274,9 @@ pub struct ConsumeOpened {
     /// The effective rebalance timeout, in milliseconds.
     #[prost(int32, tag = "4")]
     pub rebalance_timeout_ms: i32,
+    /// The subscribed topics that do not exist, as `namespace/name`. The member waits for them.
+    #[prost(string, repeated, tag = "5")]
+    pub missing_topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// The partitions assigned to a member. Partitions that are not listed are revoked, and the broker
 /// sends no more of their records.
@@ -3429,13 +3508,25 @@ pub mod consumer_service_client {
                 .insert(GrpcMethod::new("headwater.v1.ConsumerService", "Subscribe"));
             self.inner.server_streaming(req, path, codec).await
         }
-        /// Reads as a member of a consumer group. The broker assigns each partition of the subscribed
-        /// topics to one member at a time.
+        /// Reads as a member of a consumer group, one response at a time. Sending a response's cursor
+        /// commits its records and keeps the member in the group.
+        ///
+        /// A request may be repeated on any broker, and skips nothing. Repeat it after a timeout,
+        /// `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+        pub async fn poll(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PollRequest>,
+        ) -> std::result::Result<tonic::Response<super::PollResponse>, tonic::Status> {
+            let path = "/headwater.v1.ConsumerService/Poll";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Reads as a member of a consumer group, on a stream. The broker assigns each partition of the
+        /// subscribed topics to one member at a time. Prefer `Poll`, which needs no heartbeats and no credit.
         ///
         /// The client sends `open` first, then `heartbeat` at least every
         /// `ConsumeOpened.heartbeat_interval_ms`. A broken stream does not end the membership: the member
         /// opens a new stream with the same id and keeps its partitions. The membership ends on `leave`,
-        /// or when the session timeout expires.
+        /// or when the session timeout expires. The stream then ends with `UNKNOWN_MEMBER`.
         pub async fn consume(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::ConsumeRequest>,
@@ -3496,19 +3587,30 @@ pub mod consumer_service_server {
         ) -> std::result::Result<tonic::Response<Self::SubscribeStream>, tonic::Status> {
             Err(tonic::Status::unimplemented("Subscribe"))
         }
+        /// Reads as a member of a consumer group, one response at a time. Sending a response's cursor
+        /// commits its records and keeps the member in the group.
+        ///
+        /// A request may be repeated on any broker, and skips nothing. Repeat it after a timeout,
+        /// `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+        async fn poll(
+            &self,
+            request: tonic::Request<super::PollRequest>,
+        ) -> std::result::Result<tonic::Response<super::PollResponse>, tonic::Status> {
+            Err(tonic::Status::unimplemented("Poll"))
+        }
         /// Server streaming response type for the Consume method.
         type ConsumeStream: tonic::codegen::tokio_stream::Stream<
                 Item = std::result::Result<super::ConsumeResponse, tonic::Status>,
             >
             + std::marker::Send
             + 'static;
-        /// Reads as a member of a consumer group. The broker assigns each partition of the subscribed
-        /// topics to one member at a time.
+        /// Reads as a member of a consumer group, on a stream. The broker assigns each partition of the
+        /// subscribed topics to one member at a time. Prefer `Poll`, which needs no heartbeats and no credit.
         ///
         /// The client sends `open` first, then `heartbeat` at least every
         /// `ConsumeOpened.heartbeat_interval_ms`. A broken stream does not end the membership: the member
         /// opens a new stream with the same id and keeps its partitions. The membership ends on `leave`,
-        /// or when the session timeout expires.
+        /// or when the session timeout expires. The stream then ends with `UNKNOWN_MEMBER`.
         async fn consume(
             &self,
             request: tonic::Request<tonic::Streaming<super::ConsumeRequest>>,
@@ -3650,6 +3752,17 @@ pub mod consumer_service_server {
                     };
                     Box::pin(fut)
                 }
+                "/headwater.v1.ConsumerService/Poll" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as ConsumerService>::poll(inner, request)
+                    })
+                }
                 "/headwater.v1.ConsumerService/Consume" => {
                     #[allow(non_camel_case_types)]
                     struct ConsumeSvc<T: ConsumerService>(pub Arc<T>);
@@ -3737,6 +3850,54 @@ pub mod consumer_service_server {
     impl<T> tonic::server::NamedService for ConsumerServiceServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
+}
+/// Request for `ProduceRecords`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ProduceRecordsRequest {
+    /// The topic, as `name` or `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub topic: ::prost::alloc::string::String,
+    /// The cursor of the previous response for this topic. To get the first one, send no cursor and no
+    /// records. Use a cursor for one request at a time, and never for other records.
+    ///
+    /// Records without a cursor are stored too, but a repeated request stores them again.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub cursor: ::prost::bytes::Bytes,
+    /// The partition for all records. If unset, a record with a key goes to the partition that Kafka's
+    /// Java client chooses, and the others go to one partition that changes with each request.
+    #[prost(int32, optional, tag = "3")]
+    pub partition: ::core::option::Option<i32>,
+    /// The codec for the batches that the broker builds.
+    #[prost(enumeration = "Compression", tag = "4")]
+    pub compression: i32,
+    /// At most 100,000 records and headers in total. Those of one partition form one batch, in order.
+    #[prost(message, repeated, tag = "8")]
+    pub records: ::prost::alloc::vec::Vec<Record>,
+}
+/// Response for `ProduceRecords`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ProduceRecordsResponse {
+    /// One entry for each record, in request order.
+    #[prost(message, repeated, tag = "1")]
+    pub records: ::prost::alloc::vec::Vec<RecordMetadata>,
+    /// The cursor for the next request, which also uses the partitions that were added since the last
+    /// one. Empty if the request had records but no cursor.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub cursor: ::prost::bytes::Bytes,
+    /// The topic's limit for the batch of one partition, in bytes. Uncompressed, a batch needs at most
+    /// 61 bytes, plus 32 for each record and 10 for each header, beside the keys, values and headers.
+    #[prost(int64, tag = "3")]
+    pub batch_bytes_max: i64,
+}
+/// The location of a stored record.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RecordMetadata {
+    /// The partition index.
+    #[prost(int32, tag = "1")]
+    pub partition: i32,
+    /// The record's offset.
+    #[prost(int64, tag = "2")]
+    pub offset: i64,
 }
 /// Request for `Produce`. Exactly one of `records` and `batch` must be set.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -4057,8 +4218,25 @@ pub mod producer_service_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Appends records or one encoded batch, and responds as `acks` specifies. Intended for simple
-        /// clients and command-line use. Use `ProduceStream` for high throughput.
+        /// Partitions records and appends them with `ACKS_ALL`. It succeeds only if all are stored, and
+        /// waits for new leaders during a failover.
+        ///
+        /// A request with a cursor may be repeated, unchanged and on any broker, and stores each record
+        /// once. Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`. If you
+        /// give up on a request, some of its records may be stored: start again without a cursor.
+        pub async fn produce_records(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ProduceRecordsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ProduceRecordsResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.ProducerService/ProduceRecords";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Appends records or one encoded batch, and responds as `acks` specifies. If the records go to
+        /// one partition, its failure is the call's status. If they go to several, the status is OK and
+        /// each failure is in `acks`. Prefer `ProduceRecords`, which has no partial success.
         pub async fn produce(
             &mut self,
             request: impl tonic::IntoRequest<super::ProduceRequest>,
@@ -4125,8 +4303,24 @@ pub mod producer_service_server {
     /// Generated trait containing gRPC methods that should be implemented for use with ProducerServiceServer.
     #[async_trait]
     pub trait ProducerService: std::marker::Send + std::marker::Sync + 'static {
-        /// Appends records or one encoded batch, and responds as `acks` specifies. Intended for simple
-        /// clients and command-line use. Use `ProduceStream` for high throughput.
+        /// Partitions records and appends them with `ACKS_ALL`. It succeeds only if all are stored, and
+        /// waits for new leaders during a failover.
+        ///
+        /// A request with a cursor may be repeated, unchanged and on any broker, and stores each record
+        /// once. Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`. If you
+        /// give up on a request, some of its records may be stored: start again without a cursor.
+        async fn produce_records(
+            &self,
+            request: tonic::Request<super::ProduceRecordsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ProduceRecordsResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("ProduceRecords"))
+        }
+        /// Appends records or one encoded batch, and responds as `acks` specifies. If the records go to
+        /// one partition, its failure is the call's status. If they go to several, the status is OK and
+        /// each failure is in `acks`. Prefer `ProduceRecords`, which has no partial success.
         async fn produce(
             &self,
             request: tonic::Request<super::ProduceRequest>,
@@ -4238,6 +4432,17 @@ pub mod producer_service_server {
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
             match req.uri().path() {
+                "/headwater.v1.ProducerService/ProduceRecords" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as ProducerService>::produce_records(inner, request)
+                    })
+                }
                 "/headwater.v1.ProducerService/Produce" => {
                     let config = crate::unary::ServerConfig {
                         accepted_encodings: self.accept_compression_encodings,

@@ -27,6 +27,8 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::GroupStartEarly, Replication, 743_996_304_234),
     (Bug::GroupRewriteForgets, Replication, 302_241_856_739),
     (Bug::GroupTimersForgotten, Replication, 414),
+    (Bug::CommitConditionIgnored, Replication, 1),
+    (Bug::RepeatUsesNewPartitions, Replication, 1),
     (Bug::ClassicCommitUnchecked, Replication, 211),
     (
         Bug::ClassicGenerationUnwritten,
@@ -85,6 +87,10 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
 
 /// The bugs that a test or the model plants and finds, by source file. Few seeds reach them, or none.
 pub const TESTED: &[(&str, &[Bug])] = &[
+    (
+        "broker/core/src/group/poll/tests.rs",
+        &[Bug::PollReleasesEarly],
+    ),
     (
         "broker/core/src/group/tests/consumer.rs",
         &[Bug::ConsumerEpochReleases],

@@ -1,6 +1,7 @@
 //! Simulated producers and consumers.
 
 mod consumer;
+mod cursor_producer;
 mod keyed;
 mod producer;
 mod records;
@@ -8,6 +9,7 @@ mod table;
 mod window;
 
 pub(super) use self::consumer::{Consumer, FetchRequest, FetchResponse};
+pub(super) use self::cursor_producer::CursorProducer;
 pub(super) use self::producer::{ProduceRequest, ProduceResponse, Producer};
 pub(super) use self::records::{BatchId, BatchSource};
 use self::table::TableReader;
@@ -30,6 +32,11 @@ impl Simulation {
         match response {
             Response::Produce(response) if response.request.transaction.is_some() => {
                 self.on_transactional_write(response);
+            }
+            Response::Produce(response)
+                if response.request.id.producer >= cursor_producer::FIRST_NUMBER =>
+            {
+                self.on_records_response(response);
             }
             Response::Rpc(result) => self.on_rpc_result(*result),
             Response::Produce(response) => self.on_produce_response(response),

@@ -10,7 +10,7 @@ use headwater_log::PartitionKey;
 use uuid::Uuid;
 
 use super::check::Checker;
-use super::clients::{Consumer, Producer, Response};
+use super::clients::{Consumer, CursorProducer, Producer, Response};
 use super::disaster::Disasters;
 use super::groups::{GroupEvent, Groups};
 use super::machine::{Machine, MachineId};
@@ -26,6 +26,8 @@ use crate::trace::Trace;
 /// Producers continue for this long after the last fault.
 const SETTLE_MS: u64 = 3_000;
 const SUPERVISION_INTERVAL_MS: u64 = 500;
+/// The other seeds keep partitions idle for longer.
+const SEEDS_WITH_UNARY_CLIENTS_PER_MILLE: u64 = 300;
 
 pub(super) enum Event {
     /// A message reaches a broker.
@@ -38,6 +40,7 @@ pub(super) enum Event {
     Timer(ProcessId, Timer),
     Start(MachineId),
     Produce(usize),
+    ProduceRecords,
     Consume(usize),
     Group(GroupEvent),
     Transaction(TransactionEvent),
@@ -85,6 +88,9 @@ pub(super) struct Simulation {
     /// The machine of each broker that knows its id.
     pub(super) broker_machines: BTreeMap<BrokerId, MachineId>,
     pub(super) producers: Vec<Producer>,
+    /// Whether some clients use `ProduceRecords` and `Poll`.
+    pub(super) has_unary_clients: bool,
+    pub(super) cursor_producer: Option<CursorProducer>,
     pub(super) consumers: Vec<Consumer>,
     pub(super) groups: Groups,
     pub(super) transactions: Transactions,
@@ -114,6 +120,8 @@ impl Simulation {
             machines: Vec::new(),
             broker_machines: BTreeMap::new(),
             producers: Vec::new(),
+            has_unary_clients: Rng::new(!seed).per_mille(SEEDS_WITH_UNARY_CLIENTS_PER_MILLE),
+            cursor_producer: None,
             consumers: Vec::new(),
             groups: Groups::default(),
             transactions: Transactions::default(),
@@ -148,6 +156,9 @@ impl Simulation {
         self.schedule(SUPERVISION_INTERVAL_MS, Event::Supervise);
         self.schedule_groups();
         self.schedule_transactions();
+        if self.has_unary_clients {
+            self.add_cursor_producer();
+        }
         if self.scenario.is_healthy {
             self.end_tier_faults();
         }
@@ -175,6 +186,7 @@ impl Simulation {
         self.producers
             .iter_mut()
             .for_each(Producer::abandon_batches);
+        self.cursor_producer = None;
         self.consumers.clear();
         self.groups = Groups::default();
     }
@@ -211,6 +223,7 @@ impl Simulation {
             Event::Timer(process, timer) => self.on_timer(process, timer),
             Event::Start(machine) => self.start(machine),
             Event::Produce(producer) => self.step_producer(producer),
+            Event::ProduceRecords => self.step_cursor_producer(),
             Event::Consume(consumer) => self.step_consumer(consumer),
             Event::Group(event) => self.on_group_event(event),
             Event::Transaction(event) => self.on_transaction_event(event),

@@ -167,7 +167,11 @@ impl GroupCoordinator<'_> {
             Request::Join(join) => self.join(group, *join),
             Request::Heartbeat(caller) => self.heartbeat(group, &caller),
             Request::Leave(caller) => self.leave(group, &caller),
-            Request::Commit { caller, offsets } => self.commit(group, caller.as_ref(), offsets),
+            Request::Commit {
+                caller,
+                offsets,
+                condition,
+            } => self.commit(group, caller.as_ref(), offsets, condition),
             Request::CommitInTransaction(commit) => self.commit_in_transaction(group, *commit),
             Request::FetchOffsets {
                 partitions,

@@ -30,6 +30,7 @@ pub enum Request {
         /// must then be empty and is created if missing.
         caller: Option<Caller>,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
+        condition: CommitCondition,
     },
     /// The response is [`Response::Partitions`].
     CommitInTransaction(Box<CommitInTransaction>),
@@ -51,6 +52,17 @@ pub enum Request {
     Describe,
     /// Deletes the group and its offsets. The response is [`Response::Done`].
     Delete,
+}
+
+/// Protects a committed offset from a delayed request of the same member, which no connection
+/// orders. An offset that fails the condition gets [`Rejection::OffsetSuperseded`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum CommitCondition {
+    Always,
+    /// The group has no higher offset in the partition.
+    NotBehind,
+    /// The group has no offset in the partition.
+    First,
 }
 
 /// See [`Request::Join`]. A member that rejoins with the same id keeps its partitions and fences

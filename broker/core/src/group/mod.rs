@@ -33,6 +33,7 @@ mod memory;
 mod messages;
 mod offsets;
 pub(crate) mod pending;
+pub mod poll;
 mod reconcile;
 mod record;
 mod rejection;
@@ -59,8 +60,8 @@ pub use lookup::{Lookup, look_up};
 pub(crate) use memory::NEW_GROUP_EIGHTHS;
 pub(crate) use messages::Output;
 pub use messages::{
-    Assignment, Caller, CommitInTransaction, Join, Progress, Rejection, Request, Response,
-    TransactionMember,
+    Assignment, Caller, CommitCondition, CommitInTransaction, Join, Progress, Rejection, Request,
+    Response, TransactionMember,
 };
 pub use pending::VerifiedTransaction;
 pub(crate) use record::decode;

@@ -9,7 +9,7 @@ use headwater_record::Offset;
 use super::coordinator::GroupCoordinator;
 use super::key::{GroupEpoch, MemberId};
 use super::limits::METADATA_BYTES_MAX;
-use super::messages::{Caller, Progress, Rejection, Response};
+use super::messages::{Caller, CommitCondition, Progress, Rejection, Response};
 use super::state::{Change, CommittedOffset, Group, GroupKind};
 use crate::ids::{PartitionIdx, TopicId};
 use crate::names::GroupKey;
@@ -17,7 +17,7 @@ use crate::names::GroupKey;
 /// The origin of an offset commit.
 pub(super) enum Committer<'c> {
     /// A gRPC member, with the epoch of its assignment.
-    Consumer(&'c MemberId, GroupEpoch),
+    Consumer(&'c MemberId, GroupEpoch, CommitCondition),
     /// A Kafka member of a shared group, with the epoch of its assignment.
     Kafka(&'c MemberId, GroupEpoch),
     /// A member of a classic group, in which only the leader knows the assignment.
@@ -47,17 +47,34 @@ impl Group {
     }
 }
 
+fn check_condition(
+    condition: CommitCondition,
+    stored: Option<&CommittedOffset>,
+    new: Offset,
+) -> Result<(), Rejection> {
+    let stored = stored.filter(|stored| stored.sentinel.is_none());
+    let is_met = stored.is_none_or(|stored| match condition {
+        CommitCondition::Always => true,
+        CommitCondition::NotBehind => stored.offset <= new,
+        CommitCondition::First => false,
+    });
+    planted::substitute(Bug::CommitConditionIgnored, is_met, true)
+        .then_some(())
+        .ok_or(Rejection::OffsetSuperseded)
+}
+
 impl GroupCoordinator<'_> {
     pub(super) fn commit(
         &mut self,
         key: &GroupKey,
         member: Option<&Caller>,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
+        condition: CommitCondition,
     ) -> Result<Response, Rejection> {
         let committer = match member {
             Some(caller) => {
                 self.renew_session(key, caller)?;
-                Committer::Consumer(&caller.member, caller.epoch)
+                Committer::Consumer(&caller.member, caller.epoch, condition)
             }
             // A survivor's log still lists the members from before the recovery.
             None if self.memory.context.is_restoring => Committer::NonMember,
@@ -104,8 +121,10 @@ impl GroupCoordinator<'_> {
         let validated = offsets.iter().map(|(partition, offset)| {
             self.check_offset(*partition, offset)?;
             match (committer, group) {
-                (Committer::Consumer(id, epoch), _) => {
-                    self.check_owner(key, id, *epoch, *partition)?
+                (Committer::Consumer(id, epoch, condition), _) => {
+                    self.check_owner(key, id, *epoch, *partition)?;
+                    let stored = group.and_then(|group| group.committed(*partition));
+                    check_condition(*condition, stored, offset.offset)?
                 }
                 (Committer::Kafka(id, epoch), Some(group)) => {
                     group.check_kafka_commit(id, *epoch, *partition)?

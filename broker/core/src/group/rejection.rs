@@ -190,6 +190,8 @@ pub enum Rejection {
         "member {member:?} does not own the partition under the epoch that it sent; commit only assigned partitions"
     )]
     StaleMemberEpoch { member: MemberId },
+    #[error("a later request of the member has already committed an offset")]
+    OffsetSuperseded,
     #[error(
         "member {current:?} still uses the instance id {instance:?}; give each running consumer a \
          unique instance id, or wait until that member's session has expired"
@@ -232,9 +234,9 @@ impl Rejection {
             Rejection::StaleConnection { .. }
             | Rejection::FencedInstance { .. }
             | Rejection::UnreleasedInstance { .. } => Reason::MemberReplaced,
-            Rejection::StaleEpoch { .. } | Rejection::StaleMemberEpoch { .. } => {
-                Reason::StaleAssignment
-            }
+            Rejection::StaleEpoch { .. }
+            | Rejection::StaleMemberEpoch { .. }
+            | Rejection::OffsetSuperseded => Reason::StaleAssignment,
             Rejection::NotAssigned { .. } => Reason::NotAssigned,
             Rejection::UnknownPartition { .. } => Reason::PartitionNotFound,
             Rejection::MetadataTooLong { .. }

@@ -136,6 +136,7 @@ impl Consumer {
         let request = Request::Commit {
             caller: Some(self.caller.clone()),
             offsets: vec![(partition, offset(position))],
+            condition: CommitCondition::Always,
         };
         match harness.request(self.group, request)? {
             Response::Partitions(mut results) => results.pop().unwrap(),

@@ -5,7 +5,7 @@
 //! its minimum size. A standalone broker has an ISR of one. The leader tracks which followers keep
 //! up and proposes ISR changes to the metadata.
 
-mod age;
+pub(super) mod age;
 mod append;
 mod deletion;
 mod duplicate;

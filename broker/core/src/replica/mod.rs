@@ -52,6 +52,7 @@ use self::follower::Follower;
 pub use self::follower::LogMatch;
 use self::leader::Leader;
 pub use self::leader::UnverifiedLeader;
+pub use self::leader::age::check_ahead;
 use self::local::LocalLog;
 pub use self::pipeline::{Pipeline, PipelinePosition};
 pub use self::stream_order::StreamOrder;

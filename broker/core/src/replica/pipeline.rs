@@ -10,7 +10,7 @@
 /// The position of a batch among its producer's unacknowledged batches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum PipelinePosition {
-    /// The batch came through gRPC, or through a broker of an older release.
+    /// The batch came through gRPC without a cursor, or through a broker of an older release.
     #[default]
     Unknown,
     /// An earlier batch is in flight, or was rejected and will be resent.
@@ -19,7 +19,7 @@ pub enum PipelinePosition {
     /// leader.
     First,
     /// The batch is a retry. Clients resend their oldest batch first, so no earlier batch is
-    /// outstanding on any connection.
+    /// outstanding on any connection. The same holds for each batch of a request with a cursor.
     Resent,
 }
 

@@ -4,7 +4,8 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use crate::group::testing::{Consumer, join, key, offset, partition, settle};
 use crate::group::{
-    self, CommitInTransaction, Progress, Rejection, TransactionMember, VerifiedTransaction,
+    self, CommitCondition, CommitInTransaction, Progress, Rejection, TransactionMember,
+    VerifiedTransaction,
 };
 use crate::groups_topic::testing::Harness;
 use crate::groups_topic::{GroupConfig, Input};
@@ -428,6 +429,7 @@ fn a_rewrite_keeps_transactions_and_pending_offsets() {
                 group::Request::Commit {
                     caller: None,
                     offsets,
+                    condition: CommitCondition::Always,
                 },
             )
             .unwrap();

@@ -3,9 +3,9 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
+use futures::FutureExt as _;
 use headwater_broker_service::facade::Broker;
 use headwater_broker_service::group::AssignmentWatch;
-use headwater_broker_service::peer::forward::ASSIGNMENT_POLL_INTERVAL;
 use headwater_broker_service::runtime::auth::{Action, Principal, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::storage::partition::read::Position;
@@ -20,10 +20,11 @@ use headwater_proto::v1::consume_request::Message as ClientMessage;
 use headwater_proto::v1::consume_response::Message;
 use headwater_record::Offset;
 use tokio::sync::mpsc;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep_until};
 
 use super::super::{convert, offsets, status};
 use super::event::MemberEvent;
+use super::session::{Session, SessionState};
 
 /// A group member that is connected to this broker.
 pub(super) struct Member {
@@ -34,6 +35,7 @@ pub(super) struct Member {
     /// The member's identity at the coordinator, with the epoch of the latest assignment that the
     /// client has confirmed.
     caller: Caller,
+    session: Session,
     assignment_watch: AssignmentWatch,
     /// Epoch of the latest assignment sent to the client.
     sent_epoch: GroupEpoch,
@@ -64,6 +66,7 @@ impl Member {
         // Register before joining, so that no notification is missed.
         let assignment_watch = broker.watch_assignments(group.clone(), join.member.clone());
         let (member, instance, epoch) = (join.member.clone(), join.instance.clone(), join.epoch);
+        let session_timeout_ms = join.session_timeout_ms;
         let joined = broker
             .group_request(&principal, &group, Request::Join(Box::new(join)))
             .await?;
@@ -87,6 +90,7 @@ impl Member {
             principal,
             group,
             start,
+            session: Session::new(session_timeout_ms, Instant::now()),
             assignment_watch,
             sent_epoch: GroupEpoch::default(),
             assigned: BTreeSet::new(),
@@ -127,10 +131,18 @@ impl Member {
                     self.heartbeat().await?;
                     continue;
                 }
-                () = sleep(ASSIGNMENT_POLL_INTERVAL), if self.has_remote_coordinator() => {
-                    self.heartbeat().await?;
-                    continue;
-                }
+                () = sleep_until(self.session.deadline()) => match self.session.check(Instant::now()) {
+                    SessionState::Idle if !self.has_remote_coordinator() => continue,
+                    SessionState::Idle | SessionState::Active => {
+                        self.heartbeat().await?;
+                        continue;
+                    }
+                    // A message may have arrived while this task waited for the coordinator.
+                    SessionState::Expired => match requests.message().now_or_never() {
+                        Some(request) => request,
+                        None => return Err(self.expire().await),
+                    },
+                },
                 Ok(()) = security.changed() => {
                     self.reauthorize()?;
                     self.start_granted_partitions().await?;
@@ -142,6 +154,7 @@ impl Member {
             let Ok(Some(request)) = request else {
                 return Ok(self.broker.check_session(&self.principal)?);
             };
+            self.session.on_message(Instant::now());
             match request.message {
                 Some(ClientMessage::Heartbeat(heartbeat)) => {
                     self.confirm_assignment(heartbeat.epoch)?;
@@ -174,6 +187,21 @@ impl Member {
                     return Err(BrokerError::invalid("message", message));
                 }
             }
+        }
+    }
+
+    /// Frees the partitions of a silent client, and returns the error that ends its stream.
+    async fn expire(&self) -> BrokerError {
+        match self
+            .call_coordinator(Request::Leave(self.caller.clone()))
+            .await
+        {
+            Err(error) if error.reason() == Reason::MemberReplaced => error,
+            // After another error, the coordinator removes the member a session timeout later.
+            _ => BrokerError::from(Rejection::UnknownMember {
+                group: self.group.clone(),
+                member: self.caller.member.clone(),
+            }),
         }
     }
 
@@ -238,6 +266,7 @@ impl Member {
 
     /// Sends a heartbeat, and applies the new assignment if there is one.
     async fn heartbeat(&mut self) -> Result<(), BrokerError> {
+        self.session.on_heartbeat(Instant::now());
         let heartbeat = self
             .call_coordinator(Request::Heartbeat(self.caller.clone()))
             .await;

@@ -3,29 +3,25 @@
 use std::collections::HashMap;
 
 use headwater_broker_service::facade::Broker;
-use headwater_broker_service::runtime::auth::{Action, Principal, Resource};
+use headwater_broker_service::runtime::auth::{Action, Principal};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::RESPONSE_BYTES_DEFAULT;
 use headwater_broker_service::runtime::memory::HeldMemory;
 use headwater_broker_service::storage::partition::read::Position;
 use headwater_core::group::limits::{REBALANCE_TIMEOUT_MS_DEFAULT, SESSION_TIMEOUT_MS_DEFAULT};
-use headwater_core::group::{
-    Assignor, Client, GroupEpoch, InstanceId, Join, MemberId, Subscription, SubscriptionError,
-    TopicPattern,
-};
-use headwater_core::names::{GroupKey, KeyError, TopicName};
+use headwater_core::group::{Assignor, GroupEpoch, InstanceId, Join};
+use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
 use headwater_record::Offset;
-use uuid::Uuid;
 
 use super::super::cursors::CursorReader;
 use super::super::transport::ConnectionInfo;
-use super::super::{convert, fetched};
+use super::super::{convert, fetched, join};
 
 /// Number of heartbeats per session timeout, chosen so that a session survives two missed
 /// heartbeats.
-const HEARTBEATS_PER_SESSION: u32 = 3;
+pub(super) const HEARTBEATS_PER_SESSION: u32 = 3;
 
 /// The validated options of a `ConsumeOpen` message.
 pub(super) struct ConsumeOptions {
@@ -87,24 +83,18 @@ impl ConsumeOptions {
             },
             credit_bytes,
             join: Join {
-                member: match open.member_id.as_str() {
-                    "" => MemberId::new(&Uuid::new_v4().to_string()),
-                    id => MemberId::new(id),
-                }
-                .map_err(invalid("member_id"))?,
+                member: join::member_id(&open.member_id)?,
                 epoch: GroupEpoch(u64::try_from(open.epoch).unwrap_or_default()),
                 instance: match open.instance_id.as_str() {
                     "" => None,
-                    id => Some(InstanceId::new(id).map_err(invalid("instance_id"))?),
+                    id => {
+                        Some(InstanceId::new(id).map_err(|error| {
+                            BrokerError::invalid("instance_id", error.to_string())
+                        })?)
+                    }
                 },
-                client: Client {
-                    id: open.client_id,
-                    address: origin
-                        .address
-                        .map(|address| address.to_string())
-                        .unwrap_or_default(),
-                },
-                subscription: parse_subscription(broker, principal, &open.topics, &open.pattern)?,
+                client: join::client(open.client_id, &origin),
+                subscription: join::subscription(broker, principal, &open.topics, &open.pattern)?,
                 assignor: parse_assignor(open.assignor)?,
                 session_timeout_ms: parse_timeout_ms(
                     "session_timeout_ms",
@@ -121,53 +111,18 @@ impl ConsumeOptions {
     }
 
     /// Builds the response that the member receives once it has joined.
-    pub(super) fn response(&self) -> v1::ConsumeOpened {
+    pub(super) fn response(&self, broker: &Broker) -> v1::ConsumeOpened {
+        let (image, topics) = (broker.image(), self.join.subscription.topics().iter());
+        let missing = topics.filter(|name| image.topic(name).is_none());
         let session_timeout_ms = self.join.session_timeout_ms;
         v1::ConsumeOpened {
             member_id: self.join.member.to_string(),
             heartbeat_interval_ms: (session_timeout_ms / HEARTBEATS_PER_SESSION) as i32,
             session_timeout_ms: session_timeout_ms as i32,
             rebalance_timeout_ms: self.join.rebalance_timeout_ms as i32,
+            missing_topics: missing.map(|name| name.to_string()).collect(),
         }
     }
-}
-
-fn invalid(field: &'static str) -> impl Fn(KeyError) -> BrokerError {
-    move |error| BrokerError::invalid(field, error.to_string())
-}
-
-fn parse_subscription(
-    broker: &Broker,
-    principal: &Principal,
-    topics: &[String],
-    pattern: &str,
-) -> Result<Subscription, BrokerError> {
-    let topics: Vec<TopicName> = topics
-        .iter()
-        .map(|topic| broker.topic_name("topics", topic))
-        .collect::<Result<_, _>>()?;
-    for topic in &topics {
-        broker.authorize(principal, Action::Read, Resource::Topic(topic))?;
-    }
-    if let Some(topic) = topics
-        .iter()
-        .find(|it| !broker.image().supports_topic_name(it))
-    {
-        let message =
-            format!("create {topic} first, because its name needs a higher feature level");
-        return Err(BrokerError::invalid("topics", message));
-    }
-    let invalid = |field: &'static str| {
-        move |error: SubscriptionError| BrokerError::invalid(field, error.to_string())
-    };
-    let pattern = match pattern {
-        "" => None,
-        pattern => {
-            let pattern = TopicPattern::parse(pattern, broker.default_namespace());
-            Some(pattern.map_err(invalid("pattern"))?)
-        }
-    };
-    Subscription::new(topics, pattern).map_err(invalid("topics"))
 }
 
 fn parse_assignor(assignor: i32) -> Result<Assignor, BrokerError> {

@@ -82,6 +82,11 @@ impl Responses {
             let is_last = matches!(message, Err(_) | Ok(Message::Draining(_)));
             let response = message
                 .map(|message| v1::ConsumeResponse {
+                    charged_bytes: match &message {
+                        Message::Data(data) => charged_bytes(data),
+                        _ => 0,
+                    },
+                    awaits_credit: responses.credit_bytes <= 0,
                     message: Some(message),
                 })
                 .map_err(|error| status::status(&error));

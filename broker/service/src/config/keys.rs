@@ -411,7 +411,7 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         name: "web.hosts",
         default: "none",
         form: None,
-        help: "Host names of the console, comma-separated. It always accepts localhost and IP addresses.",
+        help: "Host names of the console and of JSON calls without TLS, comma-separated. Both always accept localhost and IP addresses.",
     },
     Key {
         name: "web.anonymous",

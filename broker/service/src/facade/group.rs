@@ -3,6 +3,7 @@
 mod classic;
 mod consumer;
 mod offsets;
+mod poll;
 mod reset;
 mod start;
 mod view;
@@ -16,6 +17,7 @@ use headwater_core::limits::{GROUP_NAME_BYTES_MAX, GROUPS_TOPIC_PARTITIONS};
 use headwater_core::metadata::{Command, CreateGroupsTopic, GROUPS_LEVEL};
 use headwater_core::names::{GroupKey, KeyError};
 use headwater_core::peer::Destination;
+pub use poll::{PollRequest, Polled};
 pub use reset::{OffsetReset, ResetTo};
 pub use start::{RemoteRead, StartPositions};
 use uuid::Uuid;

@@ -1,12 +1,14 @@
 //! Appending records.
 
-use std::collections::BTreeMap;
+mod complete;
+
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use headwater_core::ids::{ProducerId, TopicId};
-use headwater_core::metadata::KAFKA_LEVEL;
+use headwater_core::metadata::{KAFKA_LEVEL, Topic};
 use headwater_core::names::ProducerName;
+use headwater_core::produce::Partitioner;
 use headwater_core::replica::{
     Acks, Append, DuplicateMatch, Input, Order, OrderStream, Outcome, PipelinePosition, Rejection,
     TransactionRole,
@@ -14,12 +16,11 @@ use headwater_core::replica::{
 use headwater_core::step::Ticket;
 use headwater_core::transaction::TransactionRef;
 use headwater_log::PartitionKey;
-use headwater_record::{
-    Batch, BatchBuilder, Compression, Offset, ProducerIdentity, Record, partition_for_key,
-};
+use headwater_record::{Batch, BatchBuilder, Compression, Offset, ProducerIdentity, Record};
 use tokio::sync::oneshot;
 
-use super::{Broker, Route};
+pub use self::complete::{CompleteRequest, StoredRecords};
+use super::{Broker, Route, key_of};
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::MESSAGE_BYTES_MAX;
@@ -195,23 +196,13 @@ impl Broker {
         let image = self.image();
         let topic = self.topic(&image, principal, Action::Write, &request.topic)?;
         self.check_keys(topic, &request.records)?;
-        let partition_count = topic.partitions.len() as u32;
-        let next = &self.shared.next_partition;
-        let keyless_partition = next.fetch_add(1, Ordering::Relaxed) % u64::from(partition_count);
         let compression = request.compression.unwrap_or(self.compression_of(topic));
-        let mut parts: BTreeMap<i32, Vec<(Record, bool)>> = BTreeMap::new();
-        for (record, has_timestamp) in request.records {
-            let partition = request.partition.unwrap_or_else(|| match &record.key {
-                Some(key) => partition_for_key(key, partition_count) as i32,
-                None => keyless_partition as i32,
-            });
-            parts
-                .entry(partition)
-                .or_default()
-                .push((record, has_timestamp));
-        }
-        let append = |(partition, records)| {
-            let partition = self.route_for(principal, topic, partition)?;
+        let partitioner = self.partitioner(topic, request.partition)?;
+        let parts = partitioner.split(request.records.iter().map(|it| it.0.key.as_deref()));
+        let mut records = request.records;
+        let append = |(partition, indexes): (u32, Vec<usize>)| {
+            let partition = self.route_for(principal, topic, partition as i32)?;
+            let records = take_records(&mut records, &indexes);
             let (batch, duplicate_match) = self.encode(records, compression, request.producer)?;
             Ok(ProduceRequest {
                 partition,
@@ -225,6 +216,21 @@ impl Broker {
             })
         };
         parts.into_iter().map(append).collect()
+    }
+
+    /// Returns the partitioner of a request without a cursor. Fails if `partition` does not exist.
+    fn partitioner(
+        &self,
+        topic: &Topic,
+        partition: Option<i32>,
+    ) -> Result<Partitioner, BrokerError> {
+        Ok(match partition {
+            Some(partition) => Partitioner::Fixed(key_of(topic, partition)?.index),
+            None => Partitioner::ByKey {
+                partition_count: topic.partitions.len() as u32,
+                turn: self.shared.next_partition.fetch_add(1, Ordering::Relaxed),
+            },
+        })
     }
 
     /// Builds one batch from plain records for a partition, and returns it with the rule that detects
@@ -305,4 +311,10 @@ impl Broker {
         self.authorize(principal, Action::Write, Resource::Producer(&name))?;
         self.metadata.init_named_producer(name).await
     }
+}
+
+/// Moves the records at these indexes out of a request.
+fn take_records(records: &mut [(Record, bool)], indexes: &[usize]) -> Vec<(Record, bool)> {
+    let take = |index: &usize| std::mem::take(&mut records[*index]);
+    indexes.iter().map(take).collect()
 }

@@ -4,6 +4,7 @@
 use std::collections::HashMap;
 use std::ops::Range;
 
+use headwater_core::cursor::InvalidCursor;
 use headwater_core::group;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{KafkaConfigError, Rejected};
@@ -105,6 +106,14 @@ pub enum BrokerError {
         topic: String,
         partition: u32,
         rejection: Rejection,
+    },
+    /// One partition of a request has failed, and records of the request are or may be stored.
+    #[error("{cause}; {}", stored_text(stored_partitions))]
+    PartlyStored {
+        /// Differs from the cause's reason if that would misstate whether a retry is safe.
+        reason: Reason,
+        cause: Box<BrokerError>,
+        stored_partitions: Vec<u32>,
     },
     /// Another broker rejected a forwarded request.
     #[error("{message}")]
@@ -231,6 +240,12 @@ impl From<SecurityError> for BrokerError {
     }
 }
 
+impl From<InvalidCursor> for BrokerError {
+    fn from(error: InvalidCursor) -> BrokerError {
+        BrokerError::invalid("cursor", error.to_string())
+    }
+}
+
 impl From<TransactionError> for BrokerError {
     fn from(error: TransactionError) -> BrokerError {
         group::Rejection::from(error).into()
@@ -293,7 +308,9 @@ impl BrokerError {
             BrokerError::PartitionOffline { .. } => Reason::PartitionOffline,
             BrokerError::NotLeader { .. } => Reason::NotLeader,
             BrokerError::Rejected { rejection, .. } => rejection.reason(),
-            BrokerError::Remote { reason, .. } => *reason,
+            BrokerError::PartlyStored { reason, .. } | BrokerError::Remote { reason, .. } => {
+                *reason
+            }
             BrokerError::WrongEpoch {
                 requested: requested_epoch,
                 actual,
@@ -406,6 +423,18 @@ impl BrokerError {
                 ("leader_address", address.clone()),
             ],
             BrokerError::Rejected { rejection, .. } => rejection.details(),
+            BrokerError::PartlyStored {
+                cause,
+                stored_partitions,
+                ..
+            } => {
+                let stored: Vec<_> = stored_partitions.iter().map(u32::to_string).collect();
+                let own = [
+                    ("cause", cause.reason().name().to_owned()),
+                    ("stored_partitions", stored.join(",")),
+                ];
+                cause.details().into_iter().chain(own).collect()
+            }
             BrokerError::WrongEpoch { actual, .. } => vec![("leader_epoch", actual.0.to_string())],
             BrokerError::OffsetOutOfRange { start, end, .. } => vec![
                 ("log_start_offset", start.to_string()),
@@ -464,6 +493,13 @@ impl BrokerError {
             details.push(("partition", partition.to_string()));
         }
         details
+    }
+}
+
+fn stored_text(partitions: &[u32]) -> String {
+    match partitions.len() {
+        0 => "some records may be stored".to_owned(),
+        count => format!("the records for {count} of the partitions are stored"),
     }
 }
 

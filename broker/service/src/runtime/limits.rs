@@ -70,8 +70,8 @@ pub const HTTP_CONNECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time in which a TLS handshake must complete, in which a gRPC connection must start HTTP/2, and in
 /// which a connection must log in if that is required.
 pub const ADMISSION_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time that the gRPC port waits for a TLS handshake to start, if authentication is optional. An
-/// SDK with several addresses sends nothing until the server has, and waits a second for that.
+/// Time that the gRPC port waits for a TLS handshake or an HTTP/1 request to start. The SDK of
+/// version 0.1 with several addresses sends nothing until the server has, and waits a second for that.
 pub const TLS_SILENCE_MAX: Duration = Duration::from_millis(250);
 /// The same on loopback if logins are required. Version 0.1 of the command line waits 5 s for the
 /// server's first bytes in its tunnel to a pod.
@@ -305,6 +305,31 @@ pub const FORWARD_GROUP_REQUEST_BYTES_MAX: usize = 32 << 20;
 pub const LEADER_WAIT: Duration = Duration::from_secs(15);
 /// Polling interval during [`LEADER_WAIT`].
 pub const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// Delay before a unary call repeats a request that has met a failover.
+pub const FAILOVER_RETRY_INTERVAL: Duration = Duration::from_millis(100);
+/// Default number of records in a `Poll` response, as for Kafka's `max.poll.records`.
+pub const POLL_RECORDS_DEFAULT: usize = 500;
+/// Default time for which a `Poll` waits, so that a plain loop does not spin.
+pub const POLL_WAIT_DEFAULT: Duration = Duration::from_secs(5);
+/// Default processing timeout. It is also the time for which a crashed member keeps its partitions.
+pub const POLL_PROCESSING_MS_DEFAULT: u32 = 60_000;
+/// A `Poll` reads at least this much, because it only estimates the size of `max_records`.
+pub const POLL_READ_BYTES_MIN: usize = 16 << 10;
+/// Maximum number of partitions for which a `Poll` response has a warning.
+pub const POLL_WARNINGS_MAX: usize = 16;
+/// Maximum size of a JSON request without its records. Parsed, it can be a hundred times larger.
+pub const JSON_FIELDS_BYTES_MAX: usize = 256 << 10;
+/// Concurrent conversions between large JSON and protobuf messages.
+pub const JSON_CONVERSIONS_MAX: usize = 2;
+/// A smaller message is converted on the runtime's threads.
+pub const JSON_INLINE_BYTES_MAX: usize = 8 << 10;
+/// An idle HTTP/1 connection is closed after this time, because it has no keepalive pings.
+pub const HTTP1_IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+/// An HTTP/1 connection ends after the first response beyond this age, or is closed a little later.
+/// Nothing else detects a client that stops reading.
+pub const HTTP1_LIFETIME: Duration = Duration::from_secs(3_600);
+/// Buffer of an HTTP/1 connection, which must hold a request's headers with the largest token.
+pub const HTTP1_BUFFER_BYTES: usize = 32 << 10;
 /// Timeout of a forwarded request, in addition to the requested wait for data.
 pub const FORWARD_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use headwater_core::group::{GroupOffsets, Request, Response, RestoredOffsets};
+use headwater_core::group::{CommitCondition, GroupOffsets, Request, Response, RestoredOffsets};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::Image;
@@ -62,6 +62,7 @@ pub(super) async fn commit_restored_offsets(
         let commit = Request::Commit {
             caller: None,
             offsets,
+            condition: CommitCondition::Always,
         };
         loop {
             let committed = broker

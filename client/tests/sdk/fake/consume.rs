@@ -72,6 +72,8 @@ impl ConsumerService for Consumer {
         }
         let response = |message| {
             Ok(v1::ConsumeResponse {
+                charged_bytes: 0,
+                awaits_credit: false,
                 message: Some(message),
             })
         };

@@ -30,6 +30,8 @@ pub(in crate::cluster) struct History {
     sequences: BTreeMap<(i64, i16), i32>,
     /// Producer ids with the nonzero sequences at which their first batch may start.
     resume_points: BTreeSet<(i64, i32)>,
+    /// Producers that continue after their lost batches.
+    cursor_producers: BTreeSet<i64>,
     /// Producers that a leader may not know, because it has reset its log after a loss.
     forgotten_producers: BTreeSet<i64>,
     /// Offsets whose acknowledgement has reached the producer.
@@ -187,7 +189,8 @@ impl History {
     /// earlier ones from the elected log, whose leader then does not know it.
     fn may_skip_to(&self, producer: i64, sequence: i32) -> bool {
         let has_loss = self.has_lost() || self.loss_epoch > LeaderEpoch::default();
-        has_loss && self.compaction.is_keyed && self.resume_points.contains(&(producer, sequence))
+        let may_skip = self.compaction.is_keyed || self.cursor_producers.contains(&producer);
+        has_loss && may_skip && self.resume_points.contains(&(producer, sequence))
     }
 
     /// Returns the first committed batch after `tier_end` that a new leader lacks.
@@ -261,6 +264,13 @@ impl History {
         let producer = batch.header().producer;
         let start = producer.map(|producer| (producer.id, producer.base_sequence));
         self.resume_points.extend(start);
+    }
+
+    /// Records that a producer has sent a batch with a cursor.
+    pub(in crate::cluster) fn allow_gap(&mut self, batch: &Batch) {
+        self.allow_resume(batch);
+        self.cursor_producers
+            .extend(batch.header().producer.map(|it| it.id));
     }
 
     /// Whether the batch lies below the log start of some replica.

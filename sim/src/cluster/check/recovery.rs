@@ -92,6 +92,9 @@ impl Simulation {
         if let Some(producer) = self.producers.iter().find(|it| it.is_waiting()) {
             return Err(format!("a producer of {:?} waits", producer.key));
         }
+        if self.cursor_producer.iter().any(|it| it.is_waiting()) {
+            return Err("the producer with a cursor waits".to_owned());
+        }
         for consumer in &self.consumers {
             let (key, end) = (consumer.key, self.check.history(consumer.key).end);
             if consumer.position < end && self.check.image.partition(key).is_some() {

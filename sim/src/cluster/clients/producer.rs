@@ -19,8 +19,8 @@ use crate::cluster::network::Message;
 use crate::cluster::process::StreamWindow;
 use crate::cluster::simulation::{Event, Phase, Simulation};
 
-const REQUEST_TIMEOUT_MS: u64 = 1_500;
-const DELIVERY_TIMEOUT_MS: u64 = 20_000;
+pub(super) const REQUEST_TIMEOUT_MS: u64 = 1_500;
+pub(super) const DELIVERY_TIMEOUT_MS: u64 = 20_000;
 const RETRY_BACKOFF_MS: u64 = 50;
 /// Sequence of a Kafka producer that outlived an earlier topic of the same name.
 const RESUMED_SEQUENCE: i32 = 1_000;
@@ -86,6 +86,7 @@ pub(in crate::cluster) struct ProduceRequest {
     pub(in crate::cluster) batch: Batch,
     pub(in crate::cluster) attempt: u64,
     pipeline: PipelinePosition,
+    duplicate_match: DuplicateMatch,
     pub(in crate::cluster) is_direct: bool,
     pub(in crate::cluster) window: Option<StreamWindow>,
     /// Set by the broker that receives the client's stream.
@@ -112,10 +113,31 @@ impl ProduceRequest {
             batch: batch.with_transactional(true),
             attempt: 0,
             pipeline: PipelinePosition::Unknown,
+            duplicate_match: DuplicateMatch::SameBytes,
             is_direct: true,
             window: None,
             order: None,
             transaction: Some(transaction),
+        }
+    }
+
+    pub(super) fn with_cursor(
+        key: PartitionKey,
+        (id, batch): (BatchId, Batch),
+        attempt: u64,
+    ) -> ProduceRequest {
+        ProduceRequest {
+            id,
+            key,
+            acks: Acks::All,
+            batch,
+            attempt,
+            pipeline: PipelinePosition::Resent,
+            duplicate_match: DuplicateMatch::SameBytes,
+            is_direct: false,
+            window: None,
+            order: None,
+            transaction: None,
         }
     }
 
@@ -126,10 +148,7 @@ impl ProduceRequest {
             acks: self.acks,
             expected_offset: None,
             order: self.order,
-            duplicate_match: match self.pipeline {
-                PipelinePosition::Unknown => DuplicateMatch::SameBytes,
-                _ => DuplicateMatch::SameSequences,
-            },
+            duplicate_match: self.duplicate_match,
             pipeline: self.pipeline,
             transaction: self.transaction.clone().map(TransactionRole::Records),
         }
@@ -323,6 +342,10 @@ impl Simulation {
                 window: window.flatten(),
                 order: None,
                 pipeline,
+                duplicate_match: match producer.kind {
+                    Kind::Kafka => DuplicateMatch::SameSequences,
+                    Kind::Grpc | Kind::ShortLived => DuplicateMatch::SameBytes,
+                },
                 transaction: None,
             });
             let (broker, after_ms) = (proxy.unwrap_or(producer.broker), producer.last_arrival_ms);

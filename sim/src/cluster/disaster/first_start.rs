@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use headwater_core::group::{self, GroupOffsets, Lookup, Request, RestoredOffsets};
+use headwater_core::group::{
+    self, CommitCondition, GroupOffsets, Lookup, Request, RestoredOffsets,
+};
 use headwater_core::groups_topic::Input;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::{Command, ConfiguredDefaults, Topic, TopicDefaults};
@@ -72,6 +74,7 @@ impl Simulation {
             let request = Request::Commit {
                 caller: None,
                 offsets,
+                condition: CommitCondition::Always,
             };
             self.wait_until("the groups topic is not created", |simulation| {
                 let image = simulation.check.image.clone();

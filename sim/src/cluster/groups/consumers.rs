@@ -73,11 +73,13 @@ impl Simulation {
         let Some(process) = consumer.process.as_deref_mut().filter(|_| !is_paused) else {
             return;
         };
+        let mut counts = std::mem::take(&mut self.check.counts);
         let mut context = Context {
             now_ms: self.now_ms,
             config: &consumer.config,
             rng: &mut self.rng,
             check: &mut group.check,
+            counts: &mut counts,
             topology: &self.groups.topology,
             // The Kafka members of a shared group start at the first record.
             initial_offset: &|partition| {
@@ -90,7 +92,9 @@ impl Simulation {
             actions: Vec::new(),
         };
         call(process, &mut context);
-        for action in context.actions {
+        let actions = context.actions;
+        self.check.counts = counts;
+        for action in actions {
             match action {
                 Action::Connect => self.connect_member(member),
                 Action::Send(request) => self.send_member_request(member, request),
@@ -165,7 +169,7 @@ impl Simulation {
             }
             Delivery::Assigned => process.heartbeat(context),
             Delivery::Records(partition, from, next)
-                if process.positions().get(&partition) == Some(&from) =>
+                if process.is_reading() && process.positions().get(&partition) == Some(&from) =>
             {
                 process.advance(partition, next);
                 context.check.on_consumed(partition, next);

@@ -3,6 +3,7 @@
 mod classic;
 mod consumer;
 mod native;
+mod poll;
 
 use std::collections::BTreeMap;
 
@@ -18,7 +19,9 @@ use self::classic::ClassicMember;
 pub(super) use self::classic::decode_assignment;
 use self::consumer::ConsumerMember;
 use self::native::NativeMember;
+use self::poll::PollMember;
 use super::check::{GroupCheck, Reader, Sequence};
+use crate::cluster::check::Counts;
 use crate::rng::Rng;
 
 const REBALANCE_TIMEOUT_MS: u32 = 8_000;
@@ -38,6 +41,8 @@ pub(super) enum Protocol {
 pub(super) struct MemberConfig {
     pub(super) index: usize,
     pub(super) protocol: Protocol,
+    /// A native member uses `Poll` instead of a stream.
+    pub(super) polls: bool,
     pub(super) instance: Option<InstanceId>,
     pub(super) session_timeout_ms: u32,
     pub(super) topics: Vec<TopicName>,
@@ -81,6 +86,7 @@ pub(super) struct Context<'a> {
     pub(super) config: &'a MemberConfig,
     pub(super) rng: &'a mut Rng,
     pub(super) check: &'a mut GroupCheck,
+    pub(super) counts: &'a mut Counts,
     pub(super) topology: &'a Topology,
     /// Returns the offset at which a native member starts without a committed one.
     pub(super) initial_offset: &'a dyn Fn(PartitionKey) -> Offset,
@@ -161,6 +167,11 @@ pub(super) trait Member {
 
     fn positions(&self) -> &Positions;
 
+    /// Whether the member accepts records now.
+    fn is_reading(&self) -> bool {
+        true
+    }
+
     /// Moves the position of a partition in [`Member::positions`] after a fetch.
     fn advance(&mut self, partition: PartitionKey, next: Offset);
 }
@@ -168,6 +179,9 @@ pub(super) trait Member {
 /// Starts a process without any state.
 pub(super) fn start(config: &MemberConfig, check: &mut GroupCheck) -> Box<dyn Member> {
     match config.protocol {
+        Protocol::Native(assignor) if config.polls => {
+            Box::new(PollMember::new(config.new_id(check), assignor))
+        }
         Protocol::Native(assignor) => Box::new(NativeMember::new(config.new_id(check), assignor)),
         Protocol::Classic => Box::new(ClassicMember::new()),
         Protocol::Consumer => Box::new(ConsumerMember::new(config.new_id(check))),

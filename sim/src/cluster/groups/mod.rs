@@ -212,6 +212,7 @@ impl Simulation {
             Consumer::new(MemberConfig {
                 index,
                 protocol,
+                polls: self.has_unary_clients && self.rng.per_mille(700),
                 instance: self.rng.per_mille(250).then_some(instance),
                 session_timeout_ms: self.rng.within(3_000, 10_000) as u32,
                 topics: topics.clone(),

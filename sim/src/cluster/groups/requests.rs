@@ -4,9 +4,9 @@
 //! request does not compile until it has a generator.
 
 use clap::ValueEnum;
-use headwater_core::group::Request;
 use headwater_core::group::classic::{self, LeavingMember};
 use headwater_core::group::consumer::MemberEpoch;
+use headwater_core::group::{CommitCondition, Request};
 use headwater_core::groups_topic::Input;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
@@ -157,6 +157,7 @@ impl Simulation {
         Request::Commit {
             caller: None,
             offsets,
+            condition: CommitCondition::Always,
         }
     }
 

@@ -7,7 +7,9 @@ use headwater_record::Offset;
 
 use super::{Change, PendingOffset, VerifiedTransaction, encode, pending_changes};
 use crate::group::coordinator::GroupCoordinator;
-use crate::group::messages::{CommitInTransaction, Output, Rejection, Response, TransactionMember};
+use crate::group::messages::{
+    CommitCondition, CommitInTransaction, Output, Rejection, Response, TransactionMember,
+};
 use crate::group::offsets::Committer;
 use crate::limits::GROUPS_TOPIC_PARTITIONS;
 use crate::names::GroupKey;
@@ -42,7 +44,9 @@ impl GroupCoordinator<'_> {
         }
         let committer = match &member {
             None => Committer::NonMember,
-            Some(TransactionMember::Grpc { id, epoch }) => Committer::Consumer(id, *epoch),
+            Some(TransactionMember::Grpc { id, epoch }) => {
+                Committer::Consumer(id, *epoch, CommitCondition::Always)
+            }
             Some(TransactionMember::Kafka(caller)) if self.hosts_classic_members(key) => {
                 Committer::Kafka(&caller.member, self.committer_epoch(key, caller)?)
             }

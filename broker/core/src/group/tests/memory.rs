@@ -38,6 +38,7 @@ fn commit(
         Request::Commit {
             caller: None,
             offsets,
+            condition: CommitCondition::Always,
         },
     )? {
         Response::Partitions(results) => Ok(results.iter().map(Result::is_ok).collect()),

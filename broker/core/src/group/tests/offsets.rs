@@ -38,6 +38,7 @@ fn commit_as_non_member(
         Request::Commit {
             caller: None,
             offsets,
+            condition: CommitCondition::Always,
         },
     )? {
         Response::Partitions(mut results) => results.pop().unwrap(),
@@ -59,7 +60,14 @@ fn a_member_commits_only_its_own_partitions() {
     ];
     let caller = Some(first.caller.clone());
     let response = harness
-        .request(GROUP, Request::Commit { caller, offsets })
+        .request(
+            GROUP,
+            Request::Commit {
+                caller,
+                offsets,
+                condition: CommitCondition::Always,
+            },
+        )
         .unwrap();
     let Response::Partitions(results) = response else {
         panic!("{response:?}");
@@ -298,6 +306,7 @@ fn oversized_offset_metadata_is_rejected() {
             Request::Commit {
                 caller: None,
                 offsets,
+                condition: CommitCondition::Always,
             },
         )
         .unwrap();

@@ -53,6 +53,7 @@ fn generate_traffic(harness: &mut Harness) {
                 Request::Commit {
                     caller: None,
                     offsets,
+                    condition: CommitCondition::Always,
                 },
             )
             .unwrap();
@@ -88,7 +89,14 @@ fn abandoning_rejects_all_held_responses() {
     harness.commits_paused = true;
     let caller = Some(consumer.caller.clone());
     let offsets = vec![(partition(1, 0), offset(3))];
-    let commit = harness.send(GROUP, Request::Commit { caller, offsets });
+    let commit = harness.send(
+        GROUP,
+        Request::Commit {
+            caller,
+            offsets,
+            condition: CommitCondition::Always,
+        },
+    );
     let empty = Coordinator::new(
         harness.config,
         Replay::new(Offset::ZERO),
@@ -222,7 +230,14 @@ fn the_log_size_stays_bounded() {
             .collect();
         let caller = Some(consumer.caller.clone());
         harness
-            .request(GROUP, Request::Commit { caller, offsets })
+            .request(
+                GROUP,
+                Request::Commit {
+                    caller,
+                    offsets,
+                    condition: CommitCondition::Always,
+                },
+            )
             .unwrap();
         max_log_bytes = max_log_bytes.max(harness.coordinator.log_bytes());
         let end = harness.log_start;
@@ -301,7 +316,8 @@ fn groups_stay_within_the_memory_limit() {
                 "new",
                 Request::Commit {
                     caller: None,
-                    offsets
+                    offsets,
+                    condition: CommitCondition::Always
                 }
             )
             .is_err()

@@ -82,6 +82,7 @@ fn commit(ticket: u64) -> DriverInput {
         request: Request::Commit {
             caller: None,
             offsets: vec![(partition(1, 0), offset(ticket))],
+            condition: CommitCondition::Always,
         },
     })
 }

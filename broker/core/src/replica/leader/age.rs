@@ -9,7 +9,7 @@ use crate::replica::Rejection;
 const NO_TIMESTAMP: i64 = -1;
 
 /// Rejects a batch that contains a record more than `ahead_ms_max` in the future.
-pub(super) fn check_ahead(batch: &Batch, ahead_ms_max: u64, now_ms: i64) -> Result<(), Rejection> {
+pub fn check_ahead(batch: &Batch, ahead_ms_max: u64, now_ms: i64) -> Result<(), Rejection> {
     let timestamp_ms = batch.header().max_timestamp_ms;
     if timestamp_ms > now_ms.saturating_add_unsigned(ahead_ms_max) {
         return Err(Rejection::TimestampAhead {

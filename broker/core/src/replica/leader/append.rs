@@ -5,7 +5,7 @@ use headwater_record::Batch;
 
 use super::Leader;
 use super::age::{check_age, check_ahead};
-use super::duplicate::{check_resume, duplicate_of, match_retry};
+use super::duplicate::{check_resume, duplicate_of, follows_acknowledged, is_ahead, match_retry};
 use super::verification::{Verification, check_transaction, claim};
 use crate::limits::{APPEND_WAIT_MS_MAX, PRODUCER_BATCHES_UNACKED_MAX};
 use crate::replica::local::LocalLog;
@@ -232,6 +232,8 @@ impl Leader {
                 let reused = Rejection::SequenceReused { base_sequence };
                 return duplicate.map(Some).ok_or(reused);
             }
+            ProducerCheck::OutOfOrder { expected, got }
+                if follows_acknowledged(append) && is_ahead(got, expected) => {}
             ProducerCheck::OutOfOrder { expected, got } => {
                 return Err(Rejection::OutOfOrder { expected, got });
             }

@@ -56,6 +56,20 @@ fn read(log: &Log, appended: &AppendedBatch) -> Option<Batch> {
     Batch::verify(slice.bytes, usize::MAX).ok()
 }
 
+/// Whether the batch is from a request with a [`ProduceCursor`](crate::produce::ProduceCursor), so
+/// that all earlier batches of its producer were acknowledged. If the partition lacks them, it has
+/// lost or forgotten them, and no retry will fill the gap. Only this leader can decide that
+/// together with the append: a client that took a new id could store the batch twice.
+pub(super) fn follows_acknowledged(append: &Append) -> bool {
+    append.pipeline == PipelinePosition::Resent
+        && append.duplicate_match != DuplicateMatch::SameSequences
+}
+
+/// Whether `got` is a later sequence than `expected`. Sequences wrap after `i32::MAX`.
+pub(super) fn is_ahead(got: i32, expected: i32) -> bool {
+    got.wrapping_sub(expected) & i32::MAX <= i32::MAX / 2
+}
+
 /// Decides whether a producer that the partition has no state for may resume at a sequence other
 /// than 0. Kafka clients need this after their state has expired or their topic was recreated.
 /// However, accepting the batch must not put it ahead of an earlier batch that the client will
@@ -68,7 +82,7 @@ pub(super) fn check_resume(
     may_have_expired: bool,
     is_new: bool,
 ) -> Result<(), Rejection> {
-    if append.duplicate_match != DuplicateMatch::SameSequences {
+    if append.duplicate_match != DuplicateMatch::SameSequences && !follows_acknowledged(append) {
         // This is a gRPC client. It recovers from this error by requesting a new producer id.
         return Err(Rejection::UnknownProducer);
     }

@@ -186,3 +186,26 @@ fn an_unknown_kafka_producer_resumes_only_with_its_oldest_batch() {
         (0, 0, true)
     );
 }
+
+#[test]
+fn a_batch_with_a_cursor_follows_lost_batches_but_no_later_one() {
+    let mut harness = Harness::new(Durability::Replicated);
+    let mut send = |base_sequence| {
+        let producer = ProducerIdentity {
+            id: 9,
+            epoch: 0,
+            base_sequence,
+        };
+        let request = Append {
+            pipeline: PipelinePosition::Resent,
+            ..harness.request(batch_of(1, Some(producer)))
+        };
+        harness.append(request).remove(0).1
+    };
+    assert_eq!(appended_range(&send(i32::MAX - 5)), (0, 0, false));
+    assert_eq!(appended_range(&send(7)), (1, 1, false));
+    assert_eq!(appended_range(&send(7)), (1, 1, true));
+    for got in [3, i32::MAX] {
+        assert_eq!(send(got), Err(Rejection::OutOfOrder { expected: 8, got }));
+    }
+}

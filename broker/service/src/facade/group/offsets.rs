@@ -2,7 +2,7 @@
 
 use futures::future::BoxFuture;
 use headwater_core::group::{
-    CommittedOffset, GroupDescription, Progress, Rejection, Request, Response,
+    CommitCondition, CommittedOffset, GroupDescription, Progress, Rejection, Request, Response,
 };
 use headwater_core::ids::TopicId;
 use headwater_core::names::GroupKey;
@@ -95,6 +95,7 @@ impl Broker {
         let request = Request::Commit {
             caller: None,
             offsets,
+            condition: CommitCondition::Always,
         };
         match self.group_request(principal, group, request).await? {
             Response::Partitions(results) => Ok(results),

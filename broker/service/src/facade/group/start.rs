@@ -1,6 +1,6 @@
 //! Determines where a member starts reading its assigned partitions.
 
-use headwater_core::group::{Caller, CommittedOffset, Progress, Request};
+use headwater_core::group::{Caller, CommitCondition, CommittedOffset, Progress, Request};
 use headwater_core::ids::TopicId;
 use headwater_core::names::GroupKey;
 use headwater_core::reason::Reason;
@@ -103,6 +103,7 @@ impl Broker {
             let commit = Request::Commit {
                 caller: Some(member.clone()),
                 offsets: initial_offsets.into_iter().map(commit).collect(),
+                condition: CommitCondition::Always,
             };
             // The commit is rejected for a partition that has since been revoked; the next
             // assignment is then already pending.

@@ -3,6 +3,7 @@
 //! details.
 
 use std::collections::HashMap;
+use std::time::Duration;
 
 use headwater_core::reason::{ErrorClass, Reason};
 use headwater_proto::v1;
@@ -48,13 +49,18 @@ fn error_metadata(error: &BrokerError) -> HashMap<String, String> {
 
 /// Converts the error of a whole call.
 pub fn status(error: &BrokerError) -> Status {
+    status_with_retry(error, error.reason().retry_after())
+}
+
+/// Like [`status`], for a request whose retry is safe under other conditions than its reason says.
+pub fn status_with_retry(error: &BrokerError, retry_after: Option<Duration>) -> Status {
     let reason = error.reason();
     let mut details = ErrorDetails::new();
     details.set_error_info(reason.name(), DOMAIN, error_metadata(error));
     if let Some(field) = error.field() {
         details.add_bad_request_violation(field, error.message());
     }
-    if let Some(after) = reason.retry_after() {
+    if let Some(after) = retry_after {
         details.set_retry_info(Some(after));
     }
     Status::with_error_details(code(reason), error.message(), details)

@@ -1,5 +1,6 @@
 //! A client connection that the broker can close from another task.
 
+use std::future::poll_fn;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -17,9 +18,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Sleep, sleep};
 
 use super::admission::{Admission, ConnectionStatus};
-use super::frames::{FrameGate, HTTP2_PREFACE_BYTES};
+use super::frames::{FrameGate, HTTP2_PREFACE_BYTES, starts_http2};
 use super::transport::{TlsOffer, Transport};
-use crate::runtime::limits::{ADMISSION_BYTES_MAX, LARGE_READ_BYTES};
+use crate::runtime::limits::{ADMISSION_BYTES_MAX, LARGE_READ_BYTES, TLS_SILENCE_MAX};
 
 /// A handle that closes a connection.
 #[derive(Clone, Default)]
@@ -44,7 +45,7 @@ impl CloseHandle {
 
     /// Waits until the connection must close.
     pub async fn wait(&self) {
-        std::future::poll_fn(|context| self.poll_closed(context)).await;
+        poll_fn(|context| self.poll_closed(context)).await;
     }
 
     /// Ready once the connection must close; until then, registers the task's waker.
@@ -167,9 +168,24 @@ impl Connection {
 
     /// Returns the next byte without consuming it.
     pub async fn peek(&mut self) -> io::Result<u8> {
-        std::future::poll_fn(|context| self.poll_peek(context, 1)).await?;
+        poll_fn(|context| self.poll_peek(context, 1)).await?;
         let first = self.peeked.first().copied();
         first.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
+    }
+
+    /// Returns whether the client starts an HTTP/1 request, without consuming it. A client that
+    /// stays silent in plain text waits for the server's HTTP/2 settings.
+    pub async fn is_http1(&mut self) -> io::Result<bool> {
+        let silence = sleep(TLS_SILENCE_MAX);
+        poll_fn(|context| self.poll_io(context, |_, _| Poll::Ready(Ok(())))).await?;
+        let is_plain = !self.status.is_encrypted();
+        tokio::select! {
+            biased;
+            peeked = poll_fn(|context| self.poll_peek(context, 2)) => peeked?,
+            () = silence, if is_plain => {}
+        }
+        let start = self.peeked.as_slice();
+        Ok(matches!(start, [b'A'..=b'Z', b'A'..=b'Z']) && !starts_http2(start))
     }
 
     /// Reads ahead until there are `count` bytes or the stream ends.

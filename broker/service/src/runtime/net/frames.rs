@@ -9,6 +9,11 @@ const FRAME_HEADER_BYTES: usize = 9;
 /// The type of the frame that starts a call.
 const HEADERS: u8 = 1;
 
+/// Whether a connection's first bytes may be those of HTTP/2's preface.
+pub(super) fn starts_http2(start: &[u8]) -> bool {
+    b"PRI".starts_with(start)
+}
+
 #[derive(Default)]
 pub(super) struct FrameGate {
     has_started: bool,
@@ -36,7 +41,7 @@ impl FrameGate {
     ) -> bool {
         let &[high, middle, low, kind, ..] = header else {
             self.has_started = true;
-            self.open_bytes = if header == b"P" {
+            self.open_bytes = if starts_http2(header) {
                 HTTP2_PREFACE_BYTES
             } else {
                 usize::MAX

@@ -9,6 +9,8 @@ use tokio_rustls::TlsAcceptor;
 
 use super::{Listener, TlsSettings};
 
+const ALPN_HTTP1: &[u8] = b"http/1.1";
+
 #[derive(PartialEq)]
 pub(super) struct Certificates {
     pub(super) server: ServerCertificate,
@@ -78,11 +80,11 @@ impl Acceptors {
         }
         let external = certificates.external.as_ref().unwrap_or(server);
         Acceptors {
-            client: server.acceptor(clients, &[ALPN_HTTP2]),
+            client: server.acceptor(clients, &[ALPN_HTTP2, ALPN_HTTP1]),
             internal: server.acceptor(None, &[ALPN_HTTP2]),
             kafka: server.acceptor(clients, &[]),
-            http: server.acceptor(clients, &[b"http/1.1"]),
-            external: external.acceptor(clients, &[ALPN_HTTP2]),
+            http: server.acceptor(clients, &[ALPN_HTTP1]),
+            external: external.acceptor(clients, &[ALPN_HTTP2, ALPN_HTTP1]),
             certificates,
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use headwater_core::group::classic::{Request as ClassicRequest, Response as ClassicResponse};
-use headwater_core::group::{CommittedOffset, Rejection, Request, Response};
+use headwater_core::group::{CommitCondition, CommittedOffset, Rejection, Request, Response};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
@@ -37,6 +37,8 @@ enum Writer {
     /// Epochs fence its delayed requests, so its commits take effect in the order of their numbers.
     NativeMember,
     ClassicMember,
+    /// Only the condition of a commit protects it from delayed ones.
+    PollMember,
     Admin,
 }
 
@@ -232,9 +234,12 @@ fn writes_of(
     };
     let deletion = |partition: &PartitionKey| (*partition, sent, None);
     match request {
-        Request::Commit { caller, offsets } if caller.is_some() => {
-            (Writer::NativeMember, commits(offsets))
-        }
+        Request::Commit {
+            offsets, condition, ..
+        } if *condition != CommitCondition::Always => (Writer::PollMember, commits(offsets)),
+        Request::Commit {
+            caller, offsets, ..
+        } if caller.is_some() => (Writer::NativeMember, commits(offsets)),
         Request::Classic(ClassicRequest::Commit { offsets, .. }) => {
             (Writer::ClassicMember, commits(offsets))
         }

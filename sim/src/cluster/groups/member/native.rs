@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use headwater_core::group::{
-    Assignment, Assignor, Caller, Client, GroupEpoch, Join, MemberId, Progress, Rejection, Request,
-    Response, Subscription,
+    Assignment, Assignor, Caller, Client, CommitCondition, GroupEpoch, Join, MemberId, Progress,
+    Rejection, Request, Response, Subscription,
 };
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
@@ -100,6 +100,7 @@ impl NativeMember {
         let request = Request::Commit {
             caller: Some(caller),
             offsets: offsets.collect(),
+            condition: CommitCondition::Always,
         };
         context.send(request.clone());
         Some((number, request))
@@ -238,9 +239,13 @@ impl Member for NativeMember {
             {
                 self.on_start_offsets(context, offsets);
             }
-            (Ok(Response::Partitions(results)), Some(_), Request::Commit { caller, offsets })
-                if caller.as_ref().is_some_and(|it| it.epoch == self.applied.0) =>
-            {
+            (
+                Ok(Response::Partitions(results)),
+                Some(_),
+                Request::Commit {
+                    caller, offsets, ..
+                },
+            ) if caller.as_ref().is_some_and(|it| it.epoch == self.applied.0) => {
                 let results = offsets.into_iter().zip(results);
                 for ((partition, committed), _) in results.filter(|it| it.1.is_ok()) {
                     self.start_reading(context, partition, committed.offset);

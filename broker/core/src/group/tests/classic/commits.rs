@@ -20,6 +20,7 @@ impl Harness {
             Request::Commit {
                 caller: None,
                 offsets,
+                condition: CommitCondition::Always,
             },
         )
         .map(drop)
@@ -91,6 +92,7 @@ fn offsets_of_subscribed_topics_cannot_be_deleted() {
                 Request::Commit {
                     caller: None,
                     offsets,
+                    condition: CommitCondition::Always,
                 },
             )
             .unwrap();

@@ -6,8 +6,8 @@ use bytes::Bytes;
 use headwater_core::group::classic::{self, GenerationId};
 use headwater_core::group::consumer::{self, MemberEpoch};
 use headwater_core::group::{
-    self, Assignment, Assignor, ClassicPayloads, ClassicProtocol, Client, CommittedOffset,
-    GroupDescription, GroupEpoch, GroupKind, GroupState, GroupSummary, InstanceId,
+    self, Assignment, Assignor, ClassicPayloads, ClassicProtocol, Client, CommitCondition,
+    CommittedOffset, GroupDescription, GroupEpoch, GroupKind, GroupState, GroupSummary, InstanceId,
     MemberDescription, MemberId, Progress, Subscription, TopicPattern,
 };
 use headwater_core::ids::PartitionIdx;
@@ -25,6 +25,7 @@ use super::Legacy;
 use crate::peer::forward::CoordinatorRequest;
 use crate::peer::forward::wire::{AppendOptions, DecodeError};
 
+type ConditionJson = <CommitCondition as Legacy>::Json;
 type PipelineJson = <PipelinePosition as Legacy>::Json;
 
 object!(AppendOptions {
@@ -127,6 +128,9 @@ tagged!(group::Request {
     "Commit" => Commit {
         "by" => caller: Option<group::Caller>,
         "offsets" => offsets: Vec<(PartitionKey, CommittedOffset)>,
+        // Released brokers neither send nor read it.
+        #[serde(default = "no_condition", skip_serializing_if = "is_unconditional")]
+        "condition" => condition: CommitCondition,
     },
     "CommitInTransaction" => CommitInTransaction(value: Box<group::CommitInTransaction>),
     "FetchOffsets" => FetchOffsets {
@@ -140,6 +144,16 @@ tagged!(group::Request {
     "Describe" => Describe,
     "Delete" => Delete,
 });
+
+tagged!(CommitCondition { "Always" => Always, "NotBehind" => NotBehind, "First" => First });
+
+fn no_condition() -> ConditionJson {
+    CommitCondition::Always.into_json()
+}
+
+fn is_unconditional(condition: &ConditionJson) -> bool {
+    matches!(condition, ConditionJson::Always)
+}
 
 object!(group::Join {
     "member" => member: MemberId,
@@ -399,6 +413,7 @@ tagged!(group::Rejection {
     "TooManyMembers" => TooManyMembers { "group" => group: GroupKey },
     "TooManyGroups" => MemoryLimitExceeded { "bytes" => bytes: usize, "bytes_max" => bytes_max: usize },
     "FencedMemberEpoch" => FencedMemberEpoch { "member" => member: MemberId },
+    "OffsetSuperseded" => OffsetSuperseded,
     "StaleMemberEpoch" => StaleMemberEpoch { "member" => member: MemberId },
     "UnreleasedInstance" => UnreleasedInstance { "instance" => instance: InstanceId, "current" => current: MemberId },
     "TooManyTopics" => TooManyTopics { "count" => count: usize },

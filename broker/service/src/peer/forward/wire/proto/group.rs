@@ -25,7 +25,7 @@ oneof!(group::Request => GroupRequest in group_request {
     Join(join) => Join(join),
     Heartbeat(member) => Heartbeat(member),
     Leave(member) => Leave(member),
-    Commit { caller: member, offsets } => Commit(Commit { member, offsets }),
+    Commit { caller: member, offsets, condition } => Commit(Commit { member, offsets, condition }),
     CommitInTransaction(commit) => CommitInTransaction(commit),
     FetchOffsets { partitions, requires_stable } => FetchOffsets(FetchOffsets { partitions, requires_stable }),
     DeleteOffsets(partitions) => DeleteOffsets(partitions),
@@ -34,6 +34,8 @@ oneof!(group::Request => GroupRequest in group_request {
     Describe => Describe(Empty {}),
     Delete => Delete(Empty {}),
 });
+
+enumeration!(group::CommitCondition => CommitCondition { Always => Unspecified, NotBehind => NotBehind, First => First });
 
 oneof!(group::Response => GroupResponse in group_response {
     Joined { join_epoch, assignment, retained }
@@ -273,6 +275,7 @@ oneof!(Rejection => GroupError in group_error {
     TooManyMembers { group } => TooManyMembers(Group { group }),
     MemoryLimitExceeded { bytes, bytes_max } => CoordinatorFull(CoordinatorFull { bytes, bytes_max }),
     FencedMemberEpoch { member: member_id } => FencedMemberEpoch(Member { member_id }),
+    OffsetSuperseded => OffsetSuperseded(Empty {}),
     StaleMemberEpoch { member: member_id } => StaleMemberEpoch(Member { member_id }),
     UnreleasedInstance { instance: instance_id, current: current_member_id }
         => UnreleasedInstance(FencedInstance { instance_id, current_member_id }),

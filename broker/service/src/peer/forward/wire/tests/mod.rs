@@ -101,6 +101,27 @@ fn values_that_cef6a7d_lacks_survive_both_encodings() {
         },
         r#"{"Appended":{"appended":{"base_offset":1,"last_offset":2,"append_time_ms":3},"duplicate":false,"has_append_time":true}}"#,
     );
+    check::<v1::GroupRequest, _>(
+        || {
+            let commit = |condition| group::Request::Commit {
+                caller: None,
+                offsets: Vec::new(),
+                condition,
+            };
+            [
+                group::CommitCondition::NotBehind,
+                group::CommitCondition::First,
+            ]
+            .map(commit)
+            .into()
+        },
+        r#"{"Commit":{"by":null,"offsets":[],"condition":"NotBehind"}}
+{"Commit":{"by":null,"offsets":[],"condition":"First"}}"#,
+    );
+    check::<v1::GroupError, _>(
+        || vec![group::Rejection::OffsetSuperseded],
+        r#""OffsetSuperseded""#,
+    );
     check::<v1::CommittedOffset, _>(
         || {
             vec![CommittedOffset {

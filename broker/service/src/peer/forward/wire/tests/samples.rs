@@ -2,8 +2,8 @@
 
 use headwater_core::group::classic::{self, GenerationId};
 use headwater_core::group::{
-    self, Assignment, Assignor, ClassicPayloads, ClassicProtocol, Client, CommittedOffset,
-    GroupDescription, GroupEpoch, GroupKind, GroupState, GroupSummary, InstanceId,
+    self, Assignment, Assignor, ClassicPayloads, ClassicProtocol, Client, CommitCondition,
+    CommittedOffset, GroupDescription, GroupEpoch, GroupKind, GroupState, GroupSummary, InstanceId,
     MemberDescription, MemberId, Progress, Subscription, TopicPattern,
 };
 use headwater_core::ids::PartitionIdx;
@@ -125,10 +125,12 @@ pub(super) fn group_requests() -> Vec<CoordinatorRequest> {
         Request::Commit {
             caller: Some(caller()),
             offsets: offsets(),
+            condition: CommitCondition::Always,
         },
         Request::Commit {
             caller: None,
             offsets: Vec::new(),
+            condition: CommitCondition::Always,
         },
         Request::FetchOffsets {
             partitions: None,

@@ -1,0 +1,183 @@
+//! Partitions plain records, and gives them the sequences that make a repeated request safe.
+//!
+//! The client keeps the state in a [`ProduceCursor`]. A request with the same cursor and keys has the
+//! same batches on any broker, so the leaders recognise those that they have stored (ADR 49).
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use headwater_log::planted::{self, Bug};
+use headwater_record::{ProducerIdentity, partition_for_key};
+use prost::Message;
+
+use crate::cursor::{self, CursorKind, InvalidCursor};
+use crate::ids::{ProducerId, TopicId};
+use crate::limits::TOPIC_PARTITIONS_MAX;
+use crate::metadata::{Image, Topic};
+use crate::names::TopicName;
+
+/// Sequences wrap from `i32::MAX` to 0, as Kafka's do.
+const SEQUENCE_MASK: u32 = i32::MAX as u32;
+
+/// The rule that selects each record's partition.
+#[derive(Clone, Copy, Debug)]
+pub enum Partitioner {
+    Fixed(u32),
+    /// Hashes keys as Kafka's Java client does. `turn` selects the partition of all other records.
+    ByKey {
+        partition_count: u32,
+        turn: u64,
+    },
+}
+
+impl Partitioner {
+    /// Returns the indexes of each partition's records, in ascending order.
+    pub fn split<'a>(
+        self,
+        keys: impl Iterator<Item = Option<&'a [u8]>>,
+    ) -> BTreeMap<u32, Vec<usize>> {
+        let mut parts: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
+        for (index, key) in keys.enumerate() {
+            let partition = match self {
+                Partitioner::Fixed(partition) => partition,
+                Partitioner::ByKey {
+                    partition_count,
+                    turn,
+                } => match key {
+                    Some(key) => partition_for_key(key, partition_count),
+                    None => (turn % u64::from(partition_count)) as u32,
+                },
+            };
+            parts.entry(partition).or_default().push(index);
+        }
+        parts
+    }
+}
+
+/// A producer's state in one topic, before its next request.
+#[derive(Clone, PartialEq, Message)]
+pub struct ProduceCursor {
+    #[prost(int64, tag = "1")]
+    producer_id: i64,
+    #[prost(bytes = "vec", tag = "2")]
+    topic_id: Vec<u8>,
+    /// The topic's revision, which distinguishes a broker with stale metadata from a deleted topic.
+    #[prost(uint64, tag = "3")]
+    revision: u64,
+    /// Keys are hashed with this count, so that new partitions do not move a repeated record.
+    #[prost(uint32, tag = "4")]
+    partition_count: u32,
+    #[prost(uint64, tag = "5")]
+    request_count: u64,
+    /// The next sequence in each partition. It is 0 in the partitions after the last entry.
+    #[prost(uint32, repeated, tag = "6")]
+    sequences: Vec<u32>,
+}
+
+/// The reason why a cursor does not fit a broker's metadata.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum CursorMismatch {
+    /// The broker has not yet learnt of the topic or of its partitions.
+    StaleImage,
+    /// The topic was deleted, and perhaps created again.
+    TopicGone,
+    Invalid(InvalidCursor),
+}
+
+/// The records of a request that form one batch.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Part {
+    pub partition: u32,
+    pub indexes: Vec<usize>,
+    /// `None` for a request without a cursor.
+    pub producer: Option<ProducerIdentity>,
+}
+
+impl ProduceCursor {
+    pub fn new(producer: ProducerId, topic: &Topic) -> ProduceCursor {
+        ProduceCursor {
+            producer_id: producer.0,
+            topic_id: topic.id.0.as_bytes().to_vec(),
+            revision: topic.revision.0,
+            partition_count: topic.partitions.len() as u32,
+            request_count: 0,
+            sequences: Vec::new(),
+        }
+    }
+
+    pub fn to_bytes(&self) -> Bytes {
+        cursor::encode(CursorKind::Produce, self)
+    }
+
+    pub fn from_bytes(bytes: &[u8]) -> Result<ProduceCursor, InvalidCursor> {
+        let cursor: ProduceCursor = cursor::decode(CursorKind::Produce, bytes)?;
+        let is_valid = cursor.producer_id >= 0
+            && cursor.partition_count > 0
+            && cursor.sequences.len() <= TOPIC_PARTITIONS_MAX as usize
+            && cursor.sequences.iter().all(|it| *it <= SEQUENCE_MASK);
+        is_valid.then_some(cursor).ok_or(InvalidCursor::Malformed)
+    }
+
+    /// Returns the topic of this name, if it is the cursor's and has all its partitions.
+    pub fn topic<'a>(
+        &self,
+        image: &'a Image,
+        name: &TopicName,
+    ) -> Result<&'a Topic, CursorMismatch> {
+        let own = TopicId::from_slice(&self.topic_id).and_then(|id| image.topic_by_id(id));
+        match own {
+            Some(topic) if topic.name != *name => {
+                Err(CursorMismatch::Invalid(InvalidCursor::OtherTopic))
+            }
+            Some(topic) if topic.partitions.len() >= self.partition_count as usize => Ok(topic),
+            _ if image.revision().0 < self.revision => Err(CursorMismatch::StaleImage),
+            _ => Err(CursorMismatch::TopicGone),
+        }
+    }
+
+    /// Returns the batches of a request, and the cursor for the response once all are acknowledged.
+    /// `partition` must exist in `topic`.
+    pub fn plan<'a>(
+        &self,
+        topic: &Topic,
+        partition: Option<u32>,
+        keys: impl Iterator<Item = Option<&'a [u8]>>,
+    ) -> (Vec<Part>, ProduceCursor) {
+        let mut next = ProduceCursor {
+            request_count: self.request_count.wrapping_add(1),
+            sequences: self.sequences.clone(),
+            ..ProduceCursor::new(ProducerId(self.producer_id), topic)
+        };
+        let by_key = Partitioner::ByKey {
+            partition_count: planted::substitute(
+                Bug::RepeatUsesNewPartitions,
+                self.partition_count,
+                next.partition_count,
+            ),
+            turn: self.request_count.wrapping_add_signed(self.producer_id),
+        };
+        let split = partition.map_or(by_key, Partitioner::Fixed).split(keys);
+        let part = |(partition, indexes): (u32, Vec<usize>)| Part {
+            producer: Some(next.take_sequences(partition, indexes.len())),
+            partition,
+            indexes,
+        };
+        (split.into_iter().map(part).collect(), next)
+    }
+
+    fn take_sequences(&mut self, partition: u32, count: usize) -> ProducerIdentity {
+        let (sequences, index) = (&mut self.sequences, partition as usize);
+        sequences.resize(sequences.len().max(index + 1), 0);
+        let next = sequences.get_mut(index).expect("it was just added");
+        let base_sequence = *next as i32;
+        *next = next.wrapping_add(count as u32) & SEQUENCE_MASK;
+        ProducerIdentity {
+            id: self.producer_id,
+            epoch: 0,
+            base_sequence,
+        }
+    }
+}

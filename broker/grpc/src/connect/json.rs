@@ -1,0 +1,198 @@
+//! Converts between messages and protobuf's JSON mapping.
+//!
+//! `prost-reflect` converts all fields but the lists of records. Those have more formats, and as
+//! dynamic messages they would need a kilobyte each.
+
+use std::fmt;
+use std::sync::LazyLock;
+
+use headwater_broker_service::runtime::error::BrokerError;
+use headwater_broker_service::runtime::limits::JSON_FIELDS_BYTES_MAX;
+use headwater_proto::v1;
+use prost::Message;
+use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, SerializeOptions};
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserializer as _, Serialize};
+use serde_json::value::RawValue;
+use serde_json::{Map, Value};
+use tonic::Status;
+
+use super::records::{self, JsonRecord, RecordFormat};
+
+/// The public API, and the details of errors.
+pub(super) static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
+    let mut pool = DescriptorPool::global();
+    for set in [
+        headwater_proto::FILE_DESCRIPTOR_SET,
+        tonic_types::pb::FILE_DESCRIPTOR_SET,
+    ] {
+        pool.decode_file_descriptor_set(set)
+            .expect("our own descriptors are valid");
+    }
+    pool
+});
+
+/// Returns the encoded message. An unknown field is an error, because it is probably misspelt.
+pub(super) fn parse(
+    descriptor: &MessageDescriptor,
+    text: &[u8],
+    format: RecordFormat,
+) -> Result<Vec<u8>, BrokerError> {
+    let invalid = |error: &dyn fmt::Display| BrokerError::invalid("body", error.to_string());
+    let text =
+        std::str::from_utf8(text).map_err(|_| invalid(&"it is not UTF-8; save it as that"))?;
+    let text = text.trim_start_matches('\u{feff}');
+    let records_field = descriptor.get_field_by_name("records");
+    let mut reader = serde_json::Deserializer::from_str(text);
+    let fields = reader.deserialize_map(SplitRecords(records_field.is_some()));
+    let (fields, records) = fields
+        .and_then(|fields| reader.end().map(|()| fields))
+        .map_err(|error| invalid(&error))?;
+    let mut reader = serde_json::Deserializer::from_str(&fields);
+    let message = DynamicMessage::deserialize(descriptor.clone(), &mut reader);
+    let mut encoded = message
+        .map_err(|error| invalid(&records::without_position(&error)))?
+        .encode_to_vec();
+    if let Some((field, records)) = records_field.zip(records) {
+        records::parse(records, format, field.number(), &mut encoded)?;
+    }
+    Ok(encoded)
+}
+
+/// Returns an object without its field `records`, and that field, if the message has one.
+struct SplitRecords(bool);
+
+impl<'a> Visitor<'a> for SplitRecords {
+    type Value = (String, Option<&'a RawValue>);
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("a JSON object")
+    }
+
+    fn visit_map<A: MapAccess<'a>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+        let (mut fields, mut records) = (String::new(), None);
+        while let Some((name, value)) = map.next_entry::<String, &RawValue>()? {
+            if self.0 && name == "records" {
+                if records.replace(value).is_some() {
+                    return Err(serde::de::Error::duplicate_field("records"));
+                }
+                continue;
+            }
+            if fields.len() + name.len() + value.get().len() > JSON_FIELDS_BYTES_MAX {
+                return Err(serde::de::Error::custom(format!(
+                    "without records, it may have {JSON_FIELDS_BYTES_MAX} bytes; split the request, or use gRPC"
+                )));
+            }
+            fields += &format!(",{}:{value}", Value::String(name));
+        }
+        Ok((format!("{{{}}}", fields.trim_start_matches(',')), records))
+    }
+}
+
+/// A message as a JSON object, with one list that was converted separately.
+#[derive(Serialize)]
+struct WithRecords<T> {
+    #[serde(flatten)]
+    fields: Map<String, Value>,
+    records: Vec<T>,
+}
+
+#[derive(Serialize)]
+struct WithPartitions<'a> {
+    partitions: Vec<WithRecords<JsonRecord<'a>>>,
+    #[serde(flatten)]
+    fields: Map<String, Value>,
+}
+
+#[derive(Serialize)]
+struct JsonMetadata {
+    partition: i32,
+    offset: String,
+}
+
+/// The JSON also has the fields with default values, such as partition 0.
+pub(super) fn print(
+    descriptor: &MessageDescriptor,
+    encoded: &[u8],
+    format: RecordFormat,
+) -> Result<Vec<u8>, Status> {
+    let printed = || match descriptor.name() {
+        "FetchResponse" => {
+            let partitions = v1::FetchResponse::decode(encoded)?.partitions;
+            print_partitions(Map::new(), partitions, format)
+        }
+        "PollResponse" => {
+            let mut response = v1::PollResponse::decode(encoded)?;
+            let partitions = std::mem::take(&mut response.partitions);
+            print_partitions(
+                fields(descriptor, &response, "partitions")?,
+                partitions,
+                format,
+            )
+        }
+        "ProduceRecordsResponse" => {
+            let mut response = v1::ProduceRecordsResponse::decode(encoded)?;
+            let records = response.records.drain(..).map(|it| JsonMetadata {
+                partition: it.partition,
+                offset: it.offset.to_string(),
+            });
+            let records = records.collect();
+            let fields = fields(descriptor, &response, "records")?;
+            Ok(serde_json::to_vec(&WithRecords { fields, records })?)
+        }
+        _ => {
+            let (message, mut text) = (
+                DynamicMessage::decode(descriptor.clone(), encoded)?,
+                Vec::new(),
+            );
+            message
+                .serialize_with_options(&mut serde_json::Serializer::new(&mut text), &options())?;
+            Ok(text)
+        }
+    };
+    let mut text = printed()
+        .map_err(|error| Status::unknown(format!("the response has no JSON form: {error}")))?;
+    text.push(b'\n');
+    Ok(text)
+}
+
+fn print_partitions(
+    response_fields: Map<String, Value>,
+    mut partitions: Vec<v1::PartitionData>,
+    format: RecordFormat,
+) -> anyhow::Result<Vec<u8>> {
+    let descriptor = DESCRIPTORS.get_message_by_name("headwater.v1.PartitionData");
+    let descriptor = descriptor.expect("the API has this message");
+    let take = |partition: &mut v1::PartitionData| std::mem::take(&mut partition.records);
+    let records: Vec<_> = partitions.iter_mut().map(take).collect();
+    let partitions = partitions.iter().zip(&records).map(|(partition, records)| {
+        Ok(WithRecords {
+            fields: fields(&descriptor, partition, "records")?,
+            records: records
+                .iter()
+                .map(|record| JsonRecord { record, format })
+                .collect(),
+        })
+    });
+    Ok(serde_json::to_vec(&WithPartitions {
+        partitions: partitions.collect::<anyhow::Result<_>>()?,
+        fields: response_fields,
+    })?)
+}
+
+fn options() -> SerializeOptions {
+    SerializeOptions::new().skip_default_fields(false)
+}
+
+fn fields(
+    descriptor: &MessageDescriptor,
+    message: &impl Message,
+    omitted: &str,
+) -> anyhow::Result<Map<String, Value>> {
+    let mut dynamic = DynamicMessage::new(descriptor.clone());
+    dynamic.transcode_from(message)?;
+    let object = dynamic.serialize_with_options(serde_json::value::Serializer, &options())?;
+    let mut fields: Map<String, Value> = serde_json::from_value(object)?;
+    fields.remove(omitted);
+    Ok(fields)
+}

@@ -1,0 +1,86 @@
+//! The session of a member, as the broker that holds its stream sees it.
+//!
+//! This broker sends heartbeats for its client, also to learn a remote coordinator's assignments.
+//! The coordinator therefore cannot tell that the client hangs, and this broker must.
+
+use std::time::Duration;
+
+use headwater_broker_service::peer::forward::ASSIGNMENT_POLL_INTERVAL;
+use tokio::time::Instant;
+
+use super::open::HEARTBEATS_PER_SESSION;
+
+/// A timer that is this late shows that the broker itself has stalled, with messages unread.
+const STALL_THRESHOLD: Duration = Duration::from_secs(1);
+
+pub(super) struct Session {
+    timeout: Duration,
+    received_at: Instant,
+    /// The time of the last heartbeat, or of the decision that none was needed.
+    checked_at: Instant,
+}
+
+#[derive(PartialEq, Eq, Debug)]
+pub(super) enum SessionState {
+    /// The client has sent a message of which the coordinator does not know.
+    Active,
+    Idle,
+    Expired,
+}
+
+impl Session {
+    pub(super) fn new(timeout_ms: u32, now: Instant) -> Session {
+        Session {
+            timeout: Duration::from_millis(timeout_ms.into()),
+            received_at: now,
+            checked_at: now,
+        }
+    }
+
+    pub(super) fn on_message(&mut self, now: Instant) {
+        self.received_at = now;
+    }
+
+    pub(super) fn on_heartbeat(&mut self, now: Instant) {
+        self.checked_at = now;
+    }
+
+    /// Returns the time at which [`Session::check`] is due.
+    pub(super) fn deadline(&self) -> Instant {
+        let interval = ASSIGNMENT_POLL_INTERVAL.min(self.timeout / HEARTBEATS_PER_SESSION);
+        (self.checked_at + interval).min(self.received_at + self.timeout)
+    }
+
+    pub(super) fn check(&mut self, now: Instant) -> SessionState {
+        if now >= self.deadline() + STALL_THRESHOLD {
+            self.received_at = now;
+        }
+        let previous_check = std::mem::replace(&mut self.checked_at, now);
+        if now >= self.received_at + self.timeout {
+            SessionState::Expired
+        } else if self.received_at > previous_check {
+            SessionState::Active
+        } else {
+            SessionState::Idle
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_clients_silence_expires_a_session() {
+        let start = Instant::now();
+        let at = |seconds| start + Duration::from_secs(seconds);
+        let mut session = Session::new(3_000, start);
+        session.on_message(at(1));
+        let states = [1, 2, 3, 4].map(|seconds| session.check(at(seconds)));
+        use SessionState::{Active, Expired, Idle};
+        assert_eq!(states, [Active, Idle, Idle, Expired]);
+
+        let mut stalled = Session::new(3_000, start);
+        assert_eq!(stalled.check(at(60)), Active);
+    }
+}

@@ -1,0 +1,65 @@
+//! Keeps other web sites from using a browser's access to a broker.
+
+use std::net::IpAddr;
+
+use http::header::{HOST, ORIGIN};
+use http::request::Parts;
+use http::uri::Authority;
+
+/// The name under which a browser has reached the broker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Host {
+    /// `localhost` or a loopback address.
+    Local,
+    /// Another address, or an allowed name.
+    Remote,
+}
+
+/// Returns `None` for a name that another site could point at this broker (DNS rebinding). Any port
+/// is accepted, because of port forwarding.
+pub fn host(request: &Parts, is_allowed: impl FnOnce(&str) -> bool) -> Option<Host> {
+    let authority: Authority = authority(request)
+        .filter(|it| !it.contains('@'))?
+        .parse()
+        .ok()?;
+    let name = authority
+        .host()
+        .trim_matches(['[', ']'])
+        .to_ascii_lowercase();
+    match name.parse::<IpAddr>() {
+        Ok(address) if address.is_loopback() => Some(Host::Local),
+        Ok(_) => Some(Host::Remote),
+        Err(_) if name == "localhost" => Some(Host::Local),
+        Err(_) => is_allowed(&name).then_some(Host::Remote),
+    }
+}
+
+/// Whether a page at the request's own address has sent it. `same-site` is not enough, because it covers
+/// every port of localhost.
+pub fn is_same_origin(request: &Parts) -> bool {
+    if let Some(site) = header(request, "sec-fetch-site") {
+        return site == "same-origin";
+    }
+    let origin = header(request, ORIGIN.as_str()).and_then(|it| it.split_once("://"));
+    origin.is_some_and(|(_, host)| Some(host) == authority(request))
+}
+
+/// Whether a page of another site has caused the request, as opposed to a bookmark or a program.
+pub fn is_from_other_site(request: &Parts) -> bool {
+    match header(request, "sec-fetch-site") {
+        Some(site) => !matches!(site, "same-origin" | "none"),
+        None => request.headers.contains_key(ORIGIN) && !is_same_origin(request),
+    }
+}
+
+pub fn header<'a>(request: &'a Parts, name: &str) -> Option<&'a str> {
+    request
+        .headers
+        .get(name)
+        .map(|it| it.to_str().unwrap_or_default())
+}
+
+/// HTTP/2 has no `Host` header.
+fn authority(request: &Parts) -> Option<&str> {
+    header(request, HOST.as_str()).or_else(|| request.uri.authority().map(Authority::as_str))
+}
