@@ -8,6 +8,19 @@ use tonic::Code;
 
 use super::*;
 
+direct_and_forwarded!(
+    invalid_produce_requests_are_rejected_with_field_limit_and_remedy,
+    corrupt_batches_are_rejected_and_not_stored,
+    an_oversized_batch_is_rejected_with_the_topics_limit,
+    sequence_errors_name_the_expected_sequence,
+    an_invalid_position_or_epoch_fails_only_its_entry,
+    requests_with_too_many_or_no_entries_are_rejected_entirely,
+    invalid_topics_are_rejected_with_the_field,
+    a_request_larger_than_any_batch_is_rejected_before_it_is_buffered,
+    half_open_and_idle_streams_block_no_other_client,
+    a_stalled_reader_blocks_no_other_client,
+);
+
 /// Checks a produce request's error: its code, its stable reason and part of its message.
 async fn check_produce(
     harness: &mut Harness,
@@ -50,9 +63,7 @@ fn encoded(bytes: impl Into<Bytes>) -> ProduceRequest {
     }
 }
 
-#[tokio::test]
-async fn invalid_produce_requests_are_rejected_with_field_limit_and_remedy() {
-    let mut harness = Harness::start().await;
+async fn invalid_produce_requests_are_rejected_with_field_limit_and_remedy(mut harness: Harness) {
     harness.create("t", 2).await;
     let h = &mut harness;
     let invalid = Code::InvalidArgument;
@@ -166,9 +177,7 @@ async fn invalid_produce_requests_are_rejected_with_field_limit_and_remedy() {
     assert_eq!(h.values("t", 0).await, Vec::<String>::new());
 }
 
-#[tokio::test]
-async fn corrupt_batches_are_rejected_and_not_stored() {
-    let mut harness = Harness::start().await;
+async fn corrupt_batches_are_rejected_and_not_stored(mut harness: Harness) {
     harness.create("t", 1).await;
     let intact = batch(&["some", "records"]).bytes().to_vec();
     for position in 0..intact.len() {
@@ -212,9 +221,7 @@ async fn corrupt_batches_are_rejected_and_not_stored() {
     assert_eq!(harness.values("t", 0).await.len(), stored);
 }
 
-#[tokio::test]
-async fn an_oversized_batch_is_rejected_with_the_topics_limit() {
-    let mut harness = Harness::start().await;
+async fn an_oversized_batch_is_rejected_with_the_topics_limit(mut harness: Harness) {
     let config = v1::TopicConfig {
         message_bytes_max: Some(2_048),
         ..v1::TopicConfig::default()
@@ -232,9 +239,7 @@ async fn an_oversized_batch_is_rejected_with_the_topics_limit() {
     check_produce(h, request, invalid, "RECORD_TOO_LARGE", "message_bytes_max").await;
 }
 
-#[tokio::test]
-async fn sequence_errors_name_the_expected_sequence() {
-    let mut harness = Harness::start().await;
+async fn sequence_errors_name_the_expected_sequence(mut harness: Harness) {
     harness.create("t", 1).await;
     let request = |id, epoch, base_sequence, value: &'static str| {
         let identity = ProducerIdentity {
@@ -292,9 +297,7 @@ async fn sequence_errors_name_the_expected_sequence() {
     assert_eq!(h.values("t", 0).await, ["a", "c"]);
 }
 
-#[tokio::test]
-async fn an_invalid_position_or_epoch_fails_only_its_entry() {
-    let mut harness = Harness::start().await;
+async fn an_invalid_position_or_epoch_fails_only_its_entry(mut harness: Harness) {
     harness.create("t", 1).await;
     harness.produce("t", 0, &["a", "b"]).await;
     let entry = |topic: &str, position, leader_epoch| v1::FetchPartition {
@@ -350,9 +353,7 @@ async fn an_invalid_position_or_epoch_fails_only_its_entry() {
     );
 }
 
-#[tokio::test]
-async fn requests_with_too_many_or_no_entries_are_rejected_entirely() {
-    let mut harness = Harness::start().await;
+async fn requests_with_too_many_or_no_entries_are_rejected_entirely(mut harness: Harness) {
     harness.create("t", 1).await;
     let status = harness
         .consumer
@@ -376,9 +377,7 @@ async fn requests_with_too_many_or_no_entries_are_rejected_entirely() {
     assert!(status.message().contains("max_wait_ms"), "{status:?}");
 }
 
-#[tokio::test]
-async fn invalid_topics_are_rejected_with_the_field() {
-    let mut harness = Harness::start().await;
+async fn invalid_topics_are_rejected_with_the_field(mut harness: Harness) {
     harness.create("t", 1).await;
     let config = v1::TopicConfig::default;
     let cases: [(&str, i32, v1::TopicConfig, Code, &str); 12] = [
@@ -517,9 +516,7 @@ async fn a_produce_stream_that_breaks_the_protocol_ends_with_the_reason() {
     }
 }
 
-#[tokio::test]
-async fn a_request_larger_than_any_batch_is_rejected_before_it_is_buffered() {
-    let mut harness = Harness::start().await;
+async fn a_request_larger_than_any_batch_is_rejected_before_it_is_buffered(mut harness: Harness) {
     harness.create("t", 1).await;
     let request = encoded(vec![0; 17 << 20]);
     let status = harness.producer.produce(request).await.unwrap_err();
@@ -552,9 +549,7 @@ async fn oversized_metadata_fails_only_its_call() {
     harness.produce("t", 0, &["still here"]).await;
 }
 
-#[tokio::test]
-async fn half_open_and_idle_streams_block_no_other_client() {
-    let mut harness = Harness::start().await;
+async fn half_open_and_idle_streams_block_no_other_client(mut harness: Harness) {
     harness.create("t", 1).await;
     let mut idle_streams = Vec::new();
     for _ in 0..50 {
@@ -571,9 +566,7 @@ async fn half_open_and_idle_streams_block_no_other_client() {
     drop(idle_streams);
 }
 
-#[tokio::test]
-async fn a_stalled_reader_blocks_no_other_client() {
-    let mut harness = Harness::start().await;
+async fn a_stalled_reader_blocks_no_other_client(mut harness: Harness) {
     harness.create("t", 1).await;
     let value = "v".repeat(200_000);
     for _ in 0..100 {

@@ -15,6 +15,17 @@ use tower::ServiceExt as _;
 use super::tier::WAIT;
 use super::*;
 
+direct_and_forwarded!(
+    positions_resolve_offsets_timestamps_bounds_and_last_n,
+    a_long_poll_ends_with_the_first_record_and_not_before,
+    a_long_poll_fails_when_its_leader_epoch_ends,
+    a_long_poll_without_records_ends_before_the_callers_deadline,
+    batches_are_served_byte_for_byte_as_they_were_sent,
+    a_subscription_until_latest_reads_all_partitions_and_ends,
+    a_subscription_ends_after_max_records,
+    a_subscription_tails_sends_heartbeats_and_picks_up_new_partitions,
+);
+
 fn whole_topic(topic: &str) -> v1::SubscribeRequest {
     v1::SubscribeRequest {
         subscriptions: vec![v1::Subscription {
@@ -25,9 +36,7 @@ fn whole_topic(topic: &str) -> v1::SubscribeRequest {
     }
 }
 
-#[tokio::test]
-async fn positions_resolve_offsets_timestamps_bounds_and_last_n() {
-    let mut harness = Harness::start().await;
+async fn positions_resolve_offsets_timestamps_bounds_and_last_n(mut harness: Harness) {
     harness.create("t", 1).await;
     let timed = |(index, time)| v1::Record {
         timestamp_ms: Some(time),
@@ -95,9 +104,7 @@ async fn start_long_poll(
     polled
 }
 
-#[tokio::test]
-async fn a_long_poll_ends_with_the_first_record_and_not_before() {
-    let mut harness = Harness::start().await;
+async fn a_long_poll_ends_with_the_first_record_and_not_before(mut harness: Harness) {
     harness.create("t", 2).await;
     let entry = |partition| v1::FetchPartition {
         topic: "t".to_owned(),
@@ -123,9 +130,7 @@ async fn a_long_poll_ends_with_the_first_record_and_not_before() {
 }
 
 /// librdkafka mistakes records of a later epoch for a truncation, and then skips records.
-#[tokio::test]
-async fn a_long_poll_fails_when_its_leader_epoch_ends() {
-    let mut harness = Harness::start().await;
+async fn a_long_poll_fails_when_its_leader_epoch_ends(mut harness: Harness) {
     harness.create("t", 1).await;
     let entry = v1::FetchPartition {
         topic: "t".to_owned(),
@@ -148,7 +153,8 @@ async fn a_long_poll_fails_when_its_leader_epoch_ends() {
     let polled = start_long_poll(&mut harness, request).await;
     let election = v1::ElectLeaderRequest {
         topic: "t".to_owned(),
-        broker_id: super::cluster::broker_id(&harness).0 as i32,
+        broker_id: super::cluster::broker_id(harness.leader.as_deref().unwrap_or(&harness)).0
+            as i32,
         accept_loss: true,
         ..v1::ElectLeaderRequest::default()
     };
@@ -167,9 +173,7 @@ async fn a_long_poll_fails_when_its_leader_epoch_ends() {
     assert_eq!(fetched.error.unwrap().reason, "FENCED_LEADER_EPOCH");
 }
 
-#[tokio::test]
-async fn a_long_poll_without_records_ends_before_the_callers_deadline() {
-    let mut harness = Harness::start().await;
+async fn a_long_poll_without_records_ends_before_the_callers_deadline(mut harness: Harness) {
     harness.create("t", 1).await;
     let entry = v1::FetchPartition {
         topic: "t".to_owned(),
@@ -187,9 +191,7 @@ async fn a_long_poll_without_records_ends_before_the_callers_deadline() {
     assert!(response.partitions[0].records.is_empty());
 }
 
-#[tokio::test]
-async fn batches_are_served_byte_for_byte_as_they_were_sent() {
-    let mut harness = Harness::start().await;
+async fn batches_are_served_byte_for_byte_as_they_were_sent(mut harness: Harness) {
     harness.create("t", 1).await;
     let sent = batch(&["a", "b", "c"]);
     let request = ProduceRequest {
@@ -214,9 +216,7 @@ async fn batches_are_served_byte_for_byte_as_they_were_sent() {
     assert_eq!(response.partitions[0].next_offset, 3);
 }
 
-#[tokio::test]
-async fn a_subscription_until_latest_reads_all_partitions_and_ends() {
-    let mut harness = Harness::start().await;
+async fn a_subscription_until_latest_reads_all_partitions_and_ends(mut harness: Harness) {
     harness.create("t", 3).await;
     for partition in 0..3 {
         harness.produce("t", partition, &["a", "b"]).await;
@@ -245,9 +245,7 @@ async fn a_subscription_until_latest_reads_all_partitions_and_ends() {
     assert_eq!(seen, [(0, 0), (0, 1), (1, 0), (1, 1), (2, 0), (2, 1)]);
 }
 
-#[tokio::test]
-async fn a_subscription_ends_after_max_records() {
-    let mut harness = Harness::start().await;
+async fn a_subscription_ends_after_max_records(mut harness: Harness) {
     harness.create("t", 1).await;
     harness.produce("t", 0, &["a", "b", "c"]).await;
     harness.produce("t", 0, &["d"]).await;
@@ -270,9 +268,7 @@ async fn a_subscription_ends_after_max_records() {
     assert_eq!(count, 2);
 }
 
-#[tokio::test]
-async fn a_subscription_tails_sends_heartbeats_and_picks_up_new_partitions() {
-    let mut harness = Harness::start().await;
+async fn a_subscription_tails_sends_heartbeats_and_picks_up_new_partitions(mut harness: Harness) {
     harness.create("t", 1).await;
     let request = v1::SubscribeRequest {
         heartbeat_interval_ms: 100,

@@ -5,6 +5,13 @@ use tokio_stream::StreamExt as _;
 
 use super::*;
 
+direct_and_forwarded!(
+    a_large_backlog_arrives_in_responses_that_every_client_accepts,
+    a_recreated_topic_is_not_mistaken_for_the_old_one,
+    a_partition_that_is_named_twice_is_rejected,
+    oversized_requests_are_rejected_with_a_reason,
+);
+
 /// The default maximum message size of gRPC clients.
 const CLIENT_BYTES_MAX: usize = 4 << 20;
 
@@ -42,9 +49,7 @@ async fn produce_batch(harness: &mut Harness, topic: &str, batch: Bytes) {
     harness.producer.produce(request).await.unwrap();
 }
 
-#[tokio::test]
-async fn a_large_backlog_arrives_in_responses_that_every_client_accepts() {
-    let mut harness = Harness::start().await;
+async fn a_large_backlog_arrives_in_responses_that_every_client_accepts(mut harness: Harness) {
     harness.create("t", 1).await;
     // Decodes to 15 MiB.
     let zeros = batch_of(Compression::Zstd, 15, 1 << 20);
@@ -129,9 +134,7 @@ async fn undecodable_records_are_reported_exactly_and_can_be_skipped() {
     assert_eq!(all, [(1, 1, false), (0, 51, true), (1, 52, false)]);
 }
 
-#[tokio::test]
-async fn a_recreated_topic_is_not_mistaken_for_the_old_one() {
-    let mut harness = Harness::start().await;
+async fn a_recreated_topic_is_not_mistaken_for_the_old_one(mut harness: Harness) {
     harness.create("t", 1).await;
     harness.produce("t", 0, &["a", "b"]).await;
     let response = harness.consumer.fetch(fetch("t", 0)).await.unwrap();
@@ -164,9 +167,7 @@ async fn a_recreated_topic_is_not_mistaken_for_the_old_one() {
     assert_ne!(error.metadata["topic_id"], old.topic_id);
 }
 
-#[tokio::test]
-async fn a_partition_that_is_named_twice_is_rejected() {
-    let mut harness = Harness::start().await;
+async fn a_partition_that_is_named_twice_is_rejected(mut harness: Harness) {
     harness.create("t", 1).await;
     let entry = v1::PartitionPosition::default();
     let subscribe = v1::SubscribeRequest {
@@ -182,9 +183,7 @@ async fn a_partition_that_is_named_twice_is_rejected() {
     assert!(status.message().contains("named twice"), "{status}");
 }
 
-#[tokio::test]
-async fn oversized_requests_are_rejected_with_a_reason() {
-    let mut harness = Harness::start().await;
+async fn oversized_requests_are_rejected_with_a_reason(mut harness: Harness) {
     harness.create("t", 1).await;
     let large = ProduceRequest {
         topic: "t".to_owned(),

@@ -15,12 +15,25 @@ use tonic::{Code, Streaming};
 
 use super::*;
 
+direct_and_forwarded!(
+    a_group_resumes_at_its_committed_offsets_after_a_restart,
+    members_share_partitions_and_take_them_over,
+    a_returning_member_keeps_its_partitions_and_its_position,
+    a_member_pauses_seeks_and_reads_no_more_than_its_credit,
+    lag_is_reported_and_offsets_are_reset,
+    invalid_group_requests_are_rejected_with_the_reason,
+    a_hung_member_loses_its_partitions_and_its_stream,
+    a_stream_names_its_missing_topics_and_the_credit_that_it_waits_for,
+);
+
 /// A group member that confirms each assignment immediately.
 pub(super) struct Member {
     requests: mpsc::UnboundedSender<v1::ConsumeRequest>,
     responses: Streaming<v1::ConsumeResponse>,
     opened: v1::ConsumeOpened,
     epoch: i64,
+    /// The credit that the received messages have used, and whether the last one had none left.
+    credit: (i64, bool),
     /// The assigned partitions, with the next offset in each.
     pub(super) positions: BTreeMap<(String, i32), i64>,
     values: Vec<String>,
@@ -51,6 +64,7 @@ impl Member {
             responses,
             opened,
             epoch: 0,
+            credit: (0, false),
             positions: BTreeMap::new(),
             values: Vec::new(),
         })
@@ -69,7 +83,13 @@ impl Member {
             .await
             .expect("timed out waiting for a message from the broker")?
         {
-            Ok(response) => response.message.unwrap(),
+            Ok(response) => {
+                self.credit = (
+                    self.credit.0 + response.charged_bytes,
+                    response.awaits_credit,
+                );
+                response.message.unwrap()
+            }
             Err(status) => return Some(Err(status)),
         };
         match &message {
@@ -170,9 +190,7 @@ async fn describe(harness: &Harness, group: &str) -> Result<v1::GetGroupResponse
     Ok(groups(harness).get_group(request).await?.into_inner())
 }
 
-#[tokio::test]
-async fn a_group_resumes_at_its_committed_offsets_after_a_restart() {
-    let mut harness = Harness::start().await;
+async fn a_group_resumes_at_its_committed_offsets_after_a_restart(mut harness: Harness) {
     harness.create("orders", 2).await;
     harness.produce("orders", 0, &["a", "b"]).await;
     harness.produce("orders", 1, &["c"]).await;
@@ -204,9 +222,7 @@ async fn a_group_resumes_at_its_committed_offsets_after_a_restart() {
     );
 }
 
-#[tokio::test]
-async fn members_share_partitions_and_take_them_over() {
-    let mut harness = Harness::start().await;
+async fn members_share_partitions_and_take_them_over(mut harness: Harness) {
     harness.create("orders", 4).await;
     let mut first = Member::join(&harness, open("billing", &["orders"]))
         .await
@@ -245,9 +261,7 @@ async fn members_share_partitions_and_take_them_over() {
     assert_eq!(first.values, ["x", "x", "y"], "nothing is read twice");
 }
 
-#[tokio::test]
-async fn a_returning_member_keeps_its_partitions_and_its_position() {
-    let mut harness = Harness::start().await;
+async fn a_returning_member_keeps_its_partitions_and_its_position(mut harness: Harness) {
     harness.create("orders", 1).await;
     harness.produce("orders", 0, &["a", "b"]).await;
     let mut member = Member::join(&harness, open("billing", &["orders"]))
@@ -282,9 +296,7 @@ async fn a_returning_member_keeps_its_partitions_and_its_position() {
     assert_eq!(reason(&status), "MEMBER_REPLACED");
 }
 
-#[tokio::test]
-async fn a_member_pauses_seeks_and_reads_no_more_than_its_credit() {
-    let mut harness = Harness::start().await;
+async fn a_member_pauses_seeks_and_reads_no_more_than_its_credit(mut harness: Harness) {
     harness.create("orders", 2).await;
     let open = v1::ConsumeOpen {
         credit_bytes: 1,
@@ -329,9 +341,7 @@ async fn a_member_pauses_seeks_and_reads_no_more_than_its_credit() {
     assert_eq!(member.values, ["b", "c", "a", "b", "c"]);
 }
 
-#[tokio::test]
-async fn lag_is_reported_and_offsets_are_reset() {
-    let mut harness = Harness::start().await;
+async fn lag_is_reported_and_offsets_are_reset(mut harness: Harness) {
     harness.create("orders", 1).await;
     harness.produce("orders", 0, &["a", "b", "c"]).await;
     let missing = describe(&harness, "billing").await.unwrap_err();
@@ -404,9 +414,7 @@ async fn lag_is_reported_and_offsets_are_reset() {
     );
 }
 
-#[tokio::test]
-async fn invalid_group_requests_are_rejected_with_the_reason() {
-    let mut harness = Harness::start().await;
+async fn invalid_group_requests_are_rejected_with_the_reason(mut harness: Harness) {
     harness.create("orders", 1).await;
     harness.create("others", 1).await;
     for (open, expected, words) in [
@@ -503,4 +511,47 @@ async fn a_single_broker_with_groups_applies_its_new_topic_defaults() {
         .await
         .unwrap();
     assert_eq!(health.into_inner().findings, []);
+}
+
+async fn a_hung_member_loses_its_partitions_and_its_stream(mut harness: Harness) {
+    harness.create("orders", 2).await;
+    let short = v1::ConsumeOpen {
+        session_timeout_ms: 1_000,
+        ..open("billing", &["orders"])
+    };
+    let mut hung = Member::join(&harness, short).await.unwrap();
+    hung.receive_until(|it| it.positions.len() == 2).await;
+    let ended = async {
+        loop {
+            if let Err(status) = hung.responses.next().await.unwrap() {
+                break status;
+            }
+        }
+    };
+    let status = timeout(Duration::from_secs(60), ended)
+        .await
+        .expect("the stream ends");
+    assert_eq!(reason(&status), "UNKNOWN_MEMBER");
+    assert_eq!(describe(&harness, "billing").await.unwrap().members, []);
+    let mut live = Member::join(&harness, open("billing", &["orders"]))
+        .await
+        .unwrap();
+    live.receive_until(|it| it.positions.len() == 2).await;
+}
+
+async fn a_stream_names_its_missing_topics_and_the_credit_that_it_waits_for(mut harness: Harness) {
+    harness.create("orders", 1).await;
+    let open = v1::ConsumeOpen {
+        credit_bytes: 1,
+        ..open("billing", &["orders", "oders"])
+    };
+    let mut member = Member::join(&harness, open).await.unwrap();
+    assert_eq!(member.opened.missing_topics, ["default/oders"]);
+    for count in 1..=3 {
+        harness.produce("orders", 0, &["tea"]).await;
+        member.wait_for_values(count).await;
+        let (bytes, awaits_credit) = std::mem::take(&mut member.credit);
+        assert!(awaits_credit);
+        member.send(ClientMessage::Credit(v1::ConsumeCredit { bytes }));
+    }
 }

@@ -10,6 +10,24 @@ macro_rules! message {
     }};
 }
 
+/// Runs each test on a single broker, and on a broker that must forward all its requests.
+macro_rules! direct_and_forwarded {
+    ($($test:ident),* $(,)?) => {
+        mod direct {
+            $(#[tokio::test]
+            async fn $test() {
+                super::$test(crate::Harness::start().await).await;
+            })*
+        }
+        mod forwarded {
+            $(#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+            async fn $test() {
+                super::$test(crate::forwarding::start().await).await;
+            })*
+        }
+    };
+}
+
 #[path = "../archive/mod.rs"]
 mod archive;
 mod bad_input;
@@ -19,8 +37,10 @@ mod classic_groups;
 mod cluster;
 mod command_line;
 mod compaction;
+mod connect;
 mod consume;
 mod cpu_share;
+mod forwarding;
 mod generated_clients;
 mod group_memory;
 mod groups;
@@ -30,9 +50,11 @@ mod lifecycle;
 mod monitoring;
 mod old_data;
 mod operations;
+mod poll;
 #[path = "../../../e2e/src/port.rs"]
 pub mod port;
 mod produce;
+mod produce_records;
 mod proxy;
 mod repair;
 mod restore;
@@ -73,6 +95,8 @@ struct Harness {
     topics: TopicServiceClient<Channel>,
     cluster: ClusterServiceClient<Channel>,
     tier: TierServiceClient<Channel>,
+    /// The broker that leads all partitions, if this one only forwards.
+    leader: Option<Box<Harness>>,
 }
 
 impl Harness {
@@ -119,11 +143,15 @@ impl Harness {
             cluster: ClusterServiceClient::new(channel.clone()),
             tier: TierServiceClient::new(channel.clone()),
             channel,
+            leader: None,
         }
     }
 
     /// Stops the broker cleanly and restarts it on the same directory.
     async fn restart(self, settings: &[(&str, &str)]) -> Harness {
+        if self.leader.is_some() {
+            return forwarding::restart(self, settings).await;
+        }
         let Harness { dir, broker, .. } = self;
         broker.stop().await.unwrap();
         Harness::start_on(dir, settings).await
@@ -144,6 +172,8 @@ impl Harness {
         let topic = v1::Topic {
             name: name.to_owned(),
             partitions,
+            // As on a single broker. Otherwise the default applies.
+            replication_factor: self.leader.is_some().into(),
             config: Some(config),
             ..v1::Topic::default()
         };
@@ -151,13 +181,9 @@ impl Harness {
             topic: Some(topic),
             validate_only: false,
         };
-        Ok(self
-            .topics
-            .create_topic(request)
-            .await?
-            .into_inner()
-            .topic
-            .unwrap())
+        let created = self.topics.create_topic(request).await?.into_inner();
+        forwarding::wait_for_leader(self).await;
+        Ok(created.topic.unwrap())
     }
 
     async fn create_replicated(&mut self, name: &str, partitions: i32, replication_factor: i32) {

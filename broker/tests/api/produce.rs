@@ -7,6 +7,18 @@ use tokio_stream::StreamExt as _;
 
 use super::*;
 
+direct_and_forwarded!(
+    records_round_trip_with_keys_headers_and_timestamps,
+    keys_choose_the_partition_as_kafkas_murmur2_does,
+    a_stream_acknowledges_every_batch_in_order,
+    after_a_rejected_batch_only_a_higher_window_is_accepted,
+    an_unknown_topic_on_a_stream_fails_its_batches_and_no_others,
+    an_idempotent_retry_is_stored_once_and_flagged_as_a_duplicate,
+    retrying_plain_records_without_timestamps_is_deduplicated,
+    a_failed_conditional_append_reports_the_actual_offset,
+    a_named_producer_keeps_its_id_and_fences_its_predecessor,
+);
+
 /// Sends batches on one stream and returns (request_seq, base offset or reason).
 pub(super) async fn stream(
     harness: &mut Harness,
@@ -56,9 +68,7 @@ pub(super) fn streamed(request_seq: i64, values: &[&str]) -> v1::ProduceStreamBa
     }
 }
 
-#[tokio::test]
-async fn records_round_trip_with_keys_headers_and_timestamps() {
-    let mut harness = Harness::start().await;
+async fn records_round_trip_with_keys_headers_and_timestamps(mut harness: Harness) {
     harness.create("t", 1).await;
     let sent = v1::Record {
         key: Some(Bytes::from_static(b"key")),
@@ -90,9 +100,7 @@ async fn records_round_trip_with_keys_headers_and_timestamps() {
     );
 }
 
-#[tokio::test]
-async fn keys_choose_the_partition_as_kafkas_murmur2_does() {
-    let mut harness = Harness::start().await;
+async fn keys_choose_the_partition_as_kafkas_murmur2_does(mut harness: Harness) {
     harness.create("t", 6).await;
     let keys = ["N14228", "N24211", "N619AA", "N804JB"];
     let keyed = |key: &&str| v1::Record {
@@ -123,9 +131,7 @@ async fn keys_choose_the_partition_as_kafkas_murmur2_does() {
     );
 }
 
-#[tokio::test]
-async fn a_stream_acknowledges_every_batch_in_order() {
-    let mut harness = Harness::start().await;
+async fn a_stream_acknowledges_every_batch_in_order(mut harness: Harness) {
     harness.create("t", 1).await;
     let batches = (0..100).map(|seq| streamed(seq, &["a", "b"])).collect();
     let acks = stream(&mut harness, batches).await;
@@ -133,9 +139,7 @@ async fn a_stream_acknowledges_every_batch_in_order() {
     assert_eq!(acks, expected);
 }
 
-#[tokio::test]
-async fn after_a_rejected_batch_only_a_higher_window_is_accepted() {
-    let mut harness = Harness::start().await;
+async fn after_a_rejected_batch_only_a_higher_window_is_accepted(mut harness: Harness) {
     harness.create("t", 2).await;
     let mut corrupt = streamed(1, &["x"]);
     corrupt.batch = Bytes::from_static(b"not a batch");
@@ -171,9 +175,7 @@ async fn after_a_rejected_batch_only_a_higher_window_is_accepted() {
     );
 }
 
-#[tokio::test]
-async fn an_unknown_topic_on_a_stream_fails_its_batches_and_no_others() {
-    let mut harness = Harness::start().await;
+async fn an_unknown_topic_on_a_stream_fails_its_batches_and_no_others(mut harness: Harness) {
     harness.create("t", 1).await;
     let lost = v1::ProduceStreamBatch {
         topic: "nope".to_owned(),
@@ -184,9 +186,7 @@ async fn an_unknown_topic_on_a_stream_fails_its_batches_and_no_others() {
     assert_eq!(acks, [(0, Err("TOPIC_NOT_FOUND".to_owned())), (1, Ok(0))]);
 }
 
-#[tokio::test]
-async fn an_idempotent_retry_is_stored_once_and_flagged_as_a_duplicate() {
-    let mut harness = Harness::start().await;
+async fn an_idempotent_retry_is_stored_once_and_flagged_as_a_duplicate(mut harness: Harness) {
     harness.create("t", 1).await;
     let producer = harness
         .producer
@@ -239,9 +239,7 @@ async fn an_idempotent_retry_is_stored_once_and_flagged_as_a_duplicate() {
     assert_eq!(harness.values("t", 0).await, ["once"]);
 }
 
-#[tokio::test]
-async fn retrying_plain_records_without_timestamps_is_deduplicated() {
-    let mut harness = Harness::start().await;
+async fn retrying_plain_records_without_timestamps_is_deduplicated(mut harness: Harness) {
     harness.create("t", 1).await;
     let request = |value: &str| ProduceRequest {
         topic: "t".to_owned(),
@@ -275,9 +273,7 @@ async fn retrying_plain_records_without_timestamps_is_deduplicated() {
     assert_eq!(harness.values("t", 0).await, ["once"]);
 }
 
-#[tokio::test]
-async fn a_failed_conditional_append_reports_the_actual_offset() {
-    let mut harness = Harness::start().await;
+async fn a_failed_conditional_append_reports_the_actual_offset(mut harness: Harness) {
     harness.create("t", 1).await;
     let request = |expected| ProduceRequest {
         topic: "t".to_owned(),
@@ -294,9 +290,7 @@ async fn a_failed_conditional_append_reports_the_actual_offset() {
     harness.producer.produce(request(1)).await.unwrap();
 }
 
-#[tokio::test]
-async fn a_named_producer_keeps_its_id_and_fences_its_predecessor() {
-    let mut harness = Harness::start().await;
+async fn a_named_producer_keeps_its_id_and_fences_its_predecessor(mut harness: Harness) {
     let request = v1::InitProducerRequest {
         producer_name: "billing".to_owned(),
     };

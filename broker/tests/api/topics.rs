@@ -4,6 +4,18 @@ use headwater_wait::Wait;
 
 use super::*;
 
+direct_and_forwarded!(
+    topic_shows_its_overrides_and_effective_settings,
+    settings_change_by_mask_and_return_to_the_default,
+    partitions_grow_and_never_shrink,
+    a_change_for_an_old_revision_is_rejected,
+    validate_only_checks_and_changes_nothing,
+    topics_are_listed_by_namespace_page_by_page,
+    invalid_page_token_is_rejected,
+    deleted_topic_is_gone_and_a_recreated_one_starts_empty,
+    deleted_records_are_unreadable_and_stay_so,
+);
+
 async fn update(
     harness: &mut Harness,
     topic: v1::Topic,
@@ -32,9 +44,7 @@ fn named(name: &str) -> v1::Topic {
     }
 }
 
-#[tokio::test]
-async fn topic_shows_its_overrides_and_effective_settings() {
-    let mut harness = Harness::start().await;
+async fn topic_shows_its_overrides_and_effective_settings(mut harness: Harness) {
     let config = v1::TopicConfig {
         retention_ms: Some(3_600_000),
         ..Default::default()
@@ -48,9 +58,7 @@ async fn topic_shows_its_overrides_and_effective_settings() {
     assert!(topic.create_time_ms > 0 && topic.revision > 0 && !topic.topic_id.is_empty());
 }
 
-#[tokio::test]
-async fn settings_change_by_mask_and_return_to_the_default() {
-    let mut harness = Harness::start().await;
+async fn settings_change_by_mask_and_return_to_the_default(mut harness: Harness) {
     let config = v1::TopicConfig {
         retention_ms: Some(1_000),
         segment_bytes: Some(1 << 20),
@@ -84,9 +92,7 @@ async fn settings_change_by_mask_and_return_to_the_default() {
     assert!(status.message().contains("retention_bytes"), "{status:?}");
 }
 
-#[tokio::test]
-async fn partitions_grow_and_never_shrink() {
-    let mut harness = Harness::start().await;
+async fn partitions_grow_and_never_shrink(mut harness: Harness) {
     harness.create("t", 2).await;
     let grown = v1::Topic {
         partitions: 5,
@@ -128,9 +134,7 @@ async fn replicas_cannot_exceed_brokers_and_an_unchanged_topic_is_accepted() {
     assert_eq!(reason(&status), "TOPIC_NOT_FOUND");
 }
 
-#[tokio::test]
-async fn a_change_for_an_old_revision_is_rejected() {
-    let mut harness = Harness::start().await;
+async fn a_change_for_an_old_revision_is_rejected(mut harness: Harness) {
     let topic = harness.create("t", 1).await;
     let change = |retention_ms| v1::Topic {
         revision: topic.revision,
@@ -148,9 +152,7 @@ async fn a_change_for_an_old_revision_is_rejected() {
     );
 }
 
-#[tokio::test]
-async fn validate_only_checks_and_changes_nothing() {
-    let mut harness = Harness::start().await;
+async fn validate_only_checks_and_changes_nothing(mut harness: Harness) {
     let request = CreateTopicRequest {
         topic: Some(v1::Topic {
             partitions: 1,
@@ -166,9 +168,7 @@ async fn validate_only_checks_and_changes_nothing() {
     assert_eq!(reason(&status), "TOPIC_NOT_FOUND");
 }
 
-#[tokio::test]
-async fn topics_are_listed_by_namespace_page_by_page() {
-    let mut harness = Harness::start().await;
+async fn topics_are_listed_by_namespace_page_by_page(mut harness: Harness) {
     for name in ["a/1", "a/2", "a/3", "b/1"] {
         harness.create(name, 1).await;
     }
@@ -200,9 +200,7 @@ async fn topics_are_listed_by_namespace_page_by_page() {
     assert_eq!(pages, [vec!["a/1", "a/2"], vec!["a/3"]]);
 }
 
-#[tokio::test]
-async fn invalid_page_token_is_rejected() {
-    let mut harness = Harness::start().await;
+async fn invalid_page_token_is_rejected(mut harness: Harness) {
     harness.create("a/1", 1).await;
     for page_token in ["zzz", "/", "a/", "Ä/x", "a/ "] {
         let request = v1::ListTopicsRequest {
@@ -214,9 +212,7 @@ async fn invalid_page_token_is_rejected() {
     }
 }
 
-#[tokio::test]
-async fn deleted_topic_is_gone_and_a_recreated_one_starts_empty() {
-    let mut harness = Harness::start().await;
+async fn deleted_topic_is_gone_and_a_recreated_one_starts_empty(mut harness: Harness) {
     let first = harness.create("t", 2).await;
     harness.produce("t", 0, &["old"]).await;
     let wrong = v1::DeleteTopicRequest {
@@ -246,9 +242,7 @@ async fn deleted_topic_is_gone_and_a_recreated_one_starts_empty() {
     assert!(!topics.join(&first.topic_id).exists());
 }
 
-#[tokio::test]
-async fn deleted_records_are_unreadable_and_stay_so() {
-    let mut harness = Harness::start().await;
+async fn deleted_records_are_unreadable_and_stay_so(mut harness: Harness) {
     harness.create("t", 1).await;
     harness.produce("t", 0, &["a", "b", "c"]).await;
     let delete = |before_offset| v1::DeleteRecordsRequest {

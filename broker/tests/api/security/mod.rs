@@ -14,6 +14,7 @@ mod secrets;
 mod table;
 mod tenants;
 mod tokens;
+mod unary;
 mod visibility;
 
 use std::net::SocketAddr;

@@ -25,7 +25,7 @@ async fn start(kind: QuotaKind, limit: usize) -> (TestCluster, Login) {
 }
 
 /// Three times a second's worth take a second: the first is the burst, and the last is a debt.
-fn assert_delayed(started: Instant) {
+pub(super) fn assert_delayed(started: Instant) {
     assert!(
         started.elapsed() > Duration::from_millis(900),
         "{:?}",

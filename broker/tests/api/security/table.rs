@@ -69,7 +69,7 @@ fn grpc_needs(method: &str) -> Forms {
             (Plain, &[(Write, Topic)]),
             (Named, &[(Write, Topic), (Write, Producer)]),
         ],
-        "ProduceStream" => &[(Plain, &[(Write, Topic)])],
+        "ProduceStream" | "ProduceRecords" => &[(Plain, &[(Write, Topic)])],
         "InitTransactions" | "EndTransaction" | "AbortTransaction" => {
             &[(Plain, &[(Write, Producer)])]
         }
@@ -77,7 +77,9 @@ fn grpc_needs(method: &str) -> Forms {
         "DescribeTransaction" => &[(Plain, &[(Describe, Producer)])],
         "ListTransactions" => &[(Listing, &[(Describe, Producer)])],
         "Fetch" | "Subscribe" => &[(Plain, &[(Read, Topic)])],
-        "Consume" | "CommitOffsets" | "ResetOffsets" => &[(Plain, &[(Read, Group), (Read, Topic)])],
+        "Consume" | "Poll" | "CommitOffsets" | "ResetOffsets" => {
+            &[(Plain, &[(Read, Group), (Read, Topic)])]
+        }
         "GetTopic" => &[
             (Plain, &[(Describe, Topic)]),
             (Settings, &[(Describe, Topic), (DescribeConfigs, Topic)]),

@@ -231,6 +231,17 @@ pub(super) async fn call(
             });
             errors(&send!(ProducerServiceClient.produce, request))
         }
+        "ProduceRecords" => {
+            let request = message!(ProduceRecordsRequest {
+                topic,
+                records: [record("x")]
+            });
+            errors(&send!(ProducerServiceClient.produce_records, request))
+        }
+        "Poll" => {
+            let request = message!(PollRequest { group, topics });
+            showing(&send!(ConsumerServiceClient.poll, request), "first")
+        }
         "ProduceStream" => {
             ProduceStream::open(&channel, login, topic)
                 .await?
