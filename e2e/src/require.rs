@@ -6,6 +6,7 @@ use std::process::Command;
 /// A program from outside this repository.
 #[derive(Clone, Copy, Debug)]
 pub enum Tool {
+    Curl,
     Dpkg,
     Git,
     Go,
@@ -13,6 +14,7 @@ pub enum Tool {
     Grpcurl,
     Helm,
     Java,
+    Jq,
     Kcat,
     Kubectl,
     Maven,
@@ -26,6 +28,7 @@ impl Tool {
     /// Returns the executable's name and a command that installs it.
     fn program_and_install_command(self) -> (&'static str, &'static str) {
         match self {
+            Tool::Curl => ("curl", "apt-get install curl"),
             Tool::Dpkg => ("dpkg", "apt-get install dpkg"),
             Tool::Git => ("git", "apt-get install git"),
             Tool::Go => ("go", "micromamba install -c conda-forge go"),
@@ -33,6 +36,7 @@ impl Tool {
             Tool::Grpcurl => ("grpcurl", "micromamba install -c conda-forge grpcurl"),
             Tool::Helm => ("helm", "micromamba install -c conda-forge kubernetes-helm"),
             Tool::Java => ("java", "apt-get install default-jdk"),
+            Tool::Jq => ("jq", "apt-get install jq"),
             Tool::Kcat => ("kcat", "apt-get install kcat"),
             Tool::Kubectl => (
                 "kubectl",

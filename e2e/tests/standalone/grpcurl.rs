@@ -68,6 +68,10 @@ fn grpcurl_works_by_reflection_alone() {
         message.contains("NotFound") && message.contains("nowhere"),
         "{message}"
     );
+    assert!(
+        message.contains(r#""reason": "TOPIC_NOT_FOUND""#),
+        "the details are not decoded: {message}"
+    );
 }
 
 /// A minimal definition of the v1alpha reflection service, enough to list services. Servers do not

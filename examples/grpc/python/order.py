@@ -6,6 +6,7 @@ import sys
 import time
 import uuid
 from pathlib import Path
+from typing import Any
 
 import grpc
 
@@ -18,7 +19,7 @@ channels = [grpc.insecure_channel(it) for it in (sys.argv[1] if len(sys.argv) > 
 token_file = os.environ.get("HEADWATER_TOKEN_FILE")
 
 
-def call(stub, method, request):  # A cursor makes a request safe to repeat, on any broker.
+def call(stub: type, method: str, request: object) -> Any:  # A cursor makes a request safe to repeat, on any broker.
     login = [("authorization", f"Bearer {Path(token_file).read_text().strip()}")] if token_file else []
     for retries_left in reversed(range(60)):
         try:
@@ -37,7 +38,7 @@ produce.records.add(key=b"alice", value=json.dumps(order).encode())
 call(ProducerServiceStub, "ProduceRecords", produce)
 
 poll = PollRequest(group=f"order-{uuid.uuid4()}", topics=["orders"], member_id=str(uuid.uuid4()), max_wait_ms=1000)
-assignment = None
+assignment: object = None
 while not poll.leave:
     response = call(ConsumerServiceStub, "Poll", poll)
     for record in (record for data in response.partitions for record in data.records):

@@ -1,0 +1,145 @@
+//! The Rust SDK as a client of the conformance suite. `sdk/README.md` describes its arguments and output.
+#![allow(clippy::print_stdout, reason = "the events are the program's output")]
+
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt as _, StreamExt as _};
+use headwater_client::{
+    Client, ClientConfig, ConsumerBatch, ConsumerBuilder, Error, Position, ProducerConfig,
+    ProducerRecord,
+};
+use tokio::time::{MissedTickBehavior, interval};
+
+const SEND_INTERVAL: Duration = Duration::from_millis(20);
+const OUTSTANDING_MAX: usize = 500;
+
+fn main() -> Result<ExitCode> {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let result = runtime.block_on(run());
+    // Dropping the runtime would wait for the pending read of standard input.
+    runtime.shutdown_background();
+    let Err(error) = result else {
+        return Ok(ExitCode::SUCCESS);
+    };
+    println!("error {}", error.downcast_ref().map_or("", Error::reason));
+    Err(error)
+}
+
+async fn run() -> Result<()> {
+    let config = ClientConfig::from_env().request_timeout(Duration::from_secs(5));
+    let client = Client::connect(config).await?;
+    let arguments: Vec<_> = std::env::args().skip(1).collect();
+    match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+        ["produce", topic, prefix] => produce(&client, topic, prefix).await,
+        ["consume", group, topic] => consume(&client, group, topic).await,
+        ["read", topic, "offset", partition, offset] => {
+            let start = Position::Offset(offset.parse()?);
+            read(
+                client
+                    .consumer()
+                    .partition(topic, partition.parse()?, start),
+            )
+            .await
+        }
+        ["read", topic, "time", ms] => {
+            read(
+                client
+                    .consumer()
+                    .topic(topic, Position::Timestamp(ms.parse()?)),
+            )
+            .await
+        }
+        ["topics", name] => manage_topic(&client, name).await,
+        _ => bail!("unknown arguments: {arguments:?}"),
+    }
+}
+
+async fn end_of_input() {
+    drop(tokio::io::copy(&mut tokio::io::stdin(), &mut tokio::io::sink()).await);
+}
+
+async fn produce(client: &Client, topic: &str, prefix: &str) -> Result<()> {
+    let producer =
+        client.producer(ProducerConfig::new().refresh_interval(Duration::from_secs(1)))?;
+    let (mut outstanding, mut ticks) = (FuturesUnordered::new(), interval(SEND_INTERVAL));
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let (mut ended, mut number, mut result) = (end_of_input().boxed(), 0, Ok(()));
+    while result.is_ok() {
+        tokio::select! {
+            () = &mut ended => break,
+            Some(acknowledged) = outstanding.next() => result = acknowledged,
+            _ = ticks.tick(), if outstanding.len() < OUTSTANDING_MAX => {
+                let value = format!("{prefix}-{number}");
+                let record = ProducerRecord::new(topic, value.clone()).key(format!("k{}", number % 32));
+                let delivery = producer.send(record).await;
+                outstanding.push(async move {
+                    let stored = delivery?.await?;
+                    println!("ack {value} {} {}", stored.partition, stored.offset.unwrap_or(u64::MAX));
+                    Ok::<_, Error>(())
+                });
+                number += 1;
+            }
+        }
+    }
+    while let Some(acknowledged) = outstanding.next().await {
+        result = result.and(acknowledged);
+    }
+    Ok(result?)
+}
+
+async fn consume(client: &Client, group: &str, topic: &str) -> Result<()> {
+    let builder = client.group(group).topic(topic).start(Position::Earliest);
+    let (mut consumer, mut ended) = (builder.build().await?, end_of_input().boxed());
+    loop {
+        tokio::select! {
+            () = &mut ended => return Ok(consumer.close().await?),
+            batch = consumer.next_batch() => print_records(batch?),
+        }
+    }
+}
+
+async fn read(builder: ConsumerBuilder) -> Result<()> {
+    let mut consumer = builder.until_latest(true).build().await?;
+    while let Some(batch) = consumer.next_batch().await? {
+        print_records(batch);
+    }
+    Ok(())
+}
+
+fn print_records(batch: ConsumerBatch) {
+    for record in batch.records {
+        let value = record.value.unwrap_or_default();
+        println!(
+            "record {} {} {}",
+            value.escape_ascii(),
+            record.partition,
+            record.offset
+        );
+    }
+}
+
+async fn manage_topic(client: &Client, name: &str) -> Result<()> {
+    let admin = client.admin();
+    let created = admin
+        .create_topic(name, 2, Default::default(), false)
+        .await?;
+    println!("created {}", created.partitions);
+    println!("grown {}", admin.add_partitions(name, 3).await?.partitions);
+    println!("found {}", admin.get_topic(name).await?.partitions);
+    if admin
+        .list_topics(None)
+        .await?
+        .iter()
+        .any(|it| it.name == created.name)
+    {
+        println!("listed");
+    }
+    admin.delete_topic(name, None).await?;
+    println!("deleted");
+    Ok(())
+}

@@ -1,0 +1,141 @@
+//! Runs an SDK's driver, and collects its events. `sdk/README.md` describes the protocol.
+
+use std::io::{BufRead as _, BufReader};
+use std::process::{Command, Stdio};
+use std::sync::{Arc, Mutex};
+use std::thread::JoinHandle;
+
+use headwater_e2e::{Process, repository};
+
+use crate::{Site, TIMEOUT, USER};
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Sdk {
+    Rust,
+    Python,
+    Asyncio,
+    Go,
+    TypeScript,
+}
+
+impl Sdk {
+    pub(crate) const ALL: [Sdk; 5] = [
+        Sdk::Rust,
+        Sdk::Python,
+        Sdk::Asyncio,
+        Sdk::Go,
+        Sdk::TypeScript,
+    ];
+
+    /// The name of its topic and of its group.
+    pub(crate) fn name(self) -> String {
+        format!("{self:?}").to_lowercase()
+    }
+
+    fn command(self, site: &Site) -> Command {
+        let directory = match self {
+            Sdk::Rust => {
+                let mut command = Command::new(env!("CARGO_BIN_EXE_sdk-driver"));
+                command
+                    .env("HEADWATER_ENDPOINT", site.endpoints())
+                    .env("HEADWATER_CA_FILE", site.cluster.path("tls/ca.crt"))
+                    .env("HEADWATER_USER", USER)
+                    .env(
+                        "HEADWATER_PASSWORD_FILE",
+                        site.cluster.path(&format!("{USER}.password")),
+                    );
+                return command;
+            }
+            Sdk::Python | Sdk::Asyncio => "sdk/python",
+            Sdk::Go => "sdk/go",
+            Sdk::TypeScript => "sdk/typescript",
+        };
+        let mut command = Command::new(repository().join(directory).join("driver"));
+        command
+            .args((self == Sdk::Asyncio).then_some("--asyncio"))
+            .env_remove("HEADWATER_ENDPOINT")
+            .env("HEADWATER_CONTEXTS", site.cluster.path("context.yaml"));
+        command
+    }
+}
+
+/// A record's value, and its place in the topic.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct Stored {
+    pub(crate) partition: u32,
+    pub(crate) offset: u64,
+    pub(crate) value: String,
+}
+
+/// The lines that one or more drivers have printed.
+#[derive(Clone, Default)]
+pub(crate) struct Events(Arc<Mutex<Vec<String>>>);
+
+impl Events {
+    pub(crate) fn lines(&self) -> Vec<String> {
+        self.0.lock().unwrap().clone()
+    }
+
+    /// Returns the records in the lines that start with `kind`.
+    pub(crate) fn records(&self, kind: &str) -> Vec<Stored> {
+        let parse = |line: &String| match line.split(' ').collect::<Vec<_>>()[..] {
+            [first, value, partition, offset] if first == kind => Some(Stored {
+                partition: partition.parse().unwrap(),
+                offset: offset.parse().unwrap(),
+                value: value.to_owned(),
+            }),
+            _ => None,
+        };
+        self.0.lock().unwrap().iter().filter_map(parse).collect()
+    }
+
+    pub(crate) fn take_errors(&self) -> Vec<String> {
+        let mut lines = self.0.lock().unwrap();
+        lines.extract_if(.., |it| it.starts_with("error")).collect()
+    }
+}
+
+pub(crate) struct Driver {
+    process: Process,
+    reader: JoinHandle<()>,
+}
+
+impl Driver {
+    /// Arguments are separated by spaces.
+    pub(crate) fn start(sdk: Sdk, site: &Site, arguments: &str, events: &Events) -> Driver {
+        let mut command = sdk.command(site);
+        command
+            .args(arguments.split(' '))
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped());
+        let mut process =
+            Process::start(&mut command).expect("the SDK's `check` has built its driver");
+        let (output, events) = (
+            BufReader::new(process.take_stdout().unwrap()),
+            events.clone(),
+        );
+        let reader = std::thread::spawn(move || {
+            for line in output.lines() {
+                events.0.lock().unwrap().push(line.unwrap());
+            }
+        });
+        Driver { process, reader }
+    }
+
+    /// Asks the driver to finish.
+    pub(crate) fn close_input(&mut self) {
+        drop(self.process.take_stdin());
+    }
+
+    /// Waits for the exit and the last line. Returns whether the driver has succeeded.
+    pub(crate) fn wait(mut self) -> bool {
+        let status = self.process.wait(TIMEOUT).expect("the driver exits");
+        self.reader.join().unwrap();
+        status.success()
+    }
+
+    pub(crate) fn kill(mut self) {
+        self.process.kill();
+        self.reader.join().unwrap();
+    }
+}
