@@ -3,6 +3,7 @@
 mod cycles;
 mod dependencies;
 mod documents;
+mod examples;
 mod layers;
 mod layout;
 mod leftovers;
