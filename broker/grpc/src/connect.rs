@@ -7,6 +7,7 @@ mod call;
 mod error;
 mod json;
 mod records;
+mod syntax;
 mod transcode;
 
 use std::convert::Infallible;

@@ -112,6 +112,7 @@ async fn records_of_any_format_can_be_sent_back_unchanged(mut harness: Harness) 
         Some(b"tea \"x\""),
         Some(b"\xff"),
         Some(b"[1]"),
+        Some(br#""\ud83d""#),
         Some(b" 1\n"),
     ];
     let records = values.map(|value| {
@@ -184,6 +185,24 @@ async fn bad_bodies_name_the_cause_and_store_nothing(mut harness: Harness) {
         ("", "{} {}".to_owned(), 400, "trailing characters"),
         (
             "",
+            r#"{"topic": "orders", "partition": "x"}"#.to_owned(),
+            400,
+            r#"in \"partition\""#,
+        ),
+        (
+            "",
+            format!(r#""{}""#, "é".repeat(100_000)),
+            400,
+            "expected a JSON object",
+        ),
+        (
+            "",
+            records(&format!(r#"{{"{}": 1}}"#, "é".repeat(100_000))),
+            400,
+            "expected one of",
+        ),
+        (
+            "",
             r#"{"topik": "orders"}"#.to_owned(),
             400,
             "unrecognized field name 'topik'",
@@ -245,7 +264,7 @@ async fn bad_bodies_name_the_cause_and_store_nothing(mut harness: Harness) {
     ] {
         let response = post(&harness, &format!("{PRODUCE}{query}"), &[], &body).await;
         assert!(
-            response.0 == status && response.1.contains(expected),
+            response.0 == status && response.1.contains(expected) && response.1.len() < 4_000,
             "{expected}: {response:?}"
         );
     }

@@ -18,6 +18,7 @@ use serde_json::{Map, Value};
 use tonic::Status;
 
 use super::records::{self, JsonRecord, RecordFormat};
+use super::syntax::{shorten, without_position};
 
 /// The public API, and the details of errors.
 pub(super) static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
@@ -38,7 +39,8 @@ pub(super) fn parse(
     text: &[u8],
     format: RecordFormat,
 ) -> Result<Vec<u8>, BrokerError> {
-    let invalid = |error: &dyn fmt::Display| BrokerError::invalid("body", error.to_string());
+    let invalid =
+        |error: &dyn fmt::Display| BrokerError::invalid("body", shorten(&error.to_string()));
     let text =
         std::str::from_utf8(text).map_err(|_| invalid(&"it is not UTF-8; save it as that"))?;
     let text = text.trim_start_matches('\u{feff}');
@@ -48,29 +50,36 @@ pub(super) fn parse(
     let (fields, records) = fields
         .and_then(|fields| reader.end().map(|()| fields))
         .map_err(|error| invalid(&error))?;
-    let mut reader = serde_json::Deserializer::from_str(&fields);
-    let message = DynamicMessage::deserialize(descriptor.clone(), &mut reader);
-    let mut encoded = message
-        .map_err(|error| invalid(&records::without_position(&error)))?
-        .encode_to_vec();
+    let convert = |fields: &[String]| {
+        let object = format!("{{{}}}", fields.join(","));
+        let mut reader = serde_json::Deserializer::from_str(&object);
+        DynamicMessage::deserialize(descriptor.clone(), &mut reader)
+    };
+    let message = convert(&fields).map_err(|error| {
+        // The library's errors do not name their field.
+        let bad_field = fields.chunks(1).find(|it| convert(it).is_err());
+        let place = bad_field.map_or(String::new(), |it| format!(", in {}", it.concat()));
+        invalid(&format!("{}{place}", without_position(&error)))
+    })?;
+    let mut encoded = message.encode_to_vec();
     if let Some((field, records)) = records_field.zip(records) {
         records::parse(records, format, field.number(), &mut encoded)?;
     }
     Ok(encoded)
 }
 
-/// Returns an object without its field `records`, and that field, if the message has one.
+/// Returns an object's fields as `"name":value`, and separately `records`, if the message has that field.
 struct SplitRecords(bool);
 
 impl<'a> Visitor<'a> for SplitRecords {
-    type Value = (String, Option<&'a RawValue>);
+    type Value = (Vec<String>, Option<&'a RawValue>);
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("a JSON object")
     }
 
     fn visit_map<A: MapAccess<'a>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        let (mut fields, mut records) = (String::new(), None);
+        let (mut fields, mut bytes, mut records) = (Vec::new(), 0, None);
         while let Some((name, value)) = map.next_entry::<String, &RawValue>()? {
             if self.0 && name == "records" {
                 if records.replace(value).is_some() {
@@ -78,14 +87,15 @@ impl<'a> Visitor<'a> for SplitRecords {
                 }
                 continue;
             }
-            if fields.len() + name.len() + value.get().len() > JSON_FIELDS_BYTES_MAX {
+            bytes += name.len() + value.get().len() + r#""":,"#.len();
+            if bytes > JSON_FIELDS_BYTES_MAX {
                 return Err(serde::de::Error::custom(format!(
                     "without records, it may have {JSON_FIELDS_BYTES_MAX} bytes; split the request, or use gRPC"
                 )));
             }
-            fields += &format!(",{}:{value}", Value::String(name));
+            fields.push(format!("{}:{value}", Value::String(name)));
         }
-        Ok((format!("{{{}}}", fields.trim_start_matches(',')), records))
+        Ok((fields, records))
     }
 }
 

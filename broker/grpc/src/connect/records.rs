@@ -16,6 +16,8 @@ use serde::ser::SerializeMap;
 use serde::{Deserialize, Deserializer as _, Serialize, Serializer};
 use serde_json::value::RawValue;
 
+use super::syntax::{is_portable, without_position};
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum RecordFormat {
     /// Protobuf's JSON mapping.
@@ -155,7 +157,7 @@ fn parse_bytes(
     }
     let text = || {
         serde_json::from_str::<String>(json)
-            .map_err(|_| format!("{field} must be a string; only ?format=json takes other values"))
+            .map_err(|_| format!("{field} must be a valid string; only ?format=json takes other JSON, as a record's value"))
     };
     Ok(Some(match format {
         RecordFormat::Json => Bytes::copy_from_slice(json.as_bytes()),
@@ -208,12 +210,6 @@ fn elements<'a>(array: &'a RawValue, capacity: &mut usize) -> Result<Vec<&'a Raw
     Ok(elements)
 }
 
-/// Drops the line and the column, which refer to a part of the body.
-pub(super) fn without_position(error: &serde_json::Error) -> String {
-    let position = format!(" at line {} column {}", error.line(), error.column());
-    error.to_string().trim_end_matches(&position).to_owned()
-}
-
 pub(super) struct JsonRecord<'a> {
     pub(super) record: &'a v1::Record,
     pub(super) format: RecordFormat,
@@ -260,7 +256,9 @@ fn print_bytes<M: SerializeMap>(
         (RecordFormat::Text, Ok(text)) => map.serialize_entry(field, text),
         // A plain `null` would be read as a tombstone, and surrounding white space would be lost.
         (RecordFormat::Json, Ok(text)) => match serde_json::from_str::<Option<&RawValue>>(text) {
-            Ok(Some(json)) if json.get() == text => map.serialize_entry(field, json),
+            Ok(Some(json)) if json.get() == text && is_portable(text) => {
+                map.serialize_entry(field, json)
+            }
             _ => map.serialize_entry(&format!("{field}Text"), text),
         },
     }
