@@ -7,6 +7,7 @@ use super::*;
 direct_and_forwarded!(
     a_repeated_request_stores_each_record_once_although_partitions_were_added,
     a_cursor_that_is_reused_for_other_records_is_rejected,
+    a_repeat_is_recognised_after_its_records_were_deleted,
     records_without_a_cursor_are_stored_each_time,
     one_bad_record_stores_none_and_leaves_the_cursor_usable,
     a_cursor_of_another_or_a_deleted_topic_is_rejected,
@@ -111,6 +112,20 @@ async fn a_cursor_that_is_reused_for_other_records_is_rejected(mut harness: Harn
         .unwrap_err();
     assert_eq!(reason(&status), "SEQUENCE_REUSED");
     assert_eq!(harness.values("orders", 0).await, ["a"]);
+}
+
+async fn a_repeat_is_recognised_after_its_records_were_deleted(mut harness: Harness) {
+    harness.create("orders", 1).await;
+    let cursor = open_cursor(&mut harness).await;
+    let first = produce(&mut harness, &cursor, keyed(&["a"])).await.unwrap();
+    let partitions = [message!(DeleteRecordsPartition { before_offset: 1 })];
+    let request = message!(DeleteRecordsRequest {
+        topic: "orders",
+        partitions
+    });
+    harness.topics.delete_records(request).await.unwrap();
+    let repeated = produce(&mut harness, &cursor, keyed(&["a"])).await.unwrap();
+    assert_eq!(repeated.records, first.records);
 }
 
 async fn records_without_a_cursor_are_stored_each_time(mut harness: Harness) {

@@ -19,7 +19,7 @@ pub(super) fn duplicate_of(appended: AppendedBatch, has_append_time: bool) -> Ou
 
 /// Returns the original outcome if a batch is a retry of the stored batch with the same sequence
 /// numbers. If the stored batch has to be compared but is damaged or only in the tier, the result
-/// is `None`: wrongly treating a new batch as a retry would lose its records.
+/// is `None`, except with a cursor: wrongly treating a new batch as a retry would lose its records.
 pub(super) fn match_retry(
     local: &LocalLog,
     append: &Append,
@@ -34,7 +34,10 @@ pub(super) fn match_retry(
     let stored = read(&local.log, &appended);
     let is_retry = match (&stored, append.duplicate_match) {
         (_, DuplicateMatch::SameSequences) => true,
-        (None, _) => false,
+        // The client of a cursor chooses no sequences, and could not recover from a rejection.
+        (None, _) => {
+            follows_acknowledged(append) && appended.base_offset < local.log.view().local_start()
+        }
         // Compaction has removed the records that would be compared.
         (Some(stored), _) if stored.header().is_filler() || stored.header().has_gaps() => true,
         // The headers may differ even for a retry, if only one of the two attempts went through a
