@@ -101,8 +101,11 @@ impl ConsumerService for Service {
         request: Request<v1::PollRequest>,
     ) -> Result<Response<v1::PollResponse>, Status> {
         let principal = self.proxied_principal(&request);
-        let response = poll::respond(&self.broker, &principal, request).await;
-        Ok(response.inspect_err(|error| self.broker.observe_error(error))?)
+        transport::before_timeout(transport::timeout(request.metadata()), async {
+            let response = poll::respond(&self.broker, &principal, request).await;
+            Ok(response.inspect_err(|error| self.broker.observe_error(error))?)
+        })
+        .await
     }
 
     type SubscribeStream =

@@ -27,21 +27,24 @@ impl ProducerService for Service {
         request: Request<v1::ProduceRecordsRequest>,
     ) -> Result<Response<v1::ProduceRecordsResponse>, Status> {
         let principal = self.proxied_principal(&request);
-        let timeout = transport::deadline(request.metadata());
-        let request = request.into_inner();
-        self.broker
-            .throttle_received(&principal, request.encoded_len())
-            .await?;
-        let request = CompleteRequest {
-            topic: request.topic,
-            cursor: request.cursor,
-            partition: request.partition,
-            records: convert::records(request.records)?,
-            compression: convert::compression(request.compression)?,
-            timeout,
-        };
-        let stored = self.broker.produce_complete(&principal, request).await;
-        let stored = stored.inspect_err(|error| self.broker.observe_error(error))?;
+        let (metadata, _, request) = request.into_parts();
+        let stored = transport::before_timeout(transport::timeout(&metadata), async {
+            let broker = &self.broker;
+            broker
+                .throttle_received(&principal, request.encoded_len())
+                .await?;
+            let request = CompleteRequest {
+                topic: request.topic,
+                cursor: request.cursor,
+                partition: request.partition,
+                records: convert::records(request.records)?,
+                compression: convert::compression(request.compression)?,
+                timeout: transport::deadline(&metadata),
+            };
+            let stored = broker.produce_complete(&principal, request).await;
+            Ok(stored.inspect_err(|error| broker.observe_error(error))?)
+        });
+        let stored = stored.await?;
         let metadata = |(partition, offset): (u32, Offset)| v1::RecordMetadata {
             partition: partition as i32,
             offset: offset.to_i64(),

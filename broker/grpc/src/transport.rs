@@ -54,10 +54,26 @@ const UNTIMED_METHODS: &[&str] = &[
 
 /// Returns the caller's timeout, less a margin for delivering the response.
 pub(super) fn deadline(metadata: &MetadataMap) -> Option<Duration> {
+    timeout(metadata).map(|it| it.saturating_sub(DEADLINE_MARGIN.max(it / 10)))
+}
+
+/// Ends a call just before its timeout. At the timeout tonic responds with `CANCELLED`, which a
+/// simple client does not retry.
+pub(super) async fn before_timeout<T>(
+    timeout: Option<Duration>,
+    call: impl Future<Output = Result<T, Status>>,
+) -> Result<T, Status> {
+    let limit = timeout.map_or(Duration::MAX, |it| it - it / 20);
+    let expired =
+        |_| Status::deadline_exceeded("the call has timed out; repeat it on another broker");
+    tokio::time::timeout(limit, call).await.map_err(expired)?
+}
+
+pub(super) fn timeout(metadata: &MetadataMap) -> Option<Duration> {
     let text = metadata.get("grpc-timeout")?.to_str().ok()?;
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
     let count: u64 = digits.parse().ok()?;
-    let timeout = match unit {
+    Some(match unit {
         "H" => Duration::from_secs(count.checked_mul(3600)?),
         "M" => Duration::from_secs(count.checked_mul(60)?),
         "S" => Duration::from_secs(count),
@@ -65,8 +81,7 @@ pub(super) fn deadline(metadata: &MetadataMap) -> Option<Duration> {
         "u" => Duration::from_micros(count),
         "n" => Duration::from_nanos(count),
         _ => return None,
-    };
-    Some(timeout.saturating_sub(DEADLINE_MARGIN.max(timeout / 10)))
+    })
 }
 
 /// The connection on which a call arrived.
@@ -238,6 +253,16 @@ mod tests {
             drop(sent);
             assert_eq!(memory.used_bytes(), 0);
         }
+    }
+
+    #[tokio::test]
+    async fn a_stalled_call_exceeds_its_deadline() {
+        let timeout = Duration::from_millis(20);
+        let call = before_timeout::<()>(Some(timeout), std::future::pending());
+        assert_eq!(
+            call.await.unwrap_err().code(),
+            tonic::Code::DeadlineExceeded
+        );
     }
 
     #[test]
