@@ -8,7 +8,7 @@ use bytes::Bytes;
 use crc_fast::CrcAlgorithm;
 use prost::Message;
 
-use crate::limits::CURSOR_BYTES_MAX;
+use crate::limits::{CURSOR_BYTES_MAX, POLL_PARTITIONS_MAX};
 
 #[derive(Clone, Copy)]
 pub(crate) enum CursorKind {
@@ -24,6 +24,10 @@ pub enum InvalidCursor {
     OtherTopic,
     #[error("it belongs to another group; keep one cursor for each member")]
     OtherGroup,
+    #[error(
+        "the member has more than {POLL_PARTITIONS_MAX} partitions; add members, or read fewer topics"
+    )]
+    TooManyPartitions,
 }
 
 pub(crate) fn checksum(bytes: &[u8]) -> u32 {

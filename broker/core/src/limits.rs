@@ -335,3 +335,5 @@ pub const COMPACTION_INSTALL_POLL_MS: u64 = 1;
 /// Maximum size of a client's cursor. A member needs at most 9 bytes for each of its partitions, and
 /// 18 for each topic.
 pub const CURSOR_BYTES_MAX: usize = 1 << 20;
+/// Maximum partitions of a polling member, as for a stream. Each call visits all of them.
+pub const POLL_PARTITIONS_MAX: usize = 20_000;

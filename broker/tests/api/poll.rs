@@ -15,6 +15,7 @@ direct_and_forwarded!(
     a_busy_partition_starves_no_other,
     deleted_records_and_topics_are_warnings,
     bad_polls_name_the_field_and_the_remedy,
+    a_failed_first_poll_leaves_no_member_and_a_shared_id_is_reported,
 );
 
 const WAIT: Wait = Wait::up_to(Duration::from_secs(60));
@@ -215,4 +216,17 @@ async fn bad_polls_name_the_field_and_the_remedy(mut harness: Harness) {
         let status = member.peek(&harness).await.unwrap_err();
         assert!(status.message().contains(expected), "{status}");
     }
+}
+
+async fn a_failed_first_poll_leaves_no_member_and_a_shared_id_is_reported(mut harness: Harness) {
+    harness.create("orders", 1).await;
+    harness.produce("orders", 0, &["a"]).await;
+    let mut failing = Member::new("");
+    failing.0.start = Some(offset(5));
+    let status = failing.peek(&harness).await.unwrap_err();
+    assert_eq!(reason(&status), "OFFSET_OUT_OF_RANGE");
+    let mut member = Member::new("one");
+    assert_eq!(member.values(&harness).await, ["a"]);
+    Member::new("one").poll(&harness).await;
+    assert_eq!(warnings(&member.poll(&harness).await), ["MEMBER_REPLACED"]);
 }

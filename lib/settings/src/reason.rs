@@ -132,7 +132,7 @@ reasons! {
         "the topic does not exist; `nearest` suggests names", "";
     TopicReplaced "TOPIC_REPLACED" NotFound No,
         "the topic was deleted and created again; `topic_id` is the current one",
-        "offsets restart at 0: choose a new start position";
+        "offsets restart at 0: choose a new start position, or produce with a new cursor";
     PartitionNotFound "PARTITION_NOT_FOUND" NotFound No,
         "the topic has fewer partitions", "";
     PartitionOffline "PARTITION_OFFLINE" Unavailable Soon,
@@ -149,7 +149,8 @@ reasons! {
     OutOfOrderSequence "OUT_OF_ORDER_SEQUENCE" Precondition No,
         "a sequence number was skipped, or repeated beyond the window of 16 batches", "";
     SequenceReused "SEQUENCE_REUSED" Precondition No,
-        "a sequence number was reused for different records", "";
+        "a sequence number or a cursor was reused for different records",
+        "send other records with the next sequence, or with the cursor of the last response";
     UnknownProducer "UNKNOWN_PRODUCER" Precondition No,
         "the partition has no state of this producer and the sequence is not 0", "";
     TooManyProducers "TOO_MANY_PRODUCERS" Limit Later,
@@ -219,7 +220,7 @@ reasons! {
     UnknownMember "UNKNOWN_MEMBER" Precondition After("after joining again"),
         "the member left the group or timed out", "";
     MemberReplaced "MEMBER_REPLACED" Precondition No,
-        "another stream has joined with this member's id or instance id", "";
+        "another stream or call has joined with this member's id or instance id", "";
     GroupProtocolMismatch "GROUP_PROTOCOL_MISMATCH" Precondition After("once its members have left"),
         "the group's members use another protocol or assignor", "";
     RebalanceInProgress "REBALANCE_IN_PROGRESS" Precondition After("after joining again"),

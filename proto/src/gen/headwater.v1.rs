@@ -3511,8 +3511,8 @@ pub mod consumer_service_client {
         /// Reads as a member of a consumer group, one response at a time. Sending a response's cursor
         /// commits its records and keeps the member in the group.
         ///
-        /// A request may be repeated on any broker, and skips nothing. Repeat it after a timeout,
-        /// `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+        /// A request may be repeated on any broker, and skips nothing unless the partition has lost records.
+        /// Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
         pub async fn poll(
             &mut self,
             request: impl tonic::IntoRequest<super::PollRequest>,
@@ -3590,8 +3590,8 @@ pub mod consumer_service_server {
         /// Reads as a member of a consumer group, one response at a time. Sending a response's cursor
         /// commits its records and keeps the member in the group.
         ///
-        /// A request may be repeated on any broker, and skips nothing. Repeat it after a timeout,
-        /// `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+        /// A request may be repeated on any broker, and skips nothing unless the partition has lost records.
+        /// Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
         async fn poll(
             &self,
             request: tonic::Request<super::PollRequest>,

@@ -69,7 +69,9 @@ pub struct PollCall {
     confirmed_epoch: GroupEpoch,
     phase: Phase,
     join_count: u32,
+    has_heartbeat: bool,
     has_expired: bool,
+    was_replaced: bool,
 }
 
 impl PollCall {
@@ -82,7 +84,9 @@ impl PollCall {
             is_leaving,
             phase: Phase::Join,
             join_count: 0,
+            has_heartbeat: false,
             has_expired: false,
+            was_replaced: false,
         };
         if call.cursor.has_joined_with(&call.join) {
             call.phase = call.commit_phase();
@@ -93,6 +97,16 @@ impl PollCall {
     /// Whether the member was no longer in the group, so that its positions were not committed.
     pub fn has_expired(&self) -> bool {
         self.has_expired
+    }
+
+    /// Whether another call had joined with the member's id.
+    pub fn was_replaced(&self) -> bool {
+        self.was_replaced
+    }
+
+    /// Returns the request that undoes this call's join, for a first call that fails.
+    pub fn undo_join(&self) -> Option<Request> {
+        (self.join_count > 0).then(|| Request::Leave(self.caller(self.confirmed_epoch)))
     }
 
     /// Whether the client must confirm a new assignment. The call must then not wait for records,
@@ -201,7 +215,12 @@ impl PollCall {
             _ => return Err(rejection),
         };
         self.has_expired |= has_expired;
+        self.was_replaced |= !has_expired;
         if has_expired && self.is_leaving {
+            Ok(Phase::Respond)
+        } else if self.has_heartbeat {
+            // A later call has left or joined, and a join would undo that.
+            self.cursor.forget(|_| true);
             Ok(Phase::Respond)
         } else if self.join_count < JOINS_MAX {
             Ok(Phase::Join)
@@ -222,6 +241,7 @@ impl PollCall {
     }
 
     fn on_heartbeat(&mut self, assignment: Option<Assignment>) -> Phase {
+        self.has_heartbeat = true;
         // A deposed coordinator may respond with an older assignment.
         if let Some(assignment) = assignment.filter(|it| it.epoch > self.cursor.epoch) {
             // All positions are committed, and only the coordinator knows which partitions another

@@ -115,6 +115,13 @@ pub enum BrokerError {
         cause: Box<BrokerError>,
         stored_partitions: Vec<u32>,
     },
+    /// A warning of `Poll`, which needs no join from the client.
+    #[error("member {member:?} {problem}")]
+    Membership {
+        reason: Reason,
+        member: String,
+        problem: &'static str,
+    },
     /// Another broker rejected a forwarded request.
     #[error("{message}")]
     Remote {
@@ -308,9 +315,9 @@ impl BrokerError {
             BrokerError::PartitionOffline { .. } => Reason::PartitionOffline,
             BrokerError::NotLeader { .. } => Reason::NotLeader,
             BrokerError::Rejected { rejection, .. } => rejection.reason(),
-            BrokerError::PartlyStored { reason, .. } | BrokerError::Remote { reason, .. } => {
-                *reason
-            }
+            BrokerError::PartlyStored { reason, .. }
+            | BrokerError::Membership { reason, .. }
+            | BrokerError::Remote { reason, .. } => *reason,
             BrokerError::WrongEpoch {
                 requested: requested_epoch,
                 actual,

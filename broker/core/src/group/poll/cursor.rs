@@ -10,6 +10,7 @@ use uuid::Uuid;
 
 use crate::cursor::{self, CursorKind, InvalidCursor};
 use crate::group::{CommitCondition, GroupEpoch, Join, MemberId};
+use crate::limits::POLL_PARTITIONS_MAX;
 use crate::names::GroupKey;
 
 /// The next offset to read in an assigned partition.
@@ -122,9 +123,9 @@ impl PollCursor {
         };
     }
 
-    /// Drops the positions that the caller may not read, so that none is committed or revealed.
-    pub fn forget(&mut self, is_denied: impl Fn(PartitionKey) -> bool) {
-        for (_, position) in self.positions.iter_mut().filter(|it| is_denied(*it.0)) {
+    /// Drops the selected positions, so that none is committed or revealed.
+    pub fn forget(&mut self, is_selected: impl Fn(PartitionKey) -> bool) {
+        for (_, position) in self.positions.iter_mut().filter(|it| is_selected(*it.0)) {
             *position = Position::Unknown;
         }
     }
@@ -192,6 +193,9 @@ impl PollCursor {
         let encoded: Encoded = cursor::decode(CursorKind::Poll, bytes)?;
         if encoded.group_checksum != group_checksum(group) {
             return Err(InvalidCursor::OtherGroup);
+        }
+        if encoded.partitions.len() > POLL_PARTITIONS_MAX {
+            return Err(InvalidCursor::TooManyPartitions);
         }
         let (ids, _) = encoded.topic_ids.as_chunks();
         let counts = ids.iter().zip(encoded.partition_counts);

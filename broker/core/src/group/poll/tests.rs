@@ -131,6 +131,46 @@ fn leaving_commits_the_cursor_and_may_be_repeated() {
 }
 
 #[test]
+fn a_waiting_call_does_not_undo_a_leave() {
+    let mut harness = Harness::new(&[("orders", 1)]);
+    let cursor = read_to(poll(&mut harness, "a", &[]), 10);
+    let mut waiting = poll(&mut harness, "a", &cursor);
+    run(&mut harness, start("a", &cursor, true), None);
+    waiting.renew();
+    assert!(matches!(
+        run(&mut harness, waiting, None).step(),
+        PollStep::Respond
+    ));
+    assert_eq!(positions(&poll(&mut harness, "b", &[])), [10]);
+}
+
+#[test]
+fn a_waiting_call_does_not_fence_a_later_one_and_its_cursor_stays_usable() {
+    let mut harness = Harness::new(&[("orders", 1)]);
+    let cursor = read_to(poll(&mut harness, "a", &[]), 10);
+    let mut waiting = poll(&mut harness, "a", &cursor);
+    let later = poll(&mut harness, "a", &[]).cursor.to_bytes();
+    waiting.renew();
+    let waiting = run(&mut harness, waiting, None);
+    assert!(waiting.was_replaced() && !poll(&mut harness, "a", &later).was_replaced());
+    assert_eq!(
+        positions(&poll(&mut harness, "a", &waiting.cursor.to_bytes())),
+        [10]
+    );
+}
+
+#[test]
+fn a_cursor_has_a_limited_number_of_partitions() {
+    let mut cursor = start("a", &[], false).cursor;
+    let indexes = 0..=crate::limits::POLL_PARTITIONS_MAX as u32;
+    cursor.positions = indexes
+        .map(|it| (partition(1, it), Position::Unknown))
+        .collect();
+    let read = PollCursor::from_bytes(&key(GROUP), &cursor.to_bytes());
+    assert_eq!(read, Err(InvalidCursor::TooManyPartitions));
+}
+
+#[test]
 fn a_position_beyond_the_log_moves_the_group_back() {
     let mut harness = Harness::new(&[("orders", 1)]);
     let cursor = read_to(poll(&mut harness, "a", &[]), 10);

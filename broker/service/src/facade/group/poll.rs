@@ -93,7 +93,10 @@ impl Broker {
             polled: Polled::default(),
         };
         poller.check_topics().await?;
-        poller.run().await?;
+        if let Err(error) = poller.run().await {
+            poller.leave_after(&error).await;
+            return Err(error);
+        }
         self.check_session(principal)?;
         Ok(poller.finish())
     }
@@ -158,6 +161,19 @@ impl Poller<'_> {
         }
     }
 
+    /// Without a cursor, the client might never use or remove the member, which would keep its partitions.
+    async fn leave_after(&self, error: &BrokerError) {
+        if self.request.cursor.is_empty()
+            && error.reason().class() != ErrorClass::Unavailable
+            && let Some(leave) = self.call.undo_join()
+        {
+            let sent = self
+                .broker
+                .group_request(self.principal, &self.request.group, leave);
+            drop(sent.await);
+        }
+    }
+
     async fn call_coordinator(
         &mut self,
         request: Request,
@@ -194,19 +210,23 @@ impl Poller<'_> {
     }
 
     async fn resolve(&mut self, starts: Vec<(PartitionKey, Start)>) -> Result<(), BrokerError> {
-        let query = |(key, start): &(PartitionKey, Start)| {
+        let (mut keys, mut queries) = (Vec::new(), Vec::new());
+        for (key, start) in starts {
             let position = match start {
                 Start::Requested => self.request.start,
                 Start::Earliest => Position::Earliest,
             };
-            Ok((self.route(*key)?, position))
-        };
-        let resolved = self
-            .broker
-            .resolve(starts.iter().map(query).collect())
-            .await;
+            match self.route(key) {
+                Ok(route) => {
+                    keys.push(key);
+                    queries.push(Ok((route, position)));
+                }
+                Err(error) => self.defer(key, error)?,
+            }
+        }
+        let resolved = self.broker.resolve(queries).await;
         let mut offsets = Vec::new();
-        for ((key, _), resolved) in starts.into_iter().zip(resolved) {
+        for (key, resolved) in keys.into_iter().zip(resolved) {
             match resolved {
                 Ok(resolved) => offsets.push((key, resolved.offset)),
                 Err(error) => self.defer(key, error)?,
@@ -347,12 +367,23 @@ impl Poller<'_> {
 
     fn finish(self) -> Polled {
         let mut polled = self.polled;
+        let warning = |reason, problem| BrokerError::Membership {
+            reason,
+            member: self.call.cursor.member().to_string(),
+            problem,
+        };
         if self.call.has_expired() {
-            let expired = Rejection::UnknownMember {
-                group: self.request.group,
-                member: self.call.cursor.member().clone(),
-            };
-            polled.warnings.push(expired.into());
+            let problem = "had left the group or exceeded its processing timeout, so uncommitted records are delivered again";
+            polled
+                .warnings
+                .push(warning(Reason::UnknownMember, problem));
+        }
+        if self.call.was_replaced() {
+            let problem =
+                "has also joined in another call; if this recurs, two clients share a member_id";
+            polled
+                .warnings
+                .push(warning(Reason::MemberReplaced, problem));
         }
         polled
             .warnings

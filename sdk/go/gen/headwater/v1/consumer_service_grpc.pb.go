@@ -39,8 +39,8 @@ type ConsumerServiceClient interface {
 	// Reads as a member of a consumer group, one response at a time. Sending a response's cursor
 	// commits its records and keeps the member in the group.
 	//
-	// A request may be repeated on any broker, and skips nothing. Repeat it after a timeout,
-	// `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+	// A request may be repeated on any broker, and skips nothing unless the partition has lost records.
+	// Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
 	Poll(ctx context.Context, in *PollRequest, opts ...grpc.CallOption) (*PollResponse, error)
 	// Reads as a member of a consumer group, on a stream. The broker assigns each partition of the
 	// subscribed topics to one member at a time. Prefer `Poll`, which needs no heartbeats and no credit.
@@ -126,8 +126,8 @@ type ConsumerServiceServer interface {
 	// Reads as a member of a consumer group, one response at a time. Sending a response's cursor
 	// commits its records and keeps the member in the group.
 	//
-	// A request may be repeated on any broker, and skips nothing. Repeat it after a timeout,
-	// `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+	// A request may be repeated on any broker, and skips nothing unless the partition has lost records.
+	// Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
 	Poll(context.Context, *PollRequest) (*PollResponse, error)
 	// Reads as a member of a consumer group, on a stream. The broker assigns each partition of the
 	// subscribed topics to one member at a time. Prefer `Poll`, which needs no heartbeats and no credit.

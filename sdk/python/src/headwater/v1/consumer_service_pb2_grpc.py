@@ -80,8 +80,8 @@ class ConsumerServiceServicer:
         """Reads as a member of a consumer group, one response at a time. Sending a response's cursor
         commits its records and keeps the member in the group.
 
-        A request may be repeated on any broker, and skips nothing. Repeat it after a timeout,
-        `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+        A request may be repeated on any broker, and skips nothing unless the partition has lost records.
+        Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

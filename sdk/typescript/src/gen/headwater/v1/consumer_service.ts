@@ -3431,8 +3431,8 @@ export const ConsumerServiceService = {
    * Reads as a member of a consumer group, one response at a time. Sending a response's cursor
    * commits its records and keeps the member in the group.
    *
-   * A request may be repeated on any broker, and skips nothing. Repeat it after a timeout,
-   * `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+   * A request may be repeated on any broker, and skips nothing unless the partition has lost records.
+   * Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
    */
   poll: {
     path: "/headwater.v1.ConsumerService/Poll" as const,
@@ -3475,8 +3475,8 @@ export interface ConsumerServiceServer extends UntypedServiceImplementation {
    * Reads as a member of a consumer group, one response at a time. Sending a response's cursor
    * commits its records and keeps the member in the group.
    *
-   * A request may be repeated on any broker, and skips nothing. Repeat it after a timeout,
-   * `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+   * A request may be repeated on any broker, and skips nothing unless the partition has lost records.
+   * Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
    */
   poll: handleUnaryCall<PollRequest, PollResponse>;
   /**
