@@ -137,7 +137,12 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             e2e("kafka_protocol", 1, ""),
         ],
         Proof::KafkaSuites => kafka_proofs("suites::"),
-        Proof::Examples => vec![script("examples/check"), e2e("spring_boot", 3, "")],
+        Proof::Examples => vec![
+            script("examples/check"),
+            e2e("spring_boot", 3, ""),
+            script("sdk/check"),
+            e2e("sdk", 1, "--skip examples::"),
+        ],
         Proof::Console => vec![script("examples/check"), e2e("console", 1, "")],
         Proof::Compare => vec![e2e("smoke", 1, "")],
         Proof::OperatorCrashes => {

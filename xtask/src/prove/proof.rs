@@ -86,7 +86,7 @@ pub(super) enum Proof {
     KafkaProtocol,
     /// Runs the test suites of franz-go and librdkafka, also with TLS, SCRAM and ACLs.
     KafkaSuites,
-    /// Runs the Spring Boot order shop and the gRPC examples.
+    /// Runs the Spring Boot order shop, the gRPC examples and the SDKs' conformance suite.
     Examples,
     /// Walks through the web console in Chromium, and measures its lists and searches.
     Console,
@@ -165,6 +165,8 @@ impl Proof {
                 "lib",
                 "proto",
                 "examples",
+                "sdk",
+                "e2e/tests/sdk",
                 "e2e/tests/spring_boot",
             ],
             Proof::Console => vec![
