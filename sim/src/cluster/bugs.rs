@@ -27,8 +27,8 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::GroupStartEarly, Replication, 743_996_304_234),
     (Bug::GroupRewriteForgets, Replication, 302_241_856_739),
     (Bug::GroupTimersForgotten, Replication, 414),
-    (Bug::CommitConditionIgnored, Replication, 1),
-    (Bug::RepeatUsesNewPartitions, Replication, 1),
+    (Bug::CommitConditionIgnored, Replication, 683_981_135_575),
+    (Bug::RepeatUsesNewPartitions, Replication, 133_114_105_342),
     (Bug::ClassicCommitUnchecked, Replication, 211),
     (
         Bug::ClassicGenerationUnwritten,
