@@ -1,11 +1,11 @@
 //! Retention: plans deletions, advances the log start and unlinks the segments below it.
 
-use crate::LogError;
 use crate::config::Now;
 use crate::jobs::StartJob;
 use crate::log::Log;
 use crate::segment::Segment;
 use crate::start_producers::StartProducers;
+use crate::{LogError, files};
 use headwater_record::Offset;
 use std::sync::Arc;
 
@@ -120,9 +120,13 @@ impl Log {
     /// Returns the base offset of the first segment that remains once all segments below the local
     /// start are reclaimed.
     pub(crate) fn first_retained_base(&self) -> Offset {
+        self.first_base_from(self.local_start)
+    }
+
+    fn first_base_from(&self, start: Offset) -> Offset {
         self.segments
             .iter()
-            .find(|segment| self.local_start < segment.end_offset())
+            .find(|segment| start < segment.end_offset())
             .unwrap_or_else(|| self.active())
             .base_offset()
     }
@@ -144,10 +148,30 @@ impl Log {
         self.has_segment_below_start() || self.unused_replaced_segment().is_some()
     }
 
+    fn durable_local_start(&self) -> Offset {
+        self.shared.durable_starts().local.min(self.local_start)
+    }
+
     fn has_segment_below_start(&self) -> bool {
-        let durable_start = self.shared.durable_starts().local.min(self.local_start);
-        let first = self.segments.first();
-        self.segments.len() > 1 && first.is_some_and(|first| first.end_offset() <= durable_start)
+        let (first, start) = (self.segments.first(), self.durable_local_start());
+        self.segments.len() > 1 && first.is_some_and(|first| first.end_offset() <= start)
+    }
+
+    /// Syncs the producer snapshot that replaces the reclaimable segments. The start's job has done
+    /// that, unless the start was in the active segment, which then rolled exactly there.
+    fn sync_start_producers(&self) -> Result<(), LogError> {
+        let base = self.first_base_from(self.durable_local_start());
+        let (pending, disk) = (&self.shared.start_producers, &*self.env.disk);
+        if pending.is_synced(base) {
+            return Ok(());
+        }
+        let later = self.producers.clone();
+        let producers = Arc::new(StartProducers { base, later });
+        if pending.get().is_none() {
+            pending.set(Some(Arc::clone(&producers)));
+        }
+        pending.persist(&producers, disk, self.key)?;
+        files::sync_dirs(disk, &[files::partition_dir(self.key)])
     }
 
     /// Unlinks at most `segments_max` segments that are below the durable local start or replaced
@@ -160,6 +184,7 @@ impl Log {
             if !self.has_segment_below_start() {
                 break;
             }
+            self.sync_start_producers()?;
             self.invalidate_state_file();
             let segment = Arc::make_mut(&mut self.segments).remove(0);
             self.unsynced_segments

@@ -39,11 +39,23 @@ pub(crate) struct PendingProducers {
     pending: Mutex<Option<Arc<StartProducers>>>,
     /// Set if a full disk has rejected the write.
     needs_retry: AtomicBool,
+    /// The offset of the last snapshot that was synced since the log was opened.
+    synced_base: Mutex<Option<Offset>>,
 }
 
 impl PendingProducers {
     fn lock(&self) -> MutexGuard<'_, Option<Arc<StartProducers>>> {
         self.pending.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn synced_base(&self) -> MutexGuard<'_, Option<Offset>> {
+        self.synced_base
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn is_synced(&self, base: Offset) -> bool {
+        *self.synced_base() == Some(base)
     }
 
     pub(crate) fn get(&self) -> Option<Arc<StartProducers>> {
@@ -68,7 +80,10 @@ impl PendingProducers {
         key: PartitionKey,
     ) -> Result<(), LogError> {
         match producers.persist(disk, key) {
-            Ok(()) => drop(self.lock().take_if(|it| Arc::ptr_eq(it, producers))),
+            Ok(()) => {
+                *self.synced_base() = Some(producers.base);
+                self.lock().take_if(|it| Arc::ptr_eq(it, producers));
+            }
             Err(error) if error.is_full() => self.needs_retry.store(true, Ordering::Release),
             Err(error) => return Err(error),
         }

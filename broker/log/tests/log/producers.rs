@@ -278,6 +278,23 @@ fn the_snapshot_at_the_durable_start_is_kept_until_the_next_start_is_durable() {
 }
 
 #[test]
+fn a_segment_that_is_sealed_below_the_start_is_deleted_only_after_the_next_snapshot_is_synced() {
+    let fixture = Fixture::new();
+    let (mut log, _) = log_after_idle_producer(&fixture);
+    let last = producer_batch(3, 0, 0, 1);
+    append(&mut log, &last, NOW);
+    let start = log.end();
+    append(&mut log, &batch(1, 0), NOW);
+    fixture.sync(&mut log);
+    log.advance_start(start).unwrap().run().unwrap();
+    log.truncate(start).unwrap();
+    log.seal_below(start).unwrap();
+    while log.reclaim(1).unwrap() {}
+    fixture.sync(&mut log);
+    assert_known_after_power_loss(&fixture.disk, &last);
+}
+
+#[test]
 fn closing_a_log_without_records_keeps_the_synced_snapshot_at_its_start() {
     let fixture = Fixture::new();
     let (mut log, early) = log_after_idle_producer(&fixture);
