@@ -1,3 +1,5 @@
+#![allow(clippy::print_stdout, missing_docs, reason = "an example")]
+
 use headwater_client::{Client, ClientConfig, Error, Position, ProducerConfig, ProducerRecord};
 
 #[tokio::main]
