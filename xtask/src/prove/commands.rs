@@ -141,7 +141,7 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             script("examples/check"),
             e2e("spring_boot", 3, ""),
             script("sdk/check"),
-            e2e("sdk", 1, "--skip examples::"),
+            e2e("sdks", 1, "--skip examples::"),
         ],
         Proof::Console => vec![script("examples/check"), e2e("console", 1, "")],
         Proof::Compare => vec![e2e("smoke", 1, "")],

@@ -166,7 +166,7 @@ impl Proof {
                 "proto",
                 "examples",
                 "sdk",
-                "e2e/tests/sdk",
+                "e2e/tests/sdks",
                 "e2e/tests/spring_boot",
             ],
             Proof::Console => vec![
