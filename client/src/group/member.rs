@@ -717,9 +717,14 @@ impl Member {
 
     /// Whether the revoked partitions can be released to other members.
     fn is_done_with_revoked(&self) -> bool {
-        let is_revoked = self.partitions.values().any(|owned| owned.is_revoked);
-        self.assigned_epoch > self.acked_epoch
-            && (!is_revoked || self.revocation_processed && self.commit_in_flight.is_none())
+        // A busy member always has a commit of its other partitions in flight.
+        let is_done = |(partition, owned): (&GroupPartition, &AssignedPartition)| {
+            let is_committed = self.commit_in_flight.as_ref().is_none_or(|offsets| {
+                !offsets.contains_key(partition) && owned.processed_offset == owned.committed_offset
+            });
+            !owned.is_revoked || self.revocation_processed && is_committed
+        };
+        self.assigned_epoch > self.acked_epoch && self.partitions.iter().all(is_done)
     }
 
     /// The next time at which the member must be polled for requests, even without events.

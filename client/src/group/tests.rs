@@ -167,6 +167,24 @@ async fn revoked_partition_is_released_after_processing_and_commit() {
 }
 
 #[tokio::test]
+async fn commits_of_a_busy_partition_do_not_delay_the_release_of_another() {
+    let mut member = member();
+    receive(&mut member, assignment(1, &[(0, 5), (1, 0)]));
+    requests(&mut member);
+    next_event(&mut member);
+    receive(&mut member, data(0, 5));
+    next_event(&mut member);
+    receive(&mut member, assignment(2, &[(1, 0)]));
+    while next_event(&mut member).is_some() {}
+    assert_eq!(requests(&mut member), ["commits 0:6"]);
+    receive(&mut member, data(1, 0));
+    while next_event(&mut member).is_some() {}
+    assert!(requests(&mut member).is_empty());
+    receive(&mut member, committed(0));
+    assert_eq!(requests(&mut member), ["commits 1:1", "follows 2"]);
+}
+
+#[tokio::test]
 async fn new_stream_resumes_after_the_last_delivered_record() {
     let mut member = member();
     receive(&mut member, assignment(1, &[(0, 5)]));
