@@ -25,5 +25,6 @@ pub use topic::{
     TOPIC_SETTINGS,
 };
 pub use units::{
-    format_bytes, format_count, format_size, format_time, parse_size, parse_time_ms, quantity,
+    format_bytes, format_count, format_size, format_time, parse_number, parse_size, parse_time_ms,
+    quantity,
 };

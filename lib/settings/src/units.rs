@@ -56,6 +56,30 @@ pub fn parse_size(text: &str) -> Result<u64, String> {
     )
 }
 
+/// Parses an offset or another whole number, up to `i64::MAX`: `25164`, or `25,164` as
+/// [`format_count`] prints it. Commas must separate thousands, so that neither the list `1,2` nor
+/// the fraction `1,5` passes for a number.
+///
+/// # Errors
+/// Returns a description of the problem and its fix, to be appended to the value in an error
+/// message.
+pub fn parse_number(text: &str) -> Result<u64, String> {
+    let number = without_separators(text.trim()).and_then(|digits| digits.parse().ok());
+    check_range(number.ok_or("is not a whole number: write 25164 or 25,164")?)
+}
+
+/// Removes thousands separators. Returns `None` if a comma is anything else.
+fn without_separators(number: &str) -> Option<String> {
+    let Some((first, rest)) = number.split_once(',') else {
+        return Some(number.to_owned());
+    };
+    let is_grouped = first
+        .parse::<u16>()
+        .is_ok_and(|it| (1..1_000).contains(&it))
+        && rest.split(',').all(|group| group.len() == 3);
+    is_grouped.then(|| number.replace(',', ""))
+}
+
 /// The bytes or cores in a Kubernetes quantity such as `500m` or `10Gi`. Case matters, and whitespace is invalid.
 pub fn quantity(text: &str) -> Option<f64> {
     if text.contains(char::is_whitespace) {
@@ -218,6 +242,24 @@ mod tests {
         ] {
             assert_eq!(parse_size(text), Ok(bytes), "{text}");
         }
+    }
+
+    #[test]
+    fn printed_counts_parse_and_other_commas_do_not() {
+        for number in [0, 999, 1_000, 25_164, 1_000_007, i64::MAX as u64] {
+            assert_eq!(parse_number(&format_count(number)), Ok(number));
+            assert_eq!(parse_number(&number.to_string()), Ok(number));
+        }
+        for text in [
+            "", "1,5", "1,2,3", "0,123", ",123", "123,", "1234,567", "25.164", "-1", "5k",
+        ] {
+            assert!(parse_number(text).unwrap_err().contains("25,164"), "{text}");
+        }
+        assert!(
+            parse_number("9223372036854775808")
+                .unwrap_err()
+                .contains("too large")
+        );
     }
 
     #[test]
