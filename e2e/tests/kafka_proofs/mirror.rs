@@ -6,8 +6,8 @@ use std::path::Path;
 use headwater_e2e::{ApacheKafka, repository};
 
 use crate::job::{
-    Job, QUICK_JVM, create_topics, java, kcat, lines, properties, start_kafka_tool, topic_settings,
-    try_kcat,
+    Job, QUICK_JVM, create_topics, java_with, kcat, lines, properties, start_kafka_tool,
+    topic_settings, try_kcat,
 };
 use crate::servers::{Apache, Headwater, ThreeBrokers};
 
@@ -140,6 +140,10 @@ fn start_mirror(directory: &Path, old: &str, new: &str, settings: &str) -> Job {
          kafka.bootstrap.servers = {old}
          headwater.bootstrap.servers = {new}"
     );
-    let mut command = java(QUICK_JVM, "org.apache.kafka.connect.mirror.MirrorMaker");
+    let mut command = java_with(
+        &["connect/*"],
+        QUICK_JVM,
+        "org.apache.kafka.connect.mirror.MirrorMaker",
+    );
     Job::start(command.arg(properties(directory, &settings)), "")
 }

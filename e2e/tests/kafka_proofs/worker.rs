@@ -6,7 +6,7 @@ use headwater_e2e::free_port;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::job::{Job, QUICK_JVM, java, properties};
+use crate::job::{Job, QUICK_JVM, java_with, properties};
 
 pub(crate) struct Worker {
     command: Command,
@@ -32,7 +32,11 @@ impl Worker {
              {extra_settings}"
         );
         let directory = tempfile::tempdir().unwrap();
-        let mut command = java(QUICK_JVM, "org.apache.kafka.connect.cli.ConnectDistributed");
+        let mut command = java_with(
+            &["connect/*"],
+            QUICK_JVM,
+            "org.apache.kafka.connect.cli.ConnectDistributed",
+        );
         command.arg(properties(directory.path(), &settings));
         Worker {
             command,

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Apache Kafka's broker, tools, Connect, MirrorMaker 2 and Streams' examples and tests. Maven only downloads them. -->
+<!-- Apache Kafka's broker, tools, and Streams' examples and tests. Maven only downloads them. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
@@ -9,8 +9,8 @@
   <version>1</version>
   <properties>
     <kafka.version>4.4.0</kafka.version>
-    <!-- Maven finds no 4.4.0 of these plugins and examples. -->
-    <plugins.version>4.3.1</plugins.version>
+    <!-- Maven finds no 4.4.0 of the examples. -->
+    <examples.version>4.3.1</examples.version>
   </properties>
   <dependencies>
     <dependency>
@@ -25,23 +25,8 @@
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
-      <artifactId>connect-runtime</artifactId>
-      <version>${kafka.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>connect-file</artifactId>
-      <version>${plugins.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>connect-mirror</artifactId>
-      <version>${plugins.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams-examples</artifactId>
-      <version>${plugins.version}</version>
+      <version>${examples.version}</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
@@ -53,12 +38,18 @@
       <artifactId>kafka-streams</artifactId>
       <version>${kafka.version}</version>
       <classifier>test</classifier>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-streams</artifactId>
+      <version>${kafka.version}</version>
+      <classifier>test-fixtures</classifier>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
       <version>${kafka.version}</version>
-      <classifier>test</classifier>
+      <classifier>test-fixtures</classifier>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
