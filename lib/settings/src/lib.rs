@@ -7,6 +7,7 @@ mod effect;
 pub mod feature_level;
 mod form;
 mod home;
+mod lag;
 pub mod names;
 pub mod reason;
 mod shell;
@@ -19,6 +20,7 @@ pub use effect::{
 };
 pub use form::Form;
 pub use home::expand_home;
+pub use lag::LagTotal;
 pub use shell::shell_word;
 pub use topic::{
     BATCH_PREFIX_BYTES, MESSAGE_BYTES_MAX, REPLICATION_FACTOR_DEFAULT, Setting, TIME_MS_MAX,

@@ -6,6 +6,7 @@ use headwater_client::types::{
     GetGroupResponse, Group, GroupAssignor, GroupKind, GroupMember, GroupPartition, GroupState,
     ResetOffset, TopicPartitions,
 };
+use headwater_settings::LagTotal;
 use serde::Serialize;
 
 use crate::output::{Printable, columns, key_values};
@@ -13,6 +14,7 @@ use crate::units::{format_count, format_duration, pluralize};
 
 /// Placeholder for a missing value in tables.
 const NONE: &str = "-";
+const UNKNOWN: &str = "unknown";
 
 #[derive(Serialize)]
 pub(super) struct GroupList {
@@ -231,7 +233,8 @@ impl Printable for GroupView {
 /// A group's total and per-partition lag.
 #[derive(Serialize)]
 pub(super) struct LagView {
-    lag: i64,
+    /// A lower bound if some partitions are unknown, and then never 0.
+    lag: Option<u64>,
     partitions: Vec<PartitionView>,
 }
 
@@ -243,10 +246,7 @@ impl From<GetGroupResponse> for LagView {
             .map(PartitionView::from)
             .collect();
         LagView {
-            lag: partitions
-                .iter()
-                .filter_map(|partition| partition.lag)
-                .sum(),
+            lag: total_lag(&partitions).value(),
             partitions,
         }
     }
@@ -254,7 +254,7 @@ impl From<GetGroupResponse> for LagView {
 
 impl Printable for LagView {
     fn table(&self) -> String {
-        let total = pluralize(self.lag.unsigned_abs(), "record");
+        let total = total_lag(&self.partitions).format(|it| pluralize(it, "record"));
         if self.partitions.is_empty() {
             "the group reads no partition and has no offset".to_owned()
         } else {
@@ -266,7 +266,27 @@ impl Printable for LagView {
     }
 
     fn names(&self) -> Vec<String> {
-        vec![self.lag.to_string()]
+        vec![self.lag.map_or(UNKNOWN.to_owned(), |it| it.to_string())]
+    }
+}
+
+fn total_lag(partitions: &[PartitionView]) -> LagTotal {
+    LagTotal::sum(partitions.iter().map(|it| it.lag.map(i64::unsigned_abs)))
+}
+
+/// Explains the unknown lag of partitions without a committed offset, and gives its upper bound.
+fn uncommitted_note(partitions: &[PartitionView]) -> String {
+    let uncommitted = partitions
+        .iter()
+        .filter(|it| it.lag.is_none() && it.error.is_none());
+    let sizes = uncommitted.map(|it| it.high_watermark.abs_diff(it.log_start_offset));
+    match sizes.clone().sum() {
+        0 => String::new(),
+        records => format!(
+            "\n\nno committed offset in {}: up to {} may be unread there",
+            pluralize(sizes.count() as u64, "partition"),
+            pluralize(records, "record")
+        ),
     }
 }
 
@@ -286,9 +306,14 @@ fn partitions_table(partitions: &[PartitionView]) -> String {
             partition.topic.clone(),
             partition.partition.to_string(),
             count(partition.committed_offset),
-            count(Some(partition.high_watermark)),
-            count(partition.lag),
-            time_lag.map_or(NONE.to_owned(), format_duration),
+            count(
+                partition
+                    .error
+                    .is_none()
+                    .then_some(partition.high_watermark),
+            ),
+            LagTotal::from(partition.lag.map(i64::unsigned_abs)).format(format_count),
+            time_lag.map_or(UNKNOWN.to_owned(), format_duration),
             partition.error.clone().unwrap_or(member),
         ]
     });
@@ -301,7 +326,7 @@ fn partitions_table(partitions: &[PartitionView]) -> String {
         "waits",
         "read by",
     ];
-    columns(&header, &[1, 2, 3, 4, 5], rows)
+    columns(&header, &[1, 2, 3, 4, 5], rows) + &uncommitted_note(partitions)
 }
 
 /// The old and new offsets of a reset.
