@@ -1,6 +1,7 @@
 //! The address advertised to a client. Kafka clients connect to the advertised address, not to
 //! their bootstrap address.
 
+use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 
 use headwater_broker_service::config::{KafkaBrokers, Listen};
@@ -64,6 +65,17 @@ impl Address {
             host: host.to_owned(),
             port: port.parse().ok()?,
         })
+    }
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Address { host, port } = self;
+        if host.contains(':') {
+            write!(f, "[{host}]:{port}")
+        } else {
+            write!(f, "{host}:{port}")
+        }
     }
 }
 

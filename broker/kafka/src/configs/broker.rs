@@ -3,7 +3,8 @@
 use headwater_broker_service::runtime::limits::KAFKA_IDLE_MAX;
 use headwater_core::group::limits::{MEMBERS_MAX, METADATA_BYTES_MAX, SESSION_TIMEOUT_MS};
 use headwater_core::limits::{GROUPS_TOPIC_PARTITIONS, REPLICA_LAG_MS_MAX};
-use headwater_core::metadata::KAFKA_KEYS;
+use headwater_core::metadata::{COMPACTION_LEVEL, KAFKA_KEYS};
+use headwater_core::transaction::limits::ID_RETENTION_MS;
 use headwater_kafka::messages::describe_configs::DescribeConfigsResourceResult;
 
 use super::entry::{Source, Type, entry};
@@ -76,9 +77,10 @@ fn read_only(entry: DescribeConfigsResourceResult) -> DescribeConfigsResourceRes
 #[rustfmt::skip]
 fn identity(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let (id, image) = (caller.broker.id(), caller.broker.image());
-    let rack = image.broker(id).map(|registration| &registration.rack).filter(|rack| !rack.is_empty());
+    let rack = image.broker(id).map(|registration| &registration.rack).filter(|rack| !rack.is_empty() && !caller.is_proxied());
     let settings = &caller.settings;
     vec![
+        setting("advertised.listeners", Type::List, format!("CLIENT://{}", caller.advertised_address), None),
         setting("authorizer.class.name", Type::String, "headwater", Some("")),
         setting("broker.id", Type::Int, caller.node_id(), Some("-1")),
         match rack {
@@ -105,7 +107,7 @@ fn topics(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
         setting("auto.leader.rebalance.enable", Type::Boolean, settings.reclaim_leadership, Some("true")),
         setting("default.replication.factor", Type::Int, image.default_replication_factor(), Some("1")),
         setting("delete.topic.enable", Type::Boolean, true, Some("true")),
-        setting("log.cleaner.enable", Type::Boolean, false, Some("true")),
+        setting("log.cleaner.enable", Type::Boolean, image.feature_level() >= COMPACTION_LEVEL, Some("true")),
         setting("log.retention.check.interval.ms", Type::Long, check_interval_ms, Some("300000")),
         setting("log.retention.hours", Type::Int, retention_hours, Some("168")),
         null_setting("log.retention.minutes", Type::Int),
@@ -113,6 +115,7 @@ fn topics(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
         setting("log.roll.jitter.hours", Type::Int, 0, Some("0")),
         setting("num.partitions", Type::Int, broker.default_partitions(), Some("1")),
         setting("replica.lag.time.max.ms", Type::Long, REPLICA_LAG_MS_MAX, Some("30000")),
+        setting("replica.selector.class", Type::String, "org.apache.kafka.common.replica.RackAwareReplicaSelector", None),
     ]
 }
 
@@ -134,6 +137,11 @@ fn groups(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
         setting("offsets.topic.num.partitions", Type::Int, GROUPS_TOPIC_PARTITIONS, Some("50")),
         setting("offsets.topic.replication.factor", Type::Short, factor, Some("3")),
         setting("transaction.max.timeout.ms", Type::Int, settings.transaction_timeout_max.as_millis(), Some("900000")),
+        setting("transaction.partition.verification.enable", Type::Boolean, true, Some("true")),
+        setting("transaction.state.log.num.partitions", Type::Int, GROUPS_TOPIC_PARTITIONS, Some("50")),
+        setting("transaction.state.log.replication.factor", Type::Short, factor, Some("3")),
+        setting("transaction.two.phase.commit.enable", Type::Boolean, false, Some("false")),
+        setting("transactional.id.expiration.ms", Type::Int, ID_RETENTION_MS, Some("604800000")),
     ]
 }
 

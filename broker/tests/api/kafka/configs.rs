@@ -379,3 +379,20 @@ async fn concurrent_appends_through_all_brokers_all_apply() {
     let described = describe(&mut kafka, BROKER, "0").await;
     assert!(summary(&described, "min.insync.replicas").starts_with("2 "));
 }
+
+/// Apache Kafka 4.4.0 has the same values by default, except for the address.
+#[tokio::test]
+async fn a_broker_describes_its_address_its_compaction_and_its_transactions() {
+    let (_harness, mut kafka) = start(&[("listen.kafka_advertised", "[::1]:9092")]).await;
+    let described = describe(&mut kafka, BROKER, "1").await;
+    for (key, expected) in [
+        ("advertised.listeners", "CLIENT://[::1]:9092 source 4"),
+        ("log.cleaner.enable", "true source 5"),
+        ("transaction.partition.verification.enable", "true source 5"),
+        ("transaction.two.phase.commit.enable", "false source 5"),
+        ("transactional.id.expiration.ms", "604800000 source 5"),
+    ] {
+        let actual = summary(&described, key);
+        assert!(actual.starts_with(expected), "{key}: {actual}");
+    }
+}
