@@ -5,6 +5,7 @@ mod client;
 mod cluster;
 mod compacted;
 mod consumer_protocol;
+mod delivery;
 mod external;
 mod failover;
 mod fixture;

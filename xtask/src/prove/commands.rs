@@ -114,13 +114,13 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
                 e2e(
                     "kafka",
                     4,
-                    "--skip failover:: --skip long:: --skip tour:: --skip logs_in_ --skip reads_a_compacted --skip external::",
+                    "--skip failover:: --skip long:: --skip tour:: --skip logs_in_ --skip reads_a_compacted --skip external:: --skip delivery::",
                 )
             };
             let on_three_brokers = |brokers| with_env(tests(), "HEADWATER_KAFKA_BROKERS", brokers);
             vec![
                 script("e2e/clients/kafka/install"),
-                e2e("kafka", 4, ""),
+                e2e("kafka", 4, "--skip apache_kafka_"),
                 on_three_brokers("all"),
                 on_three_brokers("one"),
             ]
@@ -131,7 +131,11 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
         Proof::Debezium => kafka_proofs("debezium::"),
         Proof::KafkaCompaction => kafka_proofs("compaction::"),
         Proof::KafkaTransactions => kafka_proofs("exactly_once:: transaction_tool:: frameworks::"),
-        Proof::KafkaDifferences => kafka_proofs("differences::"),
+        Proof::KafkaDifferences => {
+            let mut commands = kafka_proofs("differences::");
+            commands.push(e2e("kafka", 1, "apache_kafka_"));
+            commands
+        }
         Proof::KafkaProtocol => vec![
             script("e2e/clients/kafka/install-proofs"),
             e2e("kafka_protocol", 1, ""),

@@ -111,9 +111,9 @@ func (c client) Read(topic string, count int, since time.Time) {
 	}
 }
 
-// isMarker recognises a transaction marker by its key. kafka-go delivers markers as messages, also from Kafka.
+// isMarker recognises a transaction marker as Kafka encodes it. kafka-go delivers markers as messages, also from Kafka.
 func isMarker(message kafka.Message) bool {
-	return bytes.HasPrefix(message.Key, []byte{0, 0, 0})
+	return bytes.HasPrefix(message.Key, []byte{0, 0, 0}) && len(message.Value) == 6
 }
 
 func (c client) Group(topic string, count int, group string) {

@@ -1,0 +1,70 @@
+"""The step `read` of ../README.md with Faust, which recovers a table with TOPIC as its changelog.
+
+The records are printed only after the recovery has finished.
+"""
+
+import asyncio
+import json
+import logging
+import os
+import sys
+import tempfile
+import uuid
+
+import faust
+from aiokafka import AIOKafkaProducer
+
+
+async def recover(bootstrap: str, topic: str, count: int, directory: str) -> None:
+    async with AIOKafkaProducer(bootstrap_servers=bootstrap) as producer:
+        partition_count = len(await producer.partitions_for(topic))
+    reads_committed = os.environ.get("ISOLATION_LEVEL") == "read_committed"
+    app = faust.App(
+        f"faust-{uuid.uuid4()}",
+        broker=[f"kafka://{address}" for address in bootstrap.split(",")],
+        datadir=directory,
+        processing_guarantee="exactly_once" if reads_committed else "at_least_once",
+        topic_disable_leader=True,
+        topic_partitions=partition_count,
+        web_enabled=False,
+    )
+    # The command `faust worker` sets this. Only workers use transactions.
+    app.in_worker = True
+    lines = []
+
+    async def on_event(event: faust.EventT) -> None:
+        message = event.message
+        lines.append(
+            {
+                "partition": message.partition,
+                "offset": message.offset,
+                "timestamp": round(message.timestamp * 1000),
+                "key": message.key.decode(),
+                "value": None if message.value is None else message.value.decode(),
+                "headers": {name: value.decode() for name, value in message.headers},
+            }
+        )
+
+    changelog = app.topic(topic, key_serializer="raw", value_serializer="raw")
+    app.Table("table", changelog_topic=changelog, on_changelog_event=on_event)
+
+    # A worker recovers the partitions that it is assigned in a source topic.
+    @app.agent(app.topic(f"{app.conf.id}-source", internal=True), name="idle")
+    async def idle(stream: faust.StreamT) -> None:
+        async for _ in stream:
+            pass
+
+    await app.start()
+    await app.tables.recovery.completed.wait()
+    for line in lines[:count]:
+        print(json.dumps(line), flush=True)
+    await app.stop()
+
+
+logging.basicConfig(level=logging.INFO)
+match sys.argv[1:]:
+    case [bootstrap, "read", topic, count, "0"]:
+        with tempfile.TemporaryDirectory() as directory:
+            asyncio.run(recover(bootstrap, topic, int(count), directory))
+    case _:
+        sys.exit("usage: BOOTSTRAP read TOPIC COUNT 0")
