@@ -10,8 +10,27 @@ use crate::header::CONTROL;
 use crate::limits::FILLER_OFFSETS_MAX;
 use crate::{Batch, BatchHeader, LeaderEpoch, Offset, ProducerIdentity, Record, varint};
 
-/// Version 0 and type 100. Kafka's clients skip control records of unknown types.
+/// Version 0 and type 100, which Kafka does not use.
 const CONTROL_KEY: &[u8] = &[0, 0, 0, 100];
+
+impl BatchHeader {
+    /// Encodes a batch without records at this batch's last offset, as Kafka's cleaner leaves them.
+    /// It is for Kafka's clients only: [`BatchHeader::decode`] rejects it.
+    pub fn to_empty_kafka_batch(&self) -> [u8; BatchHeader::SIZE_BYTES] {
+        let mut header = BatchHeader {
+            base_offset: self.last_offset(),
+            attributes: 0,
+            last_offset_delta: 0,
+            base_timestamp_ms: -1,
+            producer: None,
+            record_count: 0,
+            ..*self
+        };
+        let mut bytes = [0; BatchHeader::SIZE_BYTES];
+        write_header(&mut header, &mut bytes).expect("a header without a producer is valid");
+        bytes
+    }
+}
 
 impl Batch {
     /// Returns a filler without timestamps. With `producer`, it stands for one batch of that

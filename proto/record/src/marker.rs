@@ -5,7 +5,7 @@ use bytes::{Buf as _, BufMut as _, Bytes};
 use crate::header::{CONTROL, TRANSACTIONAL};
 use crate::{Batch, BatchBuilder, BatchHeader, Compression, Offset, ProducerIdentity, Record};
 
-/// Kafka's version and coordinator epoch, both 0. Its clients ignore the fields that follow.
+/// Kafka's version and coordinator epoch, both 0.
 const KAFKA_VALUE: [u8; 6] = [0; 6];
 const VALUE_BYTES: usize = KAFKA_VALUE.len() + 3 * size_of::<u64>();
 
@@ -53,9 +53,18 @@ impl Marker {
         for offset in [self.first_offset, self.oldest_open] {
             value.put_i64(offset.map_or(-1, Offset::to_i64));
         }
+        self.encode(value.into(), timestamp_ms)
+    }
+
+    /// Like [`Marker::to_batch`], but with only the fields that Kafka's markers have.
+    pub fn to_kafka_batch(&self, timestamp_ms: i64) -> Batch {
+        self.encode(Bytes::from_static(&KAFKA_VALUE), timestamp_ms)
+    }
+
+    fn encode(&self, value: Bytes, timestamp_ms: i64) -> Batch {
         let record = Record {
             key: Some(Bytes::from_static(self.outcome.key())),
-            value: Some(value.into()),
+            value: Some(value),
             timestamp_ms,
             ..Record::default()
         };
