@@ -180,6 +180,8 @@ pub enum Bug {
     TombstoneRemovalFromStored,
     /// A tombstone is removed without waiting for the delete retention time after the pass.
     TombstoneAgeIgnored,
+    /// The tombstone removal offset passes the last record of the log.
+    LastRecordRemoved,
     /// A follower whose log ends inside the leader's filler appends nothing.
     FillerNotSplit,
     /// A compacted segment takes the name of the segment that it replaces.

@@ -156,11 +156,9 @@ impl Harness {
             } else {
                 data.high_watermark
             };
-            values.extend(
-                data.records
-                    .iter()
-                    .map(|it| String::from_utf8_lossy(it.value.as_ref().unwrap()).into_owned()),
-            );
+            values.extend(data.records.iter().map(|it| {
+                String::from_utf8_lossy(it.value.as_deref().unwrap_or_default()).into_owned()
+            }));
             if data.next_offset >= end {
                 return values;
             }

@@ -125,8 +125,8 @@ fn a_replica_that_was_away_never_brings_a_deleted_value_back() {
 fn a_moved_and_a_replaced_replica_have_the_same_table() {
     let (mut brokers, _secret) = start_with_topic(&[1, 2]);
     produce(&brokers[0], &values(0..KEYS, "old"));
-    produce(&brokers[0], &values(KEYS / 2..KEYS, "new"));
     produce(&brokers[0], &tombstone());
+    produce(&brokers[0], &values(KEYS / 2..KEYS, "new"));
     wait_until_stored(&brokers[..2], LIVE_KEYS);
     let expected = [values(1..KEYS / 2, "old"), values(KEYS / 2..KEYS, "new")].concat();
     assert_eq!(consume(&brokers[0]), expected);

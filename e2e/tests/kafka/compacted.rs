@@ -21,7 +21,7 @@ const CODECS: [Compression; 5] = [
     Compression::Zstd,
 ];
 
-/// All records of this key are removed, because its last one is a tombstone.
+/// Only the tombstone of this key remains.
 const DELETED: &str = "deleted";
 
 pub(crate) async fn reads_a_compacted_tiered_topic(client: &KafkaClient) {
@@ -33,7 +33,6 @@ pub(crate) async fn reads_a_compacted_tiered_topic(client: &KafkaClient) {
     let mut expected = fill_and_compact(&fixture).await;
     let middle = assert_layout(&fixture).await;
 
-    // A client gets the later records only if it passes the filler at the end.
     let total = expected.len() + PARTITIONS as usize;
     let args = ["read", TOPIC, &total.to_string(), "0"];
     let mut reader = client.start(&fixture.bootstrap, &args);
@@ -72,10 +71,10 @@ async fn fill_and_compact(fixture: &Fixture) -> Vec<ConsumedRecord> {
     batches.push(tombstone.build().unwrap());
     append(fixture, &batches).await;
     let mut expected = sorted(fixture.read_all().await);
-    expected.retain(|record| record.key != DELETED);
+    expected.retain(|record| record.key != DELETED || record.value.is_none());
 
     fixture.broker.run(&format!(
-        "topic edit {TOPIC} --cleanup-policy compact --max-compaction-lag 100ms --delete-retention 0s"
+        "topic edit {TOPIC} --cleanup-policy compact --max-compaction-lag 100ms"
     ));
     WAIT.until("the topic is compacted", async || {
         observe(sorted(fixture.read_all().await), |read| *read == expected)
@@ -93,7 +92,7 @@ async fn fill_and_compact(fixture: &Fixture) -> Vec<ConsumedRecord> {
     expected
 }
 
-/// Asserts that partition 1 has fillers at both ends and a filtered batch in each codec. Returns a
+/// Asserts that partition 1 starts with a filler, and has a filtered batch in each codec. Returns a
 /// filler between two of those.
 async fn assert_layout(fixture: &Fixture) -> BatchHeader {
     let consumer = fixture.client.consumer().topic(TOPIC, Position::Earliest);
@@ -105,7 +104,6 @@ async fn assert_layout(fixture: &Fixture) -> BatchHeader {
         }
     }
     assert!(headers[0].is_filler(), "{headers:?}");
-    assert!(headers[headers.len() - 1].is_filler(), "{headers:?}");
     let filtered = headers.iter().filter(|it| !it.is_filler() && it.has_gaps());
     let codecs: BTreeSet<String> = filtered.map(|it| it.compression().to_string()).collect();
     assert_eq!(codecs, CODECS.map(|codec| codec.to_string()).into());

@@ -15,6 +15,8 @@ pub struct PassResult {
     /// See [`KeyMap::end`].
     pub mapped_end: Offset,
     pub is_map_full: bool,
+    /// The last committed record that the mapping has reached, at most `mapped_end`.
+    pub last_record: Option<Offset>,
     /// Offset after the last batch that was filtered.
     pub filtered_end: Offset,
     /// The first tombstone or marker that remains below `mapped_end`.
@@ -46,6 +48,7 @@ impl Filter {
             result: PassResult {
                 mapped_end: keys.end,
                 is_map_full: keys.is_full,
+                last_record: keys.last_record.map(|it| it.min(keys.end)),
                 ..PassResult::default()
             },
             keys,

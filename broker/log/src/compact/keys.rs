@@ -49,6 +49,8 @@ pub struct KeyMap {
     base: Offset,
     pub(super) end: Offset,
     pub(super) is_full: bool,
+    /// The last offset of the last batch with records.
+    pub(super) last_record: Option<Offset>,
 }
 
 impl KeyMap {
@@ -66,6 +68,7 @@ impl KeyMap {
             base: start,
             end: start,
             is_full: false,
+            last_record: None,
         }
     }
 
@@ -86,9 +89,11 @@ impl KeyMap {
         if self.is_full || header.end_offset() <= self.end {
             return;
         }
-        if !header.is_control()
-            && let Ok(decoded) = batch.decode(self.decoded_bytes_max)
-        {
+        if header.is_control() {
+            return self.skip_to(header.end_offset());
+        }
+        self.last_record = Some(header.last_offset());
+        if let Ok(decoded) = batch.decode(self.decoded_bytes_max) {
             let start = self.end;
             for record in decoded.keys().filter(|record| record.offset >= start) {
                 if record
@@ -104,7 +109,7 @@ impl KeyMap {
         self.end = header.end_offset();
     }
 
-    /// Passes over offsets that cannot be read.
+    /// Passes over offsets that have no readable keys.
     pub fn skip_to(&mut self, end: Offset) {
         if !self.is_full {
             self.end = self.end.max(end);

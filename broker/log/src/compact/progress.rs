@@ -16,8 +16,9 @@ pub struct Progress {
     /// Tombstones below this offset may be removed, because no copy of the partition has held the
     /// values that they delete for the delete retention time.
     pub tombstone_removal_offset: Offset,
-    /// The `first_dirty_offset` and the wall-clock time at the end of some passes above
-    /// `tombstone_removal_offset`, oldest first.
+    /// The [last record](PassResult::last_record) and the wall-clock time at the end of some passes,
+    /// oldest first. `tombstone_removal_offset` advances through these offsets, so a log keeps its
+    /// last record and the markers after it.
     pub passes: Vec<(Offset, i64)>,
     /// There is no tombstone below this offset, or below `first_dirty_offset` if it is `None`.
     pub first_tombstone: Option<Offset>,
@@ -31,8 +32,8 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Returns the `first_dirty_offset` of `delete_retention_ms` ago. This copy lets the tombstones
-    /// below it be removed.
+    /// Returns the last record that was compacted `delete_retention_ms` ago. This copy lets the
+    /// tombstones below it be removed.
     pub fn local_tombstone_removal_offset(&self, now: Now, delete_retention_ms: u64) -> Offset {
         let retention_ms = planted::substitute(Bug::TombstoneAgeIgnored, delete_retention_ms, 0);
         let is_aged = |(_, ms): &&(Offset, i64)| now.is_expired(Some(*ms), Some(retention_ms));
@@ -80,7 +81,9 @@ impl Progress {
             self.is_unfinished = true;
         } else if result.mapped_end > self.first_dirty_offset {
             self.first_dirty_offset = result.mapped_end;
-            self.passes.push((result.mapped_end, wall_ms));
+            let end = Some(result.mapped_end);
+            let end = planted::substitute(Bug::LastRecordRemoved, result.last_record, end);
+            self.passes.extend(end.map(|end| (end, wall_ms)));
             self.downsample_passes();
         }
     }

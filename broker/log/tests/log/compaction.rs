@@ -106,7 +106,7 @@ pub(crate) fn compact(log: &mut Log) -> PassResult {
     finish(log, pass).unwrap()
 }
 
-fn all_batches(view: &LogView) -> Vec<Batch> {
+pub(crate) fn all_batches(view: &LogView) -> Vec<Batch> {
     let (mut all, mut next) = (Vec::new(), view.local_start());
     while next < view.end() {
         for batch in batches(view.read(next, Offset::MAX, 700).unwrap().bytes) {
@@ -226,7 +226,7 @@ fn tombstones_go_only_below_the_tombstone_removal_offset() {
     assert_eq!(
         log.compaction()
             .local_tombstone_removal_offset(later, 1_000),
-        log.end()
+        Offset::new(359)
     );
 
     log.raise_tombstone_removal_offset(Offset::new(345));

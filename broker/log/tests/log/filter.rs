@@ -186,7 +186,7 @@ fn an_unreadable_batch_keeps_all_later_tombstones_until_it_can_be_read() {
     );
     pass(&mut log, &mut progress, &larger);
     assert_eq!(offsets(&log), [2, 4, 5, 7]);
-    assert_eq!(progress.local_tombstone_removal_offset(time(10), 10), at(8));
+    assert_eq!(progress.local_tombstone_removal_offset(time(10), 10), at(7));
 }
 
 fn filler(offsets: Range<u64>, epoch: u32) -> Batch {
@@ -235,6 +235,7 @@ fn a_filler_with_a_producer_merges_only_after_the_producer_is_gone() {
 fn record_pass(progress: &mut Progress, end: u64, wall_ms: i64) {
     let result = PassResult {
         mapped_end: at(end),
+        last_record: Some(at(end)),
         filtered_end: at(end),
         ..PassResult::default()
     };
@@ -352,6 +353,8 @@ proptest! {
         }
         let remaining = records(&log);
         prop_assert!(remaining.iter().all(|it| history[it.0 as usize] == *it));
-        prop_assert_eq!(remaining.len(), expected.len());
+        prop_assert_eq!(remaining.last(), history.last());
+        let ends_with_tombstone = history.last().unwrap().1.value.is_none();
+        prop_assert_eq!(remaining.len(), expected.len() + usize::from(ends_with_tombstone));
     }
 }

@@ -4,8 +4,8 @@
 use headwater_log::{Disk as _, Log, LogError};
 use headwater_record::{Marker, Offset, ProducerIdentity, TransactionOutcome, batches, headers};
 
-use crate::common::{Fixture, KEY, config};
-use crate::compaction::{compact, compacted, keyed, seal};
+use crate::common::{Fixture, KEY, NOW, config};
+use crate::compaction::{all_batches, compact, compacted, keyed, seal};
 
 /// Writes as a leader does, and tracks the values that readers must see.
 struct Writer {
@@ -251,4 +251,35 @@ fn compaction_removes_aborted_records_at_once_and_markers_below_the_tombstone_re
     );
     writer.reopen();
     assert_eq!(read_committed(&writer.log).unwrap(), writer.committed);
+}
+
+#[test]
+fn compaction_keeps_the_last_committed_record_and_later_markers_until_another_follows() {
+    let compact_fully = |Writer { fixture, log, .. }: &mut Writer| {
+        seal(fixture, log);
+        compact(log);
+        log.raise_tombstone_removal_offset(log.compaction().local_tombstone_removal_offset(NOW, 0));
+        compact(log);
+        assert!(
+            !log.compaction().has_erasable_tombstone(Offset::MAX),
+            "no further pass is due"
+        );
+        let kept = all_batches(&log.view()).into_iter().map(|it| *it.header());
+        Vec::from_iter(
+            kept.filter(|it| !it.is_filler())
+                .map(|it| it.base_offset.get()),
+        )
+    };
+    let mut writer = Writer::new();
+    for record in [(1, Some(0)), (2, Some(1)), (1, None), (2, None)] {
+        writer.fixture.append(&mut writer.log, &keyed(&[record]));
+    }
+    for expected in [&[3, 5][..], &[3, 5, 7]] {
+        writer.send(0, 3);
+        writer.end(0, TransactionOutcome::Abort);
+        assert_eq!(compact_fully(&mut writer), expected);
+    }
+    writer.send(0, 3);
+    writer.end(0, TransactionOutcome::Commit);
+    assert_eq!(compact_fully(&mut writer), [8, 9]);
 }

@@ -9,6 +9,7 @@ use headwater_wait::{Wait, observe};
 use tokio_stream::StreamExt as _;
 
 use crate::groups::{Member, open};
+use crate::transactions::{ABORT, Till, Uncommitted};
 use crate::*;
 
 const QUICK: [(&str, &str); 2] = [
@@ -19,19 +20,20 @@ const QUICK: [(&str, &str); 2] = [
 /// The offsets whose records outlive compaction.
 const LIVE: [i64; 7] = [10, 21, 22, 25, 30, 31, 32];
 
-/// The offsets of the produced batches. They become a filler, two filtered batches, a dense batch
-/// and a filler.
-const BATCHES: [Range<i64>; 5] = [0..10, 10..20, 20..30, 30..33, 33..40];
+/// The offsets of the produced batches. They become a filler, two filtered batches and a dense batch.
+const BATCHES: [Range<i64>; 4] = [0..10, 10..20, 20..30, 30..33];
+
+/// These records become a filler. Their marker ends the log.
+const ABORTED: Range<i64> = 33..39;
 
 const END: i64 = 40;
 
-/// The record at the last offset deletes the key of all records that are not live, and has the
-/// largest timestamp.
+/// The record at offset 29 deletes the key of all records that are not live.
 fn record_at(offset: i64) -> v1::Record {
     let key = if LIVE.contains(&offset) { offset } else { -1 };
     v1::Record {
         key: Some(key.to_string().into()),
-        value: (offset < END - 1).then(|| offset.to_string().into()),
+        value: (offset != 29).then(|| offset.to_string().into()),
         timestamp_ms: Some(1_000 + offset),
         ..v1::Record::default()
     }
@@ -56,9 +58,15 @@ async fn create_compacted(harness: &mut Harness) {
         });
         harness.producer.produce(request).await.unwrap();
     }
+    let mut till = Till::start(harness, "till").await;
+    for _ in ABORTED {
+        till.send(0, "aborted").await.unwrap();
+    }
+    till.end(ABORT).await.unwrap();
     Wait::seconds(60)
         .until("only the live records remain", async || {
-            observe(read(harness, 0, Form::Stored, 0).await, |it| *it == LIVE)
+            let values = harness.read_with(0, Uncommitted).await;
+            observe(values, |it| *it == LIVE.map(|offset| offset.to_string()))
         })
         .await;
 }
@@ -240,7 +248,7 @@ async fn check_progress(harness: &mut Harness, in_tier: bool) {
             let listed = harness.topics.list_partitions(request).await.unwrap();
             let progress = listed.into_inner().partitions[0].compaction.unwrap();
             observe(progress, |it| {
-                (it.compacted_end_offset, it.erase_end_offset, it.dirty_bytes) == (END, END, 0)
+                (it.compacted_end_offset, it.erase_end_offset, it.dirty_bytes) == (END, 32, 0)
                     && it.last_pass_time_ms.is_some()
                     && (it.in_tier, it.awaits_feature_level) == (in_tier, false)
             })

@@ -152,7 +152,9 @@ async fn the_bucket_shrinks_and_both_protocols_read_the_latest_values() {
     harness.overwrite(0..1_000).await;
     harness.put((0..5).map(|n| (key(n), None))).await;
     harness.seal().await;
-    let expected = latest(985..1_000);
+    let mut expected = latest(985..1_000);
+    // The tier keeps its last record.
+    expected.insert(key(4), vec![(1_004, None)]);
     harness.wait_for_records(&expected).await;
     assert_eq!(harness.kafka_records().await, expected);
     WAIT.until("the replaced objects are deleted", async || {
@@ -164,7 +166,7 @@ async fn the_bucket_shrinks_and_both_protocols_read_the_latest_values() {
     assert_eq!(harness.verify(true).await.0, []);
     assert_eq!(harness.finding("COMPACTION_STUCK").await, None);
     let removed = "headwater_compaction_removed_records_total{location=\"tier\"}";
-    assert_eq!(harness.metric(removed).await as u64, 990);
+    assert_eq!(harness.metric(removed).await as u64, 989);
     harness.broker.stop().await.unwrap();
 }
 

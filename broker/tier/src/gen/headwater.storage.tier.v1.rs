@@ -65,7 +65,7 @@ pub struct Progress {
     #[prost(sint64, optional, tag = "7")]
     pub last_pass_ms: ::core::option::Option<i64>,
 }
-/// A finished compaction pass: the first dirty offset after it, and its time.
+/// A finished compaction pass: the offset below which it lets tombstones go, and its time.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Pass {
     #[prost(uint64, tag = "1")]

@@ -88,7 +88,19 @@ fn a_tombstone_ages_from_the_commit_of_its_pass_and_not_on_a_suspect_clock() {
     leader.crash();
     leader.settle();
     assert_eq!(leader.letters(), "bc");
-    assert_eq!(leader.status().tombstone_removal_offset, at(4));
+    assert_eq!(leader.status().tombstone_removal_offset, at(3));
+}
+
+#[test]
+fn the_last_tombstone_stays_without_further_passes_until_a_record_follows() {
+    let mut leader = leader_with("abc/BC");
+    leader.run_for(2 * DELETE_RETENTION_MS);
+    let head = leader.head();
+    leader.run_for(2 * DELETE_RETENTION_MS);
+    assert_eq!((leader.letters().as_str(), leader.head()), ("aC", head));
+    leader.append("d");
+    leader.run_for(2 * DELETE_RETENTION_MS);
+    assert_eq!(leader.letters(), "ad");
 }
 
 #[test]
@@ -192,7 +204,7 @@ fn a_full_key_map_takes_several_passes() {
         ..LIMITS
     });
     leader.run_for(DELETE_RETENTION_MS + GRACE_MS);
-    assert_eq!(leader.letters(), "defghijklmnopqrstuvwxyz");
+    assert_eq!(leader.letters(), "defghijklmnopqrstuvwxyzC");
 }
 
 #[test]
@@ -245,11 +257,11 @@ fn records_that_an_entry_does_not_serve_leave_the_bucket() {
     leader.log_start = 3;
     leader.run_for(3 * GRACE_MS);
     assert_eq!(leader.letters(), "de");
-    leader.append("CD");
+    leader.append("CD f");
     leader.run_for(DELETE_RETENTION_MS + GRACE_MS);
     let batches = leader.batches(leader.head());
     let has_records = batches.iter().map(|batch| !batch.header().is_filler());
-    assert_eq!(Vec::from_iter(has_records), [false, true, false]);
+    assert_eq!(Vec::from_iter(has_records), [false, true, false, true]);
     assert_eq!(leader.entries()[0].base_offset, at(2));
 }
 

@@ -40,6 +40,10 @@ impl Harness {
         self.run(Input::Append(request));
     }
 
+    fn roll(&mut self) {
+        self.replica.local.log.seal_below(Offset::MAX).unwrap();
+    }
+
     fn compact(&mut self) {
         let request = PassRequest {
             limit: self.replica.log().sealed_end(),
@@ -122,6 +126,7 @@ fn deleted_while_away() -> (Harness, Harness) {
     leader.lead_without(&[FOLLOWER.broker]);
     leader.put("a", None);
     leader.put("b", Some("new"));
+    leader.roll();
     leader.compact();
     leader.age();
     (leader, follower.restart())
@@ -143,6 +148,7 @@ fn a_tombstone_stays_until_an_absent_replica_has_compacted_it() {
         (3, 0),
         "storing it is not enough"
     );
+    follower.roll();
     follower.compact();
     assert_eq!(leader.replica.compaction_status().obstacle, None);
     assert_eq!(follower.run(Input::Tick).0, None, "nor is a recent pass");
@@ -174,6 +180,7 @@ fn a_suspect_clock_ages_no_pass() {
     leader.lead(1, &[]);
     leader.put("a", None);
     leader.put("b", None);
+    leader.put("c", None);
     leader.compact();
     leader.wall_clock_suspect = true;
     leader.age();

@@ -163,11 +163,12 @@ impl Simulation {
     }
 }
 
-/// Finds a tombstone, or a record whose key occurs again.
+/// Finds a tombstone before the last record, or a record whose key occurs again.
 fn first_removable(records: &[StoredRecord], keeps_tombstones: bool) -> Option<Offset> {
     let mut keys = BTreeSet::new();
+    let last = records.last().map(|it| it.offset);
     let removable = records.iter().rev().filter(|it| {
-        let is_erasable = it.record.value.is_none() && !keeps_tombstones;
+        let is_erasable = it.record.value.is_none() && !keeps_tombstones && Some(it.offset) != last;
         let key = it.record.key.as_ref();
         key.is_some_and(|key| !keys.insert(key) || is_erasable)
     });

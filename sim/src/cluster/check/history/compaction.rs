@@ -82,6 +82,11 @@ impl CompactionHistory {
         offset < self.loss_end && !self.unaffected.contains(&offset)
     }
 
+    /// Returns the offset of the last committed record.
+    fn last_record(&self) -> Option<Offset> {
+        self.finals.keys().next_back().copied()
+    }
+
     fn finals_in(&self, offsets: Range<Offset>) -> impl Iterator<Item = (&Offset, &Option<Bytes>)> {
         let finals = self
             .finals
@@ -187,9 +192,11 @@ impl History {
         if !header.is_filler() && !header.needs_marker() {
             known.map_or(Ok(()), |it| self.check_committed(it))?;
         }
+        // The log's last record and the markers after it stay, even if a leader allows more.
         let tombstone_removal_offset = compaction
             .disk_tombstone_removal_offset
-            .max(compaction.tier_tombstone_removal_offset);
+            .max(compaction.tier_tombstone_removal_offset)
+            .min(compaction.last_record().unwrap_or_default());
         let unerasable = offsets
             .start
             .max(tombstone_removal_offset)
