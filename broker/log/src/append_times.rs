@@ -1,8 +1,10 @@
-//! Append times by the leader's wall clock. Time-based retention counts from them.
+//! Append times by the leader's wall clock. Time-based retention and lag count from them.
 
 use crate::checksum::crc32c;
 use crate::files::FieldReader;
-use crate::limits::{APPEND_MARKER_MS_MIN, APPEND_MARKERS_MAX};
+use crate::limits::{
+    APPEND_MARKER_MS_MIN, APPEND_MARKERS_MAX, RECENT_MARKER_MS_MIN, RECENT_MARKERS_MAX,
+};
 use headwater_record::Offset;
 use std::ops::Range;
 use std::sync::Arc;
@@ -29,6 +31,12 @@ pub(crate) struct AppendTimeMarker {
 }
 
 impl AppendTimeMarker {
+    fn may_follow(self, markers: &[AppendTimeMarker]) -> bool {
+        markers
+            .last()
+            .is_none_or(|last| last.offset < self.offset && last.ms <= self.ms)
+    }
+
     pub(crate) fn encode(self) -> [u8; ENTRY_BYTES] {
         let mut bytes = [0; ENTRY_BYTES];
         let (fields, crc) = bytes.split_at_mut(16);
@@ -55,6 +63,8 @@ impl AppendTimeMarker {
 pub(crate) struct AppendTimes {
     /// Reference-counted, so that a `LogView` can share the markers without copying them.
     markers: Arc<Vec<AppendTimeMarker>>,
+    /// Finer markers for the latest appends. They are not persisted.
+    recent: Arc<Vec<AppendTimeMarker>>,
     /// Upper bound on the append time of all records.
     latest_ms: Option<i64>,
     /// Number of entries in the file. Exceeds the length of `markers` if some failed verification.
@@ -80,13 +90,11 @@ impl AppendTimes {
             let Some(mark) = AppendTimeMarker::decode(entry) else {
                 continue;
             };
-            let is_in_order =
-                |last: &AppendTimeMarker| last.offset < mark.offset && last.ms <= mark.ms;
-            if times.markers.last().is_none_or(is_in_order) {
+            if mark.may_follow(&times.markers) {
                 Arc::make_mut(&mut times.markers).push(mark);
             }
         }
-        while times.markers.len() > APPEND_MARKERS_MAX {
+        if times.markers.len() > APPEND_MARKERS_MAX {
             times.downsample();
         }
         times
@@ -104,27 +112,61 @@ impl AppendTimes {
     }
 
     /// Records an append at `offset`. Returns its time (never earlier than the last marker), and
-    /// the write to perform if a marker was added.
+    /// the write to perform if a marker was added. With `leader_markers`, the time is only an upper
+    /// bound, so those that the log has reached are added instead.
     pub(crate) fn record_append(
         &mut self,
         offset: Offset,
         wall_ms: i64,
+        leader_markers: &[(Offset, i64)],
     ) -> (i64, Option<MarkerWrite>) {
         let floor_ms = self.markers.last().map_or(i64::MIN, |mark| mark.ms);
         let ms = wall_ms.max(floor_ms);
         self.latest_ms = Some(self.latest_ms.map_or(ms, |latest| latest.max(ms)));
-        if !self.markers.is_empty() && ms < floor_ms.saturating_add(APPEND_MARKER_MS_MIN) {
+        if !leader_markers.is_empty() {
+            let count_up_to = |end| leader_markers.partition_point(|it| Some(it.0) <= end);
+            let copied = count_up_to(self.markers.last().map(|mark| mark.offset));
+            let reached = leader_markers.get(copied..count_up_to(Some(offset)));
+            return (ms, self.extend(reached.unwrap_or_default()));
+        }
+        let is_due = |markers: &[AppendTimeMarker], interval_ms| {
+            markers
+                .last()
+                .is_none_or(|last| ms >= last.ms.saturating_add(interval_ms))
+        };
+        if is_due(&self.recent, RECENT_MARKER_MS_MIN) {
+            let kept = self
+                .recent
+                .iter()
+                .skip(usize::from(self.recent.len() == RECENT_MARKERS_MAX));
+            self.recent = Arc::new(
+                kept.copied()
+                    .chain([AppendTimeMarker { offset, ms }])
+                    .collect(),
+            );
+        }
+        if !is_due(&self.markers, APPEND_MARKER_MS_MIN) {
             return (ms, None);
         }
-        let mark = AppendTimeMarker { offset, ms };
-        Arc::make_mut(&mut self.markers).push(mark);
+        (ms, self.extend(&[(offset, ms)]))
+    }
+
+    /// Adds the markers that are in order.
+    fn extend(&mut self, markers: &[(Offset, i64)]) -> Option<MarkerWrite> {
+        let (position, mut bytes) = (self.file_entries * ENTRY_BYTES as u64, Vec::new());
+        for &(offset, ms) in markers {
+            let mark = AppendTimeMarker { offset, ms };
+            if mark.may_follow(&self.markers) {
+                Arc::make_mut(&mut self.markers).push(mark);
+                self.file_entries += 1;
+                bytes.extend(mark.encode());
+            }
+        }
         if self.markers.len() > APPEND_MARKERS_MAX {
             self.downsample();
-            return (ms, Some(self.rewrite()));
+            return Some(self.rewrite());
         }
-        let position = self.file_entries * ENTRY_BYTES as u64;
-        self.file_entries += 1;
-        (ms, Some(MarkerWrite::At(position, mark.encode().to_vec())))
+        (!bytes.is_empty()).then_some(MarkerWrite::At(position, bytes))
     }
 
     /// Returns an upper bound on the append time of the records below `end`.
@@ -150,12 +192,30 @@ impl AppendTimes {
 
     /// Returns a lower bound on the append time of the record at `offset`.
     pub(crate) fn earliest_at(&self, offset: Offset) -> Option<i64> {
-        let index = self.markers.partition_point(|mark| mark.offset <= offset);
-        self.markers.get(index.checked_sub(1)?).map(|mark| mark.ms)
+        floor(&self.markers, offset).map(|mark| mark.ms)
+    }
+
+    /// Like `earliest_at`, but closer for a recent record. Replicas may disagree on it.
+    pub(crate) fn estimate(&self, offset: Offset) -> Option<i64> {
+        self.earliest_at(offset)
+            .max(floor(&self.recent, offset).map(|mark| mark.ms))
+    }
+
+    /// Returns the markers that date `offsets`, unless their upper bound does so within a minute.
+    pub(crate) fn markers_to_copy(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
+        let bounds = self
+            .estimate(offsets.start)
+            .zip(self.latest_below(offsets.end));
+        if bounds.is_some_and(|(first, last)| last.saturating_sub(first) <= APPEND_MARKER_MS_MIN) {
+            return Vec::new();
+        }
+        let start = floor(&self.markers, offsets.start).map_or(offsets.start, |mark| mark.offset);
+        self.markers_in_range(start..offsets.end)
     }
 
     /// Removes the markers at or above `end`. Returns the file's new contents if any were removed.
     pub(crate) fn truncate(&mut self, end: Offset) -> Option<MarkerWrite> {
+        Arc::make_mut(&mut self.recent).retain(|mark| mark.offset < end);
         let kept = self.markers.partition_point(|mark| mark.offset < end);
         if kept == self.markers.len() {
             return None;
@@ -164,20 +224,40 @@ impl AppendTimes {
         Some(self.rewrite())
     }
 
-    /// Drops every second marker, but never the newest.
+    /// Frees an eighth of the capacity. A marker goes only if the gap that it leaves is short for
+    /// its age, so that ages keep their relative precision. The oldest and the newest stay.
     fn downsample(&mut self) {
-        let newest = self.markers.len().saturating_sub(1);
-        let mut at = 0;
-        Arc::make_mut(&mut self.markers).retain(|_| {
-            at += 1;
-            (at - 1) % 2 == 0 || at - 1 == newest
-        });
+        let newest_ms = self.markers.last().map_or(0, |mark| mark.ms);
+        let mut gaps_per_age = APPEND_MARKERS_MAX as u64;
+        while self.markers.len() > APPEND_MARKERS_MAX / 8 * 7 {
+            gaps_per_age = gaps_per_age * 3 / 4;
+            let mut kept: Vec<AppendTimeMarker> = Vec::with_capacity(APPEND_MARKERS_MAX + 1);
+            for &next in self.markers.iter() {
+                if let [.., previous, _] = kept.as_slice()
+                    && next.ms.abs_diff(previous.ms).saturating_mul(gaps_per_age)
+                        <= newest_ms.abs_diff(next.ms)
+                {
+                    kept.pop();
+                }
+                kept.push(next);
+            }
+            self.markers = Arc::new(kept);
+        }
     }
 
     fn rewrite(&mut self) -> MarkerWrite {
         self.file_entries = self.markers.len() as u64;
         MarkerWrite::Replace(self.markers.iter().flat_map(|mark| mark.encode()).collect())
     }
+}
+
+/// Returns the newest marker at or below `offset`.
+fn floor(markers: &[AppendTimeMarker], offset: Offset) -> Option<&AppendTimeMarker> {
+    markers.get(
+        markers
+            .partition_point(|mark| mark.offset <= offset)
+            .checked_sub(1)?,
+    )
 }
 
 #[cfg(test)]
@@ -187,7 +267,7 @@ mod tests {
     fn file_after_appends(times: &mut AppendTimes, appends: &[(u64, i64)]) -> Vec<u8> {
         let mut file = Vec::new();
         for &(offset, ms) in appends {
-            match times.record_append(Offset::new(offset), ms).1 {
+            match times.record_append(Offset::new(offset), ms, &[]).1 {
                 Some(MarkerWrite::At(position, bytes)) => {
                     assert_eq!(position, file.len() as u64);
                     file.extend(bytes);
@@ -209,7 +289,7 @@ mod tests {
         assert_eq!(file.len(), 2 * ENTRY_BYTES);
         assert_eq!(times.latest_below(Offset::new(1)), Some(61_000));
         assert_eq!(times.earliest_at(Offset::new(11)), Some(1_000));
-        assert_eq!(times.record_append(Offset::new(13), 2_000).0, 61_000);
+        assert_eq!(times.record_append(Offset::new(13), 2_000, &[]).0, 61_000);
         let mut read = AppendTimes::decode(&file);
         assert_eq!(read.markers, times.markers);
         assert_eq!(read.latest_below(Offset::new(99)), None);
@@ -248,5 +328,38 @@ mod tests {
         assert!(times.markers.len() <= APPEND_MARKERS_MAX);
         assert_eq!(AppendTimes::decode(&file).markers, times.markers);
         assert_eq!(times.latest_below(Offset::new(4_999)), Some(4_999 * 60_000));
+    }
+
+    #[test]
+    fn a_year_of_appends_keeps_each_age_within_one_percent() {
+        const MINUTES: i64 = 365 * 24 * 60;
+        let mut times = AppendTimes::default();
+        for minute in (0..=MINUTES).step_by(10) {
+            times.record_append(Offset::new(minute as u64), minute * 60_000, &[]);
+        }
+        for minute in (0..MINUTES).step_by(1_000) {
+            let offset = Offset::new(minute as u64);
+            let gap_ms = times.latest_below(offset).unwrap() - times.earliest_at(offset).unwrap();
+            assert!(
+                gap_ms <= (MINUTES - minute) * 600,
+                "minute {minute}: {gap_ms} ms"
+            );
+        }
+    }
+
+    #[test]
+    fn recent_appends_are_dated_to_the_second_until_they_are_truncated() {
+        let mut times = AppendTimes::default();
+        let seconds: Vec<(u64, i64)> = (0..300).map(|n| (n, n as i64 * 1_000)).collect();
+        file_after_appends(&mut times, &seconds);
+        assert_eq!(times.recent.len(), RECENT_MARKERS_MAX);
+        assert_eq!(times.estimate(Offset::new(100)), Some(60_000));
+        assert_eq!(times.estimate(Offset::new(290)), Some(290_000));
+        assert_eq!(
+            times.markers_to_copy(Offset::new(290)..Offset::new(300)),
+            []
+        );
+        times.truncate(Offset::new(280));
+        assert_eq!(times.estimate(Offset::new(290)), Some(279_000));
     }
 }

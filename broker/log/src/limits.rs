@@ -46,7 +46,13 @@ pub(crate) const RETENTION_ROLL_MS_MIN: u64 = 60 * 1000;
 /// Minimum time between two append time markers.
 pub const APPEND_MARKER_MS_MIN: i64 = 60 * 1000;
 
-/// Maximum append time markers per partition (32 KiB). At the limit, every second one is dropped,
+/// Minimum time between two of the recent markers, which are kept only in memory.
+pub(crate) const RECENT_MARKER_MS_MIN: i64 = 1000;
+
+/// Maximum recent markers per partition (2 KiB). They date a short lag to the second.
+pub(crate) const RECENT_MARKERS_MAX: usize = 128;
+
+/// Maximum append time markers per partition (32 KiB). At the limit, old ones are thinned out,
 /// which can delay retention but never makes it early.
 pub(crate) const APPEND_MARKERS_MAX: usize = 2048;
 
@@ -121,3 +127,6 @@ pub const PRODUCER_BYTES: usize = 160 + PRODUCER_BATCHES_RESERVED * PRODUCER_BAT
 pub(crate) const PRODUCER_BATCH_BYTES: usize = 40;
 /// Memory of a producer's last marker.
 pub(crate) const LAST_MARKER_BYTES: usize = 100;
+
+/// Bounds the reads in search of the next record. A few live producers leave a run of 16 fillers each.
+pub const SKIPPED_BATCHES_MAX: usize = 64;

@@ -55,6 +55,8 @@ pub struct Log {
     /// The damaged ranges whose batches `producers` may lack.
     pub(crate) unreplayed: Vec<Range<Offset>>,
     pub(crate) append_times: AppendTimes,
+    /// See [`Log::swap_leader_markers`].
+    pub(crate) leader_markers: Vec<(Offset, i64)>,
     /// Segments with bytes at or above `synced_end`. Their files stay open because closing a handle
     /// could lose a write-back error.
     pub(crate) unsynced_segments: Vec<(Arc<Segment>, Arc<dyn DiskFile>)>,
@@ -454,8 +456,16 @@ impl Log {
         LogError::io("write", &segment.log_path())(source)
     }
 
+    /// Makes appends take their markers from the leader's [`crate::LogView::copy_append_markers`],
+    /// until a second call swaps them out again.
+    pub fn swap_leader_markers(&mut self, markers: &mut Vec<(Offset, i64)>) {
+        std::mem::swap(&mut self.leader_markers, markers);
+    }
+
     fn record_append_time(&mut self, offset: Offset, now: Now) -> i64 {
-        let (append_time_ms, write) = self.append_times.record_append(offset, now.wall_ms);
+        let (append_time_ms, write) =
+            self.append_times
+                .record_append(offset, now.wall_ms, &self.leader_markers);
         if let Some(write) = write {
             self.write_append_marker(write);
         }

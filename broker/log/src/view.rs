@@ -1,6 +1,7 @@
 //! The read path: a snapshot of a log that never waits for the writer.
 
 mod aborted;
+mod append_time;
 mod compaction;
 mod verify;
 
@@ -59,9 +60,6 @@ pub struct ReadSlice {
 
 /// Maximum extra bytes to read between an index entry and the requested batch.
 const READ_AHEAD_BYTES: u64 = 64 * 1024;
-
-/// Bounds the reads for one timestamp. A few live producers leave a run of 16 fillers each.
-const SKIPPED_FILLERS_MAX: usize = 64;
 
 impl Log {
     /// Returns a cheap snapshot for readers. Take a new one after every append, roll, truncation or
@@ -256,24 +254,6 @@ impl LogView {
     /// Returns the start offset of the first known epoch, or the log end if there is none.
     pub fn epochs_start(&self) -> Offset {
         self.0.epochs.start().unwrap_or(self.0.end)
-    }
-
-    /// Returns the maximum timestamp of the batch that contains `offset`, according to its header.
-    /// If that is a filler, the next batch with records counts. Returns `None` if there is none
-    /// nearby, or if the batch is not local or is unreadable. Blocking.
-    pub fn batch_timestamp(&self, mut offset: Offset) -> Option<i64> {
-        let view = &*self.0;
-        for _ in 0..=SKIPPED_FILLERS_MAX {
-            if offset < view.local_start || offset >= view.end {
-                return None;
-            }
-            let header = view.segment_view_for(offset).ok()?.batch_header(offset)?;
-            if !header.is_filler() {
-                return Some(header.max_timestamp_ms.max(header.base_timestamp_ms));
-            }
-            offset = header.end_offset();
-        }
-        None
     }
 
     /// Returns the offset and timestamp of the first record between the local start and `limit`

@@ -1,6 +1,7 @@
 //! Reads batches from the tier, with the same semantics as the local log.
 
 mod aborted;
+mod append_time;
 mod time;
 
 use std::sync::Arc;

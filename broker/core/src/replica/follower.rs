@@ -159,7 +159,9 @@ impl Follower {
         mut records: FetchedRecords,
         outputs: &mut Vec<Output>,
     ) {
+        local.log.swap_leader_markers(&mut records.append_markers);
         let awaits_epoch = self.append(local, context, &mut records, outputs);
+        local.log.swap_leader_markers(&mut records.append_markers);
         if local.failed {
             return;
         }

@@ -202,6 +202,7 @@ impl LogOpener {
             writable_epoch: None,
             producers: parts.producers,
             producer_account: self.config.producer_share.clone().map(ProducerAccount::new),
+            leader_markers: Vec::new(),
             append_times,
             unsynced_segments: Vec::new(),
             unsynced_dir_entry: parts.unsynced_entry,

@@ -184,7 +184,7 @@ fn a_pass_leaves_the_last_record_of_each_key_in_fewer_segments() {
     let (offset, _, value) = expected[0];
     let found = log.view().find_time(0, Offset::MAX, 1 << 20).unwrap();
     assert_eq!(found, Some((Offset::new(offset), value.unwrap() as i64)));
-    assert_eq!(log.view().batch_timestamp(Offset::new(5)), Some(30));
+    assert_eq!(log.view().skip_to_records(Offset::new(5)).get(), 30);
 
     let progress = log.compaction().clone();
     log.close().unwrap();

@@ -137,6 +137,7 @@ impl LocalReplicas for Broker {
                     topic: name.topic.clone(),
                     records: lag.records,
                     age_ms: lag.age_ms,
+                    ..TopicLag::default()
                 },
             )
         })

@@ -227,7 +227,7 @@ fn sample_groups(
                     local_replica(parts, *partition)
                         .filter(|_| lag > 0)?
                         .view
-                        .batch_timestamp(next_offset)
+                        .append_time_ms(next_offset)
                 };
                 let oldest_timestamp_ms = *timestamps
                     .entry((*partition, next_offset))

@@ -1,6 +1,7 @@
 //! Tests of the tier against a fault-free store: round trips, and containment of corruption.
 
 mod aborted;
+mod append_time;
 mod compaction;
 mod damage;
 mod fixture;

@@ -72,6 +72,8 @@ pub struct FetchResponse {
     pub tombstone_removal_offset: Offset,
     /// Upper bound on the batches' append times, by the leader's wall clock.
     pub append_time_ms: i64,
+    /// See [`FetchedRecords::append_markers`].
+    pub append_markers: Vec<(Offset, i64)>,
     pub divergence: Option<Diverged>,
     /// Not yet verified.
     pub batches: Bytes,
@@ -85,7 +87,7 @@ impl FetchResponse {
 
     pub fn payload_bytes(&self) -> usize {
         let producers = self.divergence.as_ref().map_or(0, |it| it.producers.len());
-        self.batches.len() + producers
+        self.batches.len() + producers + size_of_val(&*self.append_markers)
     }
 
     /// Verifies the batches, and returns the input for the follower.
@@ -97,6 +99,7 @@ impl FetchResponse {
             leader_epoch: self.leader_epoch,
             batches: batches(self.batches).collect::<Result<_, _>>()?,
             append_time_ms: self.append_time_ms,
+            append_markers: self.append_markers,
             high_watermark: self.high_watermark,
             log_start: self.log_start,
             tombstone_removal_offset: self.tombstone_removal_offset,

@@ -233,9 +233,12 @@ impl<P: LeaderPartition> FetchSession<P> {
     ) -> Option<FetchResponse> {
         let partition = self.partitions.get_mut(&planned.token)?;
         let view = &planned.published.view;
+        let mut append_markers = Vec::new();
         let (batches, append_time_ms, divergence) = match payload {
             Ok(Payload::None) => (Bytes::new(), None, None),
             Ok(Payload::Records(slice)) => {
+                append_markers =
+                    view.copy_append_markers(planned.fetch.fetch_offset..slice.next_offset);
                 (slice.bytes, view.latest_append_ms(slice.next_offset), None)
             }
             Ok(Payload::Divergence(diverged)) => (Bytes::new(), None, Some(diverged)),
@@ -257,6 +260,7 @@ impl<P: LeaderPartition> FetchSession<P> {
             log_start: view.log_start(),
             tombstone_removal_offset: view.compaction().tombstone_removal_offset,
             append_time_ms: append_time_ms.unwrap_or(now.wall_ms),
+            append_markers,
             divergence,
             batches,
         };

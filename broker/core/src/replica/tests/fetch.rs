@@ -160,3 +160,26 @@ fn a_follower_is_verified_once_it_reaches_a_known_high_watermark() {
     };
     assert_eq!([0, 3, 5].map(is_verified), [false, true, false]);
 }
+
+#[test]
+fn a_follower_that_copies_hours_of_records_at_once_knows_when_each_was_appended() {
+    let mut leader = leader_with(&[], &[]);
+    let mut appended = Vec::new();
+    for _ in 0..3 {
+        leader.now.wall_ms += 3_600_000;
+        leader.write(2);
+        appended.push(Some(leader.now.wall_ms));
+    }
+    let mut follower = empty_replica();
+    follower.follow(1);
+    follower.run(Input::Replicate(whole_log(&leader, 1)));
+    follower.now.wall_ms = leader.now.wall_ms + 3_600_000;
+    follower.lead(2, &[]);
+    follower.write(2);
+    appended.push(Some(follower.now.wall_ms));
+    let view = follower.replica.view();
+    assert_eq!(
+        appended,
+        [1, 3, 5, 7].map(|offset| view.append_time_ms(at(offset)))
+    );
+}

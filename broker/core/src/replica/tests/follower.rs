@@ -31,11 +31,17 @@ pub(super) fn fetch_response(
     if let Some(diverged) = fetch.divergence_in(&replica.view()) {
         return Err(diverged);
     }
-    let read = replica.view().read_copy(fetch.fetch_offset, bytes_max);
+    let read = replica
+        .view()
+        .read_copy(fetch.fetch_offset, bytes_max)
+        .unwrap();
     Ok(FetchedRecords {
         leader_epoch: fetch.leader_epoch,
-        batches: batches(read.unwrap().bytes).map(Result::unwrap).collect(),
+        batches: batches(read.bytes).map(Result::unwrap).collect(),
         append_time_ms: leader.now.wall_ms,
+        append_markers: replica
+            .view()
+            .copy_append_markers(fetch.fetch_offset..read.next_offset),
         high_watermark: replica.high_watermark(),
         log_start: replica.log().log_start(),
         tombstone_removal_offset: replica.log().compaction().tombstone_removal_offset,
@@ -319,6 +325,7 @@ fn a_followers_high_watermark_and_start_are_capped_by_its_log() {
         leader_epoch: LeaderEpoch(1),
         batches: batches(leader.bytes()).map(Result::unwrap).collect(),
         append_time_ms: START_MS,
+        append_markers: Vec::new(),
         high_watermark: Offset::new(9),
         log_start: Offset::new(7),
         tombstone_removal_offset: Offset::ZERO,

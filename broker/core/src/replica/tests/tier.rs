@@ -570,6 +570,7 @@ fn a_follower_drops_tiered_batches_whose_marker_may_replace_a_lost_one() {
             leader_epoch: LeaderEpoch(2),
             batches: batches.into(),
             append_time_ms: START_MS,
+            append_markers: Vec::new(),
             high_watermark: at(4),
             log_start: at(0),
             tombstone_removal_offset: at(0),

@@ -148,7 +148,7 @@ impl Broker {
         if offset >= published.high_watermark {
             return None;
         }
-        let timestamp_ms = blocking(move || published.view.batch_timestamp(offset)).await?;
+        let timestamp_ms = blocking(move || published.view.append_time_ms(offset)).await?;
         Some(self.age_ms(timestamp_ms))
     }
 

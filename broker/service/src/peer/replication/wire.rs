@@ -79,6 +79,7 @@ pub(super) fn encode_response(response: FetchResponse) -> v1::ReplicateAnswer {
         append_time_ms: response.append_time_ms,
         divergence: response.divergence.as_ref().map(encode_divergence),
         batches: response.batches,
+        ..Default::default()
     }
 }
 
@@ -92,6 +93,7 @@ pub(super) fn decode_response(response: v1::ReplicateAnswer) -> Result<FetchResp
         log_start: offset(response.log_start)?,
         tombstone_removal_offset: offset(response.erase_end)?,
         append_time_ms: response.append_time_ms,
+        append_markers: Vec::new(),
         divergence: divergence
             .map(|it| decode_divergence(it, leader_epoch))
             .transpose()?,

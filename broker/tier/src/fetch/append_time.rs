@@ -1,0 +1,70 @@
+//! The time at which a tiered record was appended, whatever its timestamp is.
+
+use headwater_log::PartitionKey;
+use headwater_log::limits::{APPEND_MARKER_MS_MIN, SKIPPED_BATCHES_MAX};
+use headwater_record::{Offset, headers};
+
+use crate::error::TierError;
+use crate::tier::Tier;
+
+/// A partition with more objects between two markers fills one within seconds.
+const FOOTERS_MAX: usize = 16;
+
+impl Tier {
+    /// Returns the time of the last marker at or below `offset`, or else the upper bound of its
+    /// object. `local_ms` is a replica's lower bound, which is far off if it has skipped the record.
+    pub async fn append_time_ms(
+        &self,
+        key: PartitionKey,
+        manifest_number: u64,
+        offset: Offset,
+        local_ms: Option<i64>,
+    ) -> Result<Option<i64>, TierError> {
+        let manifest = self.manifest(key, manifest_number).await?;
+        let mut entry = self.entry_at(&manifest, offset).await?;
+        let latest_ms = entry.latest_append_ms;
+        let bounds = local_ms.zip(latest_ms);
+        if bounds.is_some_and(|(first, last)| last.saturating_sub(first) <= APPEND_MARKER_MS_MIN) {
+            return Ok(local_ms);
+        }
+        for _ in 0..FOOTERS_MAX {
+            let footer = self.footer(key, &entry).await?;
+            if let Some((_, ms)) = footer.append_markers.iter().rfind(|it| it.0 <= offset) {
+                return Ok(local_ms.max(Some(*ms)));
+            }
+            if entry.start <= manifest.start {
+                let next_ms = footer.append_markers.first().map(|it| it.1);
+                return Ok(local_ms.or(next_ms).or(latest_ms));
+            }
+            entry = self
+                .entry_at(&manifest, Offset::new(entry.start.get() - 1))
+                .await?;
+        }
+        Ok(entry.latest_append_ms.min(latest_ms).max(local_ms))
+    }
+
+    /// Advances `offset` past the nearby fillers and transaction markers.
+    pub async fn skip_to_records(
+        &self,
+        key: PartitionKey,
+        manifest_number: u64,
+        mut offset: Offset,
+    ) -> Result<Offset, TierError> {
+        let manifest = self.manifest(key, manifest_number).await?;
+        for _ in 0..SKIPPED_BATCHES_MAX {
+            if offset >= manifest.end {
+                break;
+            }
+            let entry = self.entry_at(&manifest, offset).await?;
+            let object = self.open_object(&manifest, entry).await;
+            let slice = object.read(offset, entry.end, 1, true).await?;
+            match headers(&slice.bytes).next() {
+                Some(header) if header.is_filler() || header.is_control() => {
+                    offset = header.end_offset()
+                }
+                _ => break,
+            }
+        }
+        Ok(offset)
+    }
+}
