@@ -60,6 +60,7 @@ pub(crate) const SNAPPY_RATIO_MAX: usize = 22;
 /// Largest zstd window, as a power of two. Kafka's consumers reject larger ones.
 pub const ZSTD_WINDOW_LOG_MAX: u32 = 27;
 
-/// Maximum number of bytes that are decompressed to find the maximum timestamp of a batch whose
-/// header leaves it unset. The producers that write such batches limit them to 1 MB by default.
+/// Maximum number of bytes that are decompressed into one buffer to read timestamps. A time lookup
+/// streams a larger batch. The producers that leave the maximum timestamp unset limit their batches
+/// to 1 MB by default.
 pub(crate) const TIMESTAMP_SCAN_BYTES_MAX: usize = 16 * 1024 * 1024;

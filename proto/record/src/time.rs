@@ -31,34 +31,55 @@ impl Batch {
     /// Returns the offset and timestamp of the first record in `offsets` whose timestamp is at or
     /// after `timestamp_ms`. Malformed records are skipped.
     ///
-    /// If the batch decompresses to more than `decoded_bytes_max`, its records are not examined. If
-    /// its maximum timestamp matches, the result is its first offset in `offsets` and that
-    /// timestamp. A reader may then start too early, but misses no record.
+    /// A large batch is decompressed as a stream. Only if a zstd window or a snappy block exceeds
+    /// `decoded_bytes_max` are its records not examined. If its maximum timestamp matches, the
+    /// result is then its first offset in `offsets` and that timestamp. A reader may start too
+    /// early, but misses no record.
     pub fn find_time(
         &self,
         timestamp_ms: i64,
         offsets: Range<Offset>,
         decoded_bytes_max: usize,
     ) -> Option<(Offset, i64)> {
+        let find = |decoding| self.try_find_time(timestamp_ms, offsets.clone(), decoding);
+        let bytes_max = decoded_bytes_max.min(TIMESTAMP_SCAN_BYTES_MAX);
+        match find(Decoding::Buffered { bytes_max }) {
+            Err(RecordError::DecodedTooLarge { .. }) => {}
+            found => return found.ok().flatten(),
+        }
+        let window_bytes_max = decoded_bytes_max;
+        find(Decoding::Streamed { window_bytes_max }).unwrap_or_else(|_| {
+            let header = self.header();
+            let max_ms = header.max_timestamp_ms.max(header.base_timestamp_ms);
+            (max_ms >= timestamp_ms).then_some((header.base_offset.max(offsets.start), max_ms))
+        })
+    }
+
+    /// Like [`Batch::find_time`], but fails if the records before a match cannot be read with
+    /// this decoding.
+    pub fn try_find_time(
+        &self,
+        timestamp_ms: i64,
+        offsets: Range<Offset>,
+        decoding: Decoding,
+    ) -> Result<Option<(Offset, i64)>, RecordError> {
         let header = self.header();
         let first = header.base_offset.max(offsets.start);
         let may_match = header.max_timestamp_ms >= timestamp_ms || header.has_unset_max_timestamp();
         if !may_match || header.is_control() || first >= header.end_offset().min(offsets.end) {
-            return None;
+            return Ok(None);
         }
-        let bytes_max = decoded_bytes_max;
         let mut found = None;
-        let scanned = self.scan(Decoding::Buffered { bytes_max }, |record| {
+        let scanned = self.scan(decoding, |record| {
             let offset = header.base_offset.plus(u64::from(record.offset_delta));
             let record_ms = record.timestamp_ms;
             if found.is_none() && record_ms >= timestamp_ms && offsets.contains(&offset) {
                 found = Some((offset, record_ms));
             }
         });
-        if let Err(RecordError::DecodedTooLarge { .. }) = scanned {
-            let max_ms = header.max_timestamp_ms.max(header.base_timestamp_ms);
-            return (max_ms >= timestamp_ms).then_some((first, max_ms));
+        match scanned {
+            Err(error) if found.is_none() => Err(error),
+            _ => Ok(found),
         }
-        found
     }
 }

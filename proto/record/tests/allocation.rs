@@ -151,6 +151,35 @@ fn a_decompression_bomb_stops_at_the_limit_in_every_codec() {
 }
 
 #[test]
+fn a_time_lookup_finds_the_record_in_a_batch_above_the_limit_in_every_codec() {
+    use Compression::{Gzip, Lz4, Snappy, Zstd};
+    use headwater_record::Offset;
+
+    // The window of zstd's default level.
+    let max = 2 * MIB;
+    for codec in [Gzip, Snappy, Lz4, Zstd] {
+        let mut builder = BatchBuilder::new(codec);
+        for timestamp_ms in 0..8 {
+            let value = Some(Bytes::from(vec![0; MIB]));
+            let record = Record {
+                value,
+                timestamp_ms,
+                ..Record::default()
+            };
+            builder.push(&record).unwrap();
+        }
+        let batch = builder.build().unwrap();
+        let find = |max| batch.find_time(5, Offset::ZERO..Offset::MAX, max);
+        let (found, peak, _) = measure_allocations(|| find(max));
+        assert_eq!(found, Some((Offset::new(5), 5)), "{codec}");
+        assert!(peak <= 2 * max + MIB, "{codec}: {peak} bytes");
+        if matches!(codec, Snappy | Zstd) {
+            assert_eq!(find(4_096), Some((Offset::ZERO, 7)), "{codec}");
+        }
+    }
+}
+
+#[test]
 fn a_batch_at_the_limit_takes_at_most_twice_the_limit() {
     for codec in [
         Compression::None,

@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 use super::{Broker, Route, blocking};
 use crate::peer::contact::QuorumConnectivity;
 use crate::runtime::error::BrokerError;
-use crate::runtime::limits::{CATCH_UP_TIMEOUT, CONTACT_POLL_INTERVAL};
+use crate::runtime::limits::{CATCH_UP_TIMEOUT, CONTACT_POLL_INTERVAL, DECODED_BYTES_MAX};
 use crate::storage::partition::read::{PartitionRef, Position, ResolvedPosition};
 
 impl Broker {
@@ -78,6 +78,29 @@ impl Broker {
         Ok(())
     }
 
+    /// Runs a lookup on a blocking thread, and passes it the memory that it may decompress into.
+    /// That suffices for every batch that passes validation, so only one lookup runs at a time.
+    pub(super) fn run_time_lookup<T, F>(
+        &self,
+        lookup: F,
+    ) -> impl Future<Output = T> + Send + use<T, F>
+    where
+        T: Send + 'static,
+        F: FnOnce(usize) -> T + Send + 'static,
+    {
+        let bytes_max = self.window_bytes_max().max(DECODED_BYTES_MAX);
+        let lock = self.shared.timestamp_lookup_lock.clone();
+        async move {
+            let guard = lock.lock_owned().await;
+            blocking(move || {
+                // The thread outlives a cancelled caller.
+                let _guard = guard;
+                lookup(bytes_max)
+            })
+            .await
+        }
+    }
+
     /// Resolves a position in a local partition. Timestamps are looked up in the tier first,
     /// because it holds the older records.
     pub(super) async fn resolve_local(
@@ -117,14 +140,9 @@ impl Broker {
                 });
             }
             let on_disk = partition.clone();
-            // A decoded batch can be large, so only one lookup runs at a time. The guard moves into
-            // the blocking task, so the lock stays held even if the caller is cancelled.
-            let guard = self.shared.timestamp_lookup_lock.clone().lock_owned().await;
-            let resolved = blocking(move || {
-                let _guard = guard;
-                on_disk.resolve(position)
-            })
-            .await;
+            let resolved = self
+                .run_time_lookup(move |bytes_max| on_disk.resolve_within(position, bytes_max))
+                .await;
             // Retry if the local start offset has moved. Records removed from the disk between the
             // tier lookup and the local lookup were searched by neither.
             if partition.published()?.view.local_start() == local_start {

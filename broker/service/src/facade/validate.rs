@@ -77,6 +77,12 @@ impl Broker {
         topic.is_some_and(|topic| image.compaction_config(topic, &defaults).is_some())
     }
 
+    /// Returns the limit of a zstd window or a snappy block.
+    pub(super) fn window_bytes_max(&self) -> usize {
+        let bytes = self.settings.memory.limit.bytes / VALIDATE_WINDOW_DIVISOR;
+        usize::try_from(bytes).unwrap_or(usize::MAX)
+    }
+
     async fn run_validation(&self, job: &Job) -> Validation {
         let batch = &job.batch;
         let ratio = match batch.header().compression() {
@@ -97,8 +103,7 @@ impl Broker {
         match result {
             Some(result) => result,
             None => {
-                let window_bytes_max = self.settings.memory.limit.bytes / VALIDATE_WINDOW_DIVISOR;
-                let window_bytes_max = usize::try_from(window_bytes_max).unwrap_or(usize::MAX);
+                let window_bytes_max = self.window_bytes_max();
                 let decoding = Decoding::Streamed { window_bytes_max };
                 validate_on_thread(job, decoding, &validations.streamed).await
             }

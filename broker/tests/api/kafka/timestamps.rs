@@ -67,3 +67,39 @@ async fn records_stored_with_an_unset_maximum_are_found_on_the_disk_and_in_the_t
     let harness = harness.restart(&settings).await;
     assert_timestamp_lookups(&mut Client::connect(&harness).await).await;
 }
+
+/// Twenty records of 1 MiB, whose timestamps rise except for the last.
+fn large_batch(codec: Compression) -> Bytes {
+    let mut builder = BatchBuilder::new(codec);
+    for n in 0..20 {
+        let record = Record {
+            value: Some(vec![0; 1 << 20].into()),
+            timestamp_ms: TIME_MS + n % 19,
+            ..Record::default()
+        };
+        builder.push(&record).unwrap();
+    }
+    builder.build().unwrap().bytes().clone()
+}
+
+/// The expected offsets are those of Apache Kafka 4.4.0.
+#[tokio::test(flavor = "multi_thread")]
+async fn lookups_find_the_record_in_a_large_compressed_batch_on_the_disk_and_in_the_tier() {
+    let (mut harness, mut kafka) = start(&FS).await;
+    harness.create_with("t", 1, small_segments()).await.unwrap();
+    let assert_lookups = async |kafka: &mut Client| {
+        for (timestamp, offset) in [(TIME_MS + 17, 17), (MAX_TIMESTAMP, 18)] {
+            let found = list_offset(kafka, "t", timestamp).await;
+            assert_eq!(found, (offset, TIME_MS + offset));
+        }
+    };
+    assert_eq!(
+        produce(&mut kafka, "t", &[large_batch(Compression::Zstd)]).await,
+        [(0, 0)]
+    );
+    assert_lookups(&mut kafka).await;
+    let padding = RawBatch::of(&[record_with(0, 0, &[0; 10_000], &[0])]).bytes();
+    produce(&mut kafka, "t", &vec![padding; 20]).await;
+    assert!(harness.settle("t").await[0].local_start_offset >= 20);
+    assert_lookups(&mut kafka).await;
+}

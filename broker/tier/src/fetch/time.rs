@@ -5,8 +5,11 @@
 //! Objects are immutable and cannot be corrected, so a lookup uses append times to decide where
 //! such batches could match, and scans there.
 
+use std::ops::Range;
+
+use futures::future::BoxFuture;
 use headwater_log::PartitionKey;
-use headwater_record::Offset;
+use headwater_record::{Batch, Decoding, Offset, RecordError};
 
 use super::ObjectReader;
 use crate::error::TierError;
@@ -18,14 +21,18 @@ use crate::tier::Tier;
 /// An offset and the timestamp of its record.
 type Match = Option<(Offset, i64)>;
 
-struct Lookup {
+/// Runs [`Batch::find_time`] for these offsets.
+type BatchSearch<'a> = dyn Fn(Batch, Range<Offset>) -> BoxFuture<'static, Match> + Sync + 'a;
+
+struct Lookup<'a> {
     from: Offset,
     timestamp_ms: i64,
     decoded_bytes_max: usize,
+    search_large: &'a BatchSearch<'a>,
     probes_left: u32,
 }
 
-impl Lookup {
+impl Lookup<'_> {
     /// Returns whether a batch with an unset maximum timestamp, appended no later than
     /// `latest_append_ms`, could contain the requested timestamp. The index does not show such
     /// batches.
@@ -46,11 +53,37 @@ impl Tier {
         timestamp_ms: i64,
         decoded_bytes_max: usize,
     ) -> Result<Option<(Offset, i64)>, TierError> {
+        let search = move |batch: Batch, offsets| -> BoxFuture<'static, Match> {
+            Box::pin(async move { batch.find_time(timestamp_ms, offsets, decoded_bytes_max) })
+        };
+        self.find_time_with(
+            key,
+            manifest_number,
+            from,
+            timestamp_ms,
+            decoded_bytes_max,
+            &search,
+        )
+        .await
+    }
+
+    /// Like [`Tier::find_time`], but passes each batch above `decoded_bytes_max` to `search_large`.
+    /// Such a search can take seconds, so a broker runs it on another thread.
+    pub async fn find_time_with(
+        &self,
+        key: PartitionKey,
+        manifest_number: u64,
+        from: Offset,
+        timestamp_ms: i64,
+        decoded_bytes_max: usize,
+        search_large: &BatchSearch<'_>,
+    ) -> Result<Option<(Offset, i64)>, TierError> {
         let manifest = self.manifest(key, manifest_number).await?;
         let mut lookup = Lookup {
             from: from.max(manifest.start),
             timestamp_ms,
             decoded_bytes_max,
+            search_large,
             probes_left: UNSET_PROBES_MAX,
         };
         for page in &manifest.pages {
@@ -77,7 +110,7 @@ impl Tier {
         &self,
         manifest: &Manifest,
         entry: Entry,
-        lookup: &mut Lookup,
+        lookup: &mut Lookup<'_>,
     ) -> Result<Match, TierError> {
         let may_be_unset = !entry.has_exact_times
             && lookup.may_match_unset(entry.latest_append_ms)
@@ -98,7 +131,11 @@ impl Tier {
 }
 
 impl ObjectReader<'_> {
-    async fn find_time(&self, lookup: &mut Lookup, may_be_unset: bool) -> Result<Match, TierError> {
+    async fn find_time(
+        &self,
+        lookup: &mut Lookup<'_>,
+        may_be_unset: bool,
+    ) -> Result<Match, TierError> {
         let index_entry = self.locate_time(lookup.timestamp_ms);
         let (indexed, indexed_max_ms) = if self.entry.max_timestamp_ms >= lookup.timestamp_ms {
             (
@@ -135,7 +172,7 @@ impl ObjectReader<'_> {
     async fn scan(
         &self,
         at: &mut Offset,
-        lookup: &Lookup,
+        lookup: &Lookup<'_>,
         mut bytes_max: u64,
     ) -> Result<Match, TierError> {
         let limit = self.entry.end;
@@ -151,7 +188,15 @@ impl ObjectReader<'_> {
                 }
                 let _guard = self.tier.decode_lock().lock().await;
                 let offsets = lookup.from.max(self.entry.start)..Offset::MAX;
-                let found = batch.find_time(lookup.timestamp_ms, offsets, lookup.decoded_bytes_max);
+                let bytes_max = lookup.decoded_bytes_max;
+                let decoding = Decoding::Buffered { bytes_max };
+                let found =
+                    match batch.try_find_time(lookup.timestamp_ms, offsets.clone(), decoding) {
+                        Err(RecordError::DecodedTooLarge { .. }) => {
+                            (lookup.search_large)(batch.clone(), offsets).await
+                        }
+                        found => found.ok().flatten(),
+                    };
                 if found.is_some() {
                     return Ok(found);
                 }
@@ -171,7 +216,7 @@ impl ObjectReader<'_> {
     }
 
     /// Returns the offset of a batch before which all records were appended too early to match.
-    fn locate_append(&self, lookup: &Lookup) -> Offset {
+    fn locate_append(&self, lookup: &Lookup<'_>) -> Offset {
         let markers = self.footer.iter().flat_map(|footer| &footer.append_markers);
         let earlier = markers.take_while(|(_, ms)| !lookup.may_match_unset(Some(*ms)));
         let offset = earlier.last().map_or(Offset::ZERO, |(offset, _)| *offset);

@@ -1,7 +1,8 @@
 //! Reads and timestamp lookups in the tier.
 
+use futures::FutureExt as _;
 use headwater_log::{PartitionKey, ReadSlice};
-use headwater_record::Offset;
+use headwater_record::{Batch, Offset};
 use headwater_tier::{Head, ReadPosition, StoreError, StoreErrorKind, TierError};
 use tokio::time::timeout;
 
@@ -102,14 +103,25 @@ impl Broker {
         }
         let tier = self.tier()?;
         let key = partition.handle.key;
+        let search = |batch: Batch, offsets| {
+            self.run_time_lookup(move |bytes_max| batch.find_time(timestamp_ms, offsets, bytes_max))
+                .boxed()
+        };
         let find = async {
             let _permit = tier.read_permits.acquire().await;
             let Some(head) = self.tier_head(partition) else {
                 return Ok(None);
             };
             let (tier, number) = (&tier.tier, head.number);
-            tier.find_time(key, number, log_start, timestamp_ms, DECODED_BYTES_MAX)
-                .await
+            tier.find_time_with(
+                key,
+                number,
+                log_start,
+                timestamp_ms,
+                DECODED_BYTES_MAX,
+                &search,
+            )
+            .await
         };
         let found = with_read_timeout(key, find)
             .await

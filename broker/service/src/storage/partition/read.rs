@@ -194,6 +194,15 @@ impl PartitionRef {
     /// Resolves a position. Blocks for a timestamp, which needs a disk read. For
     /// [`Position::Last`], assumes that every offset has a record.
     pub fn resolve(&self, position: Position) -> Result<ResolvedPosition, BrokerError> {
+        self.resolve_within(position, DECODED_BYTES_MAX)
+    }
+
+    /// Like [`PartitionRef::resolve`], with a limit for the decompression of a timestamp lookup.
+    pub fn resolve_within(
+        &self,
+        position: Position,
+        decoded_bytes_max: usize,
+    ) -> Result<ResolvedPosition, BrokerError> {
         let published = self.published()?;
         let bounds = Bounds::of(&published, self.isolation);
         let at = |offset| ResolvedPosition {
@@ -212,7 +221,7 @@ impl PartitionRef {
             Position::Timestamp(target_ms) => {
                 let found = published
                     .view
-                    .find_time(target_ms, bounds.read_end(), DECODED_BYTES_MAX)
+                    .find_time(target_ms, bounds.read_end(), decoded_bytes_max)
                     .map_err(|source| self.read_error(source, bounds))?;
                 Ok(
                     found.map_or(at(bounds.read_end()), |(offset, timestamp_ms)| {
