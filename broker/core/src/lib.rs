@@ -14,6 +14,7 @@
 //! - [`placement`]: replica and leader placement.
 //! - [`produce`]: partitions and sequences of plain records.
 //! - [`quorum`]: Raft consensus on the metadata.
+//! - [`re2`]: the syntax of Kafka's regular expressions.
 //! - [`reason`]: error reasons of rejected requests.
 //! - [`replica`]: one partition on one broker.
 //! - [`role`]: the role that the metadata assigns to a replica.
@@ -47,6 +48,7 @@ pub mod peer;
 pub mod placement;
 pub mod produce;
 pub mod quorum;
+pub mod re2;
 pub mod replica;
 pub mod role;
 pub mod scrub;

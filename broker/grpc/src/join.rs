@@ -53,7 +53,8 @@ pub(super) fn subscription(
     let pattern = match pattern {
         "" => None,
         pattern => {
-            let pattern = TopicPattern::parse(pattern, broker.default_namespace());
+            let pattern = TopicPattern::parse(pattern, broker.default_namespace())
+                .and_then(|it| it.check_feature_level(broker.image().feature_level()));
             Some(pattern.map_err(invalid("pattern"))?)
         }
     };

@@ -177,6 +177,7 @@ fn read_heartbeat(
     let regex = request.subscribed_topic_regex.as_deref();
     let pattern = regex.filter(|regex| !regex.is_empty()).map(|regex| {
         TopicPattern::parse_kafka(regex, &caller.settings.default_namespace)
+            .and_then(|it| it.check_feature_level(caller.broker.image().feature_level()))
             .map_err(|error| failure(ErrorCode::InvalidRegularExpression, error.to_string()))
     });
     let owned = request.topic_partitions.as_ref().map(|topics| {

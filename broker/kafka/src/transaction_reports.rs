@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::ids::TopicId;
+use headwater_core::re2::{self, Alphabet};
 use headwater_core::transaction::{Description, Participant, Phase, TransactionOutcome};
 use headwater_kafka::messages::{
     DescribeTransactionsRequest, DescribeTransactionsResponse, ListTransactionsRequest,
     ListTransactionsResponse, describe_transactions, list_transactions,
 };
 use headwater_kafka::{ErrorCode, Str};
-use regex::RegexBuilder;
+use regex::bytes::RegexBuilder;
 
 use super::error::coordinator_code;
 use super::{Caller, distinct, names};
@@ -120,7 +121,9 @@ pub(super) async fn list(
                     .size_limit(PATTERN_COMPILED_BYTES_MAX)
                     .build()
             };
-            build(&pattern).and_then(|_| build(&format!("^(?:{})$", &*pattern)))
+            // Version 0.1 accepted the syntax of `regex`.
+            re2::compile(&pattern, Alphabet::Unicode, PATTERN_COMPILED_BYTES_MAX)
+                .or_else(|_| build(&pattern).and_then(|_| build(&format!("^(?:{})$", &*pattern))))
         });
     let Ok(pattern) = pattern.transpose() else {
         return failed(ErrorCode::InvalidRegularExpression.into());
@@ -140,7 +143,7 @@ pub(super) async fn list(
                 || start_ms(it).is_some_and(|ms| ms < started_before_ms))
             && pattern
                 .as_ref()
-                .is_none_or(|pattern| pattern.is_match(it.id.name()))
+                .is_none_or(|pattern| pattern.is_match(it.id.name().as_bytes()))
     };
     let listed = match caller
         .broker

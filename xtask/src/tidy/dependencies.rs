@@ -132,6 +132,7 @@ const TABLE: &[Rule] = &[
         // prost: for messages that the core itself keeps on disk, never for the wire contract.
         // regex: groups subscribe to topics by pattern, and matching takes time linear in the
         // name's length.
+        // regex-syntax: a part of regex, with the character classes for RE2's syntax.
         // strsim: the error for an unknown topic suggests the most similar existing name.
         external: Only(&[
             "bytes",
@@ -139,6 +140,7 @@ const TABLE: &[Rule] = &[
             "immutable-chunkmap",
             "prost",
             "regex",
+            "regex-syntax",
             "strsim",
             "thiserror",
             "tracing",

@@ -10,7 +10,9 @@ use super::limits::{
 };
 use super::topology::Topology;
 use crate::limits::NAMESPACE_BYTES_MAX;
+use crate::metadata::RECOVERY_LEVEL;
 use crate::names::{TopicName, is_namespace};
+use crate::re2::{self, Alphabet};
 
 /// An invalid subscription.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -40,6 +42,11 @@ pub enum SubscriptionError {
         /// The regex parser's error message.
         reason: String,
     },
+    #[error(
+        "the pattern's syntax needs feature level {RECOVERY_LEVEL}, and the cluster has {level}; \
+         upgrade all brokers and raise the level"
+    )]
+    NeedsFeatureLevel { level: u32 },
 }
 
 /// Marks a pattern that is matched against the names that Kafka clients see. No namespace has a colon.
@@ -82,11 +89,31 @@ impl TopicPattern {
     }
 
     fn new(scope: &str, pattern: &str) -> Result<TopicPattern, SubscriptionError> {
-        // Compile the pattern without anchors first. A pattern such as `a)|(b` is invalid, but
-        // would compile inside the parentheses that anchoring adds.
-        compile(pattern)?;
-        compile_anchored(pattern)?;
-        Ok(TopicPattern(format!("{scope}/{pattern}").into()))
+        let pattern = TopicPattern(format!("{scope}/{pattern}").into());
+        pattern.compile()?;
+        Ok(pattern)
+    }
+
+    /// Accepts the syntax of RE2, and that of the `regex` crate, which was the only one in version
+    /// 0.1. A few patterns have a different meaning in each. Kafka clients then get that of RE2.
+    fn compile(&self) -> Result<Regex, SubscriptionError> {
+        let (scope, pattern) = self.split();
+        let as_re2 = || re2::compile(pattern, Alphabet::Ascii, PATTERN_COMPILED_BYTES_MAX);
+        let compiled = if scope.starts_with(KAFKA_PREFIX) {
+            as_re2().or_else(|error| compile_native(pattern).map_err(|_| error.to_string()))
+        } else {
+            compile_native(pattern).or_else(|error| as_re2().map_err(|_| error.to_string()))
+        };
+        compiled.map_err(|reason| SubscriptionError::InvalidPattern { reason })
+    }
+
+    /// Rejects a pattern that would match nothing on a coordinator of version 0.1, while the
+    /// cluster may have one.
+    pub fn check_feature_level(self, level: u32) -> Result<TopicPattern, SubscriptionError> {
+        if level < RECOVERY_LEVEL && compile_native(self.expression()).is_err() {
+            return Err(SubscriptionError::NeedsFeatureLevel { level });
+        }
+        Ok(self)
     }
 
     /// Returns the regular expression alone.
@@ -110,8 +137,8 @@ impl TopicPattern {
     }
 
     fn matching<'t>(&self, topology: &'t Topology) -> Vec<&'t TopicName> {
-        let (namespace, pattern) = self.split();
-        let Ok(pattern) = compile_anchored(pattern) else {
+        let (namespace, _) = self.split();
+        let Ok(pattern) = self.compile() else {
             tracing::error!(
                 pattern = self.as_str(),
                 "a group's pattern is not a valid regular expression and matches nothing"
@@ -135,19 +162,18 @@ impl fmt::Debug for TopicPattern {
     }
 }
 
-fn compile_anchored(pattern: &str) -> Result<Regex, SubscriptionError> {
+/// Compiles the syntax of `regex` without Unicode tables, which keeps patterns small. Topic names
+/// are ASCII.
+fn compile_native(pattern: &str) -> Result<Regex, regex::Error> {
+    let compile = |pattern: &str| {
+        RegexBuilder::new(pattern)
+            .unicode(false)
+            .size_limit(PATTERN_COMPILED_BYTES_MAX)
+            .build()
+    };
+    // A pattern such as `a)|(b` is invalid, but would compile inside the parentheses.
+    compile(pattern)?;
     compile(&format!("^(?:{pattern})$"))
-}
-
-/// Compiles without Unicode tables, which keeps patterns small. Topic names are ASCII.
-fn compile(pattern: &str) -> Result<Regex, SubscriptionError> {
-    RegexBuilder::new(pattern)
-        .unicode(false)
-        .size_limit(PATTERN_COMPILED_BYTES_MAX)
-        .build()
-        .map_err(|error| SubscriptionError::InvalidPattern {
-            reason: error.to_string(),
-        })
 }
 
 /// The topics that a member subscribes to: a list of names, a pattern, or both. The topics need not
@@ -255,6 +281,40 @@ mod tests {
             ["orders", "xorders"]
         );
         assert_eq!(matching(&[], Some("shop/.*")), [""; 0], "another namespace");
+    }
+
+    #[test]
+    fn both_syntaxes_load_and_kafka_clients_get_the_meaning_of_re2() {
+        let topology = topology(&[("a", 1), ("b", 1)]);
+        for (stored, expected) in [
+            (r"kafka:default/\Qa\E", "a"),
+            (r"default/\Qa\E", "a"),
+            ("kafka:default/(?x) a", "a"),
+            ("kafka:default/[ab&&b]", "ab"),
+            ("default/[ab&&b]", "b"),
+        ] {
+            let matching = TopicPattern::from_stored(stored)
+                .unwrap()
+                .matching(&topology);
+            let names: String = matching.iter().map(|it| it.name()).collect();
+            assert_eq!(names, expected, "{stored}");
+        }
+    }
+
+    #[test]
+    fn syntax_that_older_brokers_lack_needs_the_feature_level() {
+        let check = |pattern, level| {
+            TopicPattern::parse_kafka(pattern, "default")?
+                .check_feature_level(level)
+                .map(drop)
+        };
+        let level = RECOVERY_LEVEL - 1;
+        assert_eq!(check("a.*", level), Ok(()));
+        assert_eq!(
+            check(r"\pL", level),
+            Err(SubscriptionError::NeedsFeatureLevel { level })
+        );
+        assert_eq!(check(r"\pL", RECOVERY_LEVEL), Ok(()));
     }
 
     #[test]
