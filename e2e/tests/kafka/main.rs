@@ -13,8 +13,10 @@ mod kafkajs_offsets;
 mod login;
 mod long;
 mod nearest;
+mod patterns;
 mod proxy;
 mod scenarios;
+mod stopped_coordinator;
 mod tour;
 mod transactions;
 

@@ -1376,7 +1376,7 @@ pub struct ListLagsResponse {
     pub lags: ::prost::alloc::vec::Vec<TopicLag>,
 }
 /// A group's lag in one topic.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TopicLag {
     /// `namespace/name`.
     #[prost(string, tag = "1")]
@@ -1390,6 +1390,15 @@ pub struct TopicLag {
     /// Age of the oldest of them.
     #[prost(uint64, tag = "4")]
     pub age_ms: u64,
+    /// The number of partitions that `records` lacks.
+    #[prost(uint32, tag = "5")]
+    pub unknown_records: u32,
+    /// The number of partitions that `age_ms` lacks.
+    #[prost(uint32, tag = "6")]
+    pub unknown_ages: u32,
+    /// The change of `records` per second, over the last minute. Unset without two comparable samples.
+    #[prost(double, optional, tag = "7")]
+    pub growth: ::core::option::Option<f64>,
 }
 /// Names the partitions.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1430,6 +1439,60 @@ pub struct ListLogEndsResponse {
     /// An encoded `headwater.storage.group.v1.LogEnds`.
     #[prost(bytes = "bytes", tag = "1")]
     pub log_ends: ::prost::bytes::Bytes,
+}
+/// Names the records.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FindAppendTimesRequest {
+    /// A position without a record stands for the next record.
+    #[prost(message, repeated, tag = "1")]
+    pub positions: ::prost::alloc::vec::Vec<RecordPosition>,
+}
+/// An offset in a partition.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RecordPosition {
+    /// The partition.
+    #[prost(message, optional, tag = "1")]
+    pub key: ::core::option::Option<ReplicaKey>,
+    /// The offset.
+    #[prost(int64, tag = "2")]
+    pub offset: i64,
+}
+/// The append times that the broker has found in time.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FindAppendTimesResponse {
+    /// In no particular order.
+    #[prost(message, repeated, tag = "1")]
+    pub times: ::prost::alloc::vec::Vec<AppendTime>,
+}
+/// The append time of a record.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendTime {
+    /// As in the request.
+    #[prost(message, optional, tag = "1")]
+    pub position: ::core::option::Option<RecordPosition>,
+    /// Milliseconds since the Unix epoch.
+    #[prost(int64, tag = "2")]
+    pub time_ms: i64,
+}
+/// Selects all topics.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListTopicRatesRequest {}
+/// The topics that have grown in the last minute.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListTopicRatesResponse {
+    /// In no particular order.
+    #[prost(message, repeated, tag = "1")]
+    pub rates: ::prost::alloc::vec::Vec<TopicRate>,
+}
+/// One leader's share of a topic's growth.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TopicRate {
+    /// The topic's UUID, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub topic_id: ::prost::bytes::Bytes,
+    /// The average of the last minute.
+    #[prost(double, tag = "2")]
+    pub offsets_per_second: f64,
 }
 /// Generated client implementations.
 pub mod replica_service_client {
@@ -1579,6 +1642,28 @@ pub mod replica_service_client {
             let path = "/headwater.internal.v1.ReplicaService/ListLogEnds";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
+        /// Returns the times at which records were appended.
+        pub async fn find_append_times(
+            &mut self,
+            request: impl tonic::IntoRequest<super::FindAppendTimesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FindAppendTimesResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.internal.v1.ReplicaService/FindAppendTimes";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Returns the growth of the partitions that this broker leads, by topic.
+        pub async fn list_topic_rates(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListTopicRatesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListTopicRatesResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.internal.v1.ReplicaService/ListTopicRates";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1632,6 +1717,22 @@ pub mod replica_service_server {
             request: tonic::Request<super::ListLogEndsRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListLogEndsResponse>,
+            tonic::Status,
+        >;
+        /// Returns the times at which records were appended.
+        async fn find_append_times(
+            &self,
+            request: tonic::Request<super::FindAppendTimesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FindAppendTimesResponse>,
+            tonic::Status,
+        >;
+        /// Returns the growth of the partitions that this broker leads, by topic.
+        async fn list_topic_rates(
+            &self,
+            request: tonic::Request<super::ListTopicRatesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListTopicRatesResponse>,
             tonic::Status,
         >;
     }
@@ -1768,6 +1869,28 @@ pub mod replica_service_server {
                         <T as ReplicaService>::list_log_ends(inner, request)
                     })
                 }
+                "/headwater.internal.v1.ReplicaService/FindAppendTimes" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as ReplicaService>::find_append_times(inner, request)
+                    })
+                }
+                "/headwater.internal.v1.ReplicaService/ListTopicRates" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as ReplicaService>::list_topic_rates(inner, request)
+                    })
+                }
                 _ => {
                     Box::pin(async move {
                         let mut response = http::Response::new(
@@ -1902,7 +2025,7 @@ pub mod transaction_end_protocol {
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TransactionRequest {
-    #[prost(oneof = "transaction_request::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8")]
+    #[prost(oneof = "transaction_request::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
     pub kind: ::core::option::Option<transaction_request::Kind>,
 }
 /// Nested message and enum types in `TransactionRequest`.
@@ -1975,6 +2098,9 @@ pub mod transaction_request {
         FindOwner(FindOwner),
         #[prost(message, tag = "8")]
         EndOffsets(super::TransactionDecision),
+        /// A producer id. Brokers before version 0.2.0 reject this request.
+        #[prost(int64, tag = "9")]
+        HasReceivedOffsets(i64),
     }
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1982,7 +2108,7 @@ pub struct TransactionResponse {
     /// Only with `enrolled`, `owned` and `marked`.
     #[prost(message, optional, tag = "6")]
     pub receipt: ::core::option::Option<MarkerReceipt>,
-    #[prost(oneof = "transaction_response::Kind", tags = "1, 2, 3, 4, 5, 7")]
+    #[prost(oneof = "transaction_response::Kind", tags = "1, 2, 3, 4, 5, 7, 8")]
     pub kind: ::core::option::Option<transaction_response::Kind>,
 }
 /// Nested message and enum types in `TransactionResponse`.
@@ -2007,6 +2133,8 @@ pub mod transaction_response {
         Transactions(Transactions),
         #[prost(message, tag = "7")]
         Marked(super::Empty),
+        #[prost(bool, tag = "8")]
+        HasReceivedOffsets(bool),
     }
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -5120,7 +5248,7 @@ pub struct ReplicateResponse {
     pub answers: ::prost::alloc::vec::Vec<ReplicateAnswer>,
 }
 /// The leader's update for one partition.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReplicateAnswer {
     /// The topic's UUID, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
@@ -5151,6 +5279,19 @@ pub struct ReplicateAnswer {
     /// The tombstone removal offset. Tombstones below it may be removed, and may be missing from `batches`.
     #[prost(int64, tag = "9")]
     pub erase_end: i64,
+    /// The leader's markers for `batches`, in order, if `append_time_ms` may be more than a minute late.
+    #[prost(message, repeated, tag = "10")]
+    pub append_markers: ::prost::alloc::vec::Vec<AppendMarker>,
+}
+/// The append time of one batch.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AppendMarker {
+    /// The batch's first offset.
+    #[prost(int64, tag = "1")]
+    pub offset: i64,
+    /// Milliseconds since the Unix epoch.
+    #[prost(int64, tag = "2")]
+    pub time_ms: i64,
 }
 /// Reports that the follower's log differs from the leader's below the fetch offset, or that the
 /// requested records are no longer on the leader's disk.
@@ -5496,6 +5637,303 @@ pub mod replication_service_server {
     /// Generated gRPC service name
     pub const SERVICE_NAME: &str = "headwater.internal.v1.ReplicationService";
     impl<T> tonic::server::NamedService for ReplicationServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+/// Request for `ReportResources`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReportResourcesRequest {
+    /// Changes with the list.
+    #[prost(string, tag = "1")]
+    pub digest: ::prost::alloc::string::String,
+    /// Unset in a check.
+    #[prost(message, optional, tag = "2")]
+    pub resources: ::core::option::Option<Resources>,
+}
+/// The resources of one cluster.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Resources {
+    /// The Cluster, as `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub cluster: ::prost::alloc::string::String,
+    /// Its Topics.
+    #[prost(message, repeated, tag = "2")]
+    pub topics: ::prost::alloc::vec::Vec<ManagedName>,
+    /// Its ConsumerGroups.
+    #[prost(message, repeated, tag = "3")]
+    pub groups: ::prost::alloc::vec::Vec<ManagedName>,
+}
+/// A topic or group with its resource.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ManagedName {
+    /// `namespace/name` in the cluster.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// `namespace/name` in Kubernetes.
+    #[prost(string, tag = "2")]
+    pub resource: ::prost::alloc::string::String,
+}
+/// Response for `ReportResources`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReportResourcesResponse {
+    /// True if the broker has the list with the request's digest.
+    #[prost(bool, tag = "1")]
+    pub current: bool,
+}
+/// Generated client implementations.
+pub mod resource_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Lets the operator name the topics and groups that have a Kubernetes resource, which the console must not change.
+    /// Served on the internal listener only.
+    #[derive(Debug, Clone)]
+    pub struct ResourceServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl ResourceServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> ResourceServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> ResourceServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            ResourceServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Replaces the list in this broker's memory, or checks whether it is current.
+        pub async fn report_resources(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReportResourcesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReportResourcesResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.internal.v1.ResourceService/ReportResources";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod resource_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with ResourceServiceServer.
+    #[async_trait]
+    pub trait ResourceService: std::marker::Send + std::marker::Sync + 'static {
+        /// Replaces the list in this broker's memory, or checks whether it is current.
+        async fn report_resources(
+            &self,
+            request: tonic::Request<super::ReportResourcesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReportResourcesResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Lets the operator name the topics and groups that have a Kubernetes resource, which the console must not change.
+    /// Served on the internal listener only.
+    #[derive(Debug)]
+    pub struct ResourceServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> ResourceServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for ResourceServiceServer<T>
+    where
+        T: ResourceService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/headwater.internal.v1.ResourceService/ReportResources" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as ResourceService>::report_resources(inner, request)
+                    })
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for ResourceServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "headwater.internal.v1.ResourceService";
+    impl<T> tonic::server::NamedService for ResourceServiceServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
 }

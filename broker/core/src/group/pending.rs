@@ -58,6 +58,8 @@ struct Pending {
     groups: BTreeMap<GroupKey, BTreeMap<PartitionKey, PendingOffset>>,
     /// End offset of its first record.
     first_end: Offset,
+    /// Whether the producer has reached this coordinator. False if all offsets were replayed.
+    is_received: bool,
     bytes: usize,
 }
 
@@ -108,6 +110,7 @@ impl PendingOffsets {
                 transaction,
                 groups: BTreeMap::new(),
                 first_end: end,
+                is_received: false,
             });
         let bytes_of = |it: &PendingOffset| OFFSET_BYTES + it.offset.metadata.len();
         let stored = pending.groups.entry(group.clone()).or_insert_with(|| {

@@ -156,7 +156,7 @@ impl Coordinator {
     }
 
     fn apply(&mut self, input: Input) {
-        use transaction::Request::{EndOffsets, FindOwner};
+        use transaction::Request::{EndOffsets, FindOwner, HasReceivedOffsets};
         match input {
             // The lease has expired, so another broker may coordinate this partition by now.
             Input::Request { ticket, .. }
@@ -174,6 +174,7 @@ impl Coordinator {
             } => self.groups().handle(ticket, &group, request),
             Input::Transaction { ticket, request } => match request {
                 EndOffsets(decision) => self.groups().handle_marker(ticket, decision),
+                HasReceivedOffsets(id) => self.groups().report_received_offsets(ticket, id),
                 _ => self.transactions().handle(ticket, request),
             },
             Input::CallCompleted(result) => match result.call.target {

@@ -120,6 +120,9 @@ pub enum Request {
     },
     /// The marker for [`Participant::Offsets`]. The response is [`Response::Done`].
     EndOffsets(Decision),
+    /// Whether the current coordinator of a [`Participant::Offsets`] has itself received pending
+    /// offsets from this producer id. The response is [`Response::HasReceivedOffsets`].
+    HasReceivedOffsets(i64),
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -133,6 +136,7 @@ pub enum Response {
     /// Brokers before version 0.2.0 issue no receipt.
     Marked(Option<Receipt>),
     Transactions(Vec<Description>),
+    HasReceivedOffsets(bool),
 }
 
 /// The state of a transactional id.

@@ -531,3 +531,22 @@ fn each_planted_bug_is_found() {
         markers_follow_the_committed_decision_and_the_response_follows_the_markers,
     );
 }
+
+#[test]
+fn a_coordinator_reports_only_the_pending_offsets_that_it_has_received_itself() {
+    let mut harness = harness();
+    let producer = harness.producer(init(None));
+    let assert_received = |harness: &mut Harness, expected| {
+        let response = harness.call(Request::HasReceivedOffsets(producer.id));
+        assert_eq!(response, Ok(Response::HasReceivedOffsets(expected)));
+    };
+    let transaction = harness.add_offsets(producer);
+    for position in [5, 6] {
+        harness.restart();
+        assert_received(&mut harness, false);
+        harness.stage(&transaction, None, position).unwrap();
+        assert_received(&mut harness, true);
+    }
+    harness.producer(end(producer, Commit, V2));
+    assert_received(&mut harness, false);
+}

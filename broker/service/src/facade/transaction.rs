@@ -6,11 +6,11 @@ use headwater_core::group::{
 };
 use headwater_core::ids::PartitionIdx;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
-use headwater_core::metadata::TRANSACTIONS_LEVEL;
+use headwater_core::metadata::{RECOVERY_LEVEL, TRANSACTIONS_LEVEL};
 use headwater_core::names::{GroupKey, TransactionalId};
 use headwater_core::transaction::limits::EPOCH_MAX;
 use headwater_core::transaction::{
-    self, Description, EndProtocol, Participant, Producer, Request, Response, Serial,
+    self, Description, EndProtocol, Participant, Phase, Producer, Request, Response, Serial,
     TransactionError, TransactionOutcome, TransactionRef,
 };
 use headwater_log::PartitionKey;
@@ -198,6 +198,44 @@ impl Broker {
             |it| !matches!(it, Participant::Partition(key) if self.is_hidden(principal, *key)),
         );
         Ok(description)
+    }
+
+    /// Returns the id's open transaction, if it has added a group whose current coordinator has
+    /// received no offsets from it. The caller has authorised the id.
+    pub async fn transaction_awaiting_offsets(
+        &self,
+        principal: &Principal,
+        id: &TransactionalId,
+    ) -> Result<Option<Serial>, BrokerError> {
+        let principal = principal.clone().with_direct(false);
+        let described = self.transaction_request(&principal, id, Request::Describe(id.clone()));
+        let Some(Description {
+            phase: Phase::Open(serial),
+            producer,
+            participants,
+            ..
+        }) = descriptions_of(described.await?).pop()
+        else {
+            return Ok(None);
+        };
+        for participant in participants {
+            let Participant::Offsets(partition) = participant else {
+                continue;
+            };
+            // Older brokers do not know the request.
+            let level_max = self
+                .coordinator(partition)
+                .and_then(|id| Some(self.image().broker(id)?.feature_level_max));
+            if level_max.is_some_and(|level| level < RECOVERY_LEVEL) {
+                continue;
+            }
+            let request = Request::HasReceivedOffsets(producer.id);
+            let response = self.query_transactions(&principal, partition, request);
+            if response.await? == Response::HasReceivedOffsets(false) {
+                return Ok(Some(serial));
+            }
+        }
+        Ok(None)
     }
 
     /// Lists the ids that are visible to the principal and match `filter`, in order. For a client that

@@ -68,7 +68,20 @@ impl GroupCoordinator<'_> {
             self.admit_group(key)?;
         }
         self.write_pending(&transaction, key, &accepted);
+        if let Some(pending) = self.state.pending.by_producer.get_mut(&producer_id) {
+            pending.is_received = true;
+        }
         Ok(Response::Partitions(results))
+    }
+
+    /// Handles a [`Request::HasReceivedOffsets`]. The response is a hint, and waits for no record.
+    pub(crate) fn report_received_offsets(&mut self, ticket: Ticket, producer_id: i64) {
+        let pending = self.state.pending.get(producer_id);
+        let is_received = pending.is_some_and(|it| it.is_received);
+        let response =
+            Response::Transaction(transaction::Response::HasReceivedOffsets(is_received));
+        self.outbox
+            .release_after(Offset::ZERO, Output::Response(ticket, Ok(response)));
     }
 
     fn write_pending(

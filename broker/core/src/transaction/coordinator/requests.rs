@@ -68,7 +68,7 @@ fn fenced(producer: Producer) -> Producer {
 }
 
 impl TransactionCoordinator<'_> {
-    /// Handles any request but [`Request::EndOffsets`], which is for a participant.
+    /// Handles any request but those for a [`Participant::Offsets`].
     pub(crate) fn handle(&mut self, ticket: Ticket, request: Request) {
         self.attempt_until(
             ticket,
@@ -85,7 +85,10 @@ impl TransactionCoordinator<'_> {
             | Request::Abort(id)
             | Request::Describe(id) => Some(id.clone()),
             Request::AddPartitions { transaction, .. } => Some(transaction.id.clone()),
-            Request::List { .. } | Request::FindOwner { .. } | Request::EndOffsets(_) => None,
+            Request::List { .. }
+            | Request::FindOwner { .. }
+            | Request::EndOffsets(_)
+            | Request::HasReceivedOffsets(_) => None,
         };
         let result = match (self.attempt(&request), &id) {
             (Ok(Attempt::Blocked(_)), Some(id)) if self.context.now.monotonic_ms < deadline_ms => {
@@ -137,7 +140,9 @@ impl TransactionCoordinator<'_> {
                 }
                 Response::Owned(is_owned, self.state.receipts.get(producer_id, participant))
             }
-            Request::EndOffsets(_) => unreachable!("the groups receive their own markers"),
+            Request::EndOffsets(_) | Request::HasReceivedOffsets(_) => {
+                unreachable!("the groups receive their own requests")
+            }
         };
         Ok(Attempt::Done(response))
     }

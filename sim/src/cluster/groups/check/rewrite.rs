@@ -6,7 +6,7 @@ use headwater_core::group::Response;
 use headwater_core::groups_topic::{Coordinator, GroupConfig, Input, Output, Replay};
 use headwater_core::node::PublishedState;
 use headwater_core::step::{StepContext, Ticket};
-use headwater_core::transaction::Request;
+use headwater_core::transaction::{self, Request};
 use headwater_record::{Offset, batches};
 
 /// Checks that the committed records from `start` on hold the same groups and transactions as all
@@ -67,5 +67,24 @@ fn committed_state(
         Output::Response(_, result) => result.ok(),
         _ => None,
     });
-    Some(responses.collect::<Vec<_>>()).filter(|it| it.len() == 2)
+    let responses: Vec<_> = responses.collect();
+    if let Some(Response::Transaction(transaction::Response::Transactions(all))) = responses.last()
+    {
+        for listed in all {
+            check_no_offsets_received(&mut coordinator, listed.producer.id, &context);
+        }
+    }
+    Some(responses).filter(|it| it.len() == 2)
+}
+
+/// If replayed offsets counted as received, a producer could wait for its old coordinator unnoticed.
+fn check_no_offsets_received(replayed: &mut Coordinator, producer_id: i64, context: &StepContext) {
+    let (ticket, request) = (Ticket(2), Request::HasReceivedOffsets(producer_id));
+    let expected = Response::Transaction(transaction::Response::HasReceivedOffsets(false));
+    let outputs = replayed.step(context, [Input::Transaction { ticket, request }]);
+    let is_expected = |it: &Output| matches!(it, Output::Response(_, Ok(it)) if *it == expected);
+    assert!(
+        outputs.iter().any(is_expected),
+        "a new coordinator claims to have received offsets of producer {producer_id}"
+    );
 }

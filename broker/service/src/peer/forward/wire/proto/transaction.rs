@@ -50,6 +50,7 @@ oneof!(Request => TransactionRequest in transaction_request {
     List { after, max: limit } => List(List { after, limit }),
     FindOwner { producer_id, participant, confirms } => FindOwner(FindOwner { producer_id, participant, confirms }),
     EndOffsets(decision) => EndOffsets(decision),
+    HasReceivedOffsets(producer_id) => HasReceivedOffsets(producer_id),
 });
 
 message!(Position => BatchPosition { epoch => leader_epoch, offset => offset });
@@ -69,6 +70,7 @@ impl Proto<v1::TransactionResponse> for Response {
             Response::Done => (ResponseKind::Done(Empty {}), None),
             Response::Owned(is_owned, receipt) => (ResponseKind::Owned(is_owned), receipt),
             Response::Marked(receipt) => (ResponseKind::Marked(Empty {}), receipt),
+            Response::HasReceivedOffsets(it) => (ResponseKind::HasReceivedOffsets(it), None),
             Response::Transactions(list) => {
                 let transactions = list.into_proto();
                 (
@@ -94,6 +96,7 @@ impl Proto<v1::TransactionResponse> for Response {
             ResponseKind::Done(_) => Response::Done,
             ResponseKind::Owned(is_owned) => Response::Owned(is_owned, receipt),
             ResponseKind::Marked(_) => Response::Marked(receipt),
+            ResponseKind::HasReceivedOffsets(it) => Response::HasReceivedOffsets(it),
             ResponseKind::Transactions(list) => {
                 Response::Transactions(Proto::from_proto(list.transactions)?)
             }

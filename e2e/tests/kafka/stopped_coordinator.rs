@@ -1,0 +1,96 @@
+//! An exactly-once job of librdkafka continues after its group's coordinator has stopped.
+
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+use std::time::{Duration, Instant};
+
+use headwater_e2e::Broker;
+use headwater_wait::observe;
+use serde_json::{Value, json};
+
+use crate::client::{ClientProcess, KafkaClient};
+use crate::cluster::{Cluster, WAIT};
+use crate::fixture::{PARTITIONS, TOPIC};
+
+/// The step `transact` names its group after the source topic.
+const SOURCE: &str = "g";
+const OFFSETS_DELAY_MAX: Duration = Duration::from_secs(10);
+
+async fn run(job: &mut ClientProcess, command: &str) -> Duration {
+    let started = Instant::now();
+    job.send_line(command);
+    let done = json!({"done": command.split(' ').next()});
+    assert_eq!(job.take::<Value>(1).await, [done]);
+    started.elapsed()
+}
+
+/// Returns the duration of `send_offsets_to_transaction`.
+async fn transact(job: &mut ClientProcess, offset: i64) -> Duration {
+    run(job, "begin").await;
+    run(job, "send a b c d e f").await;
+    let delay = run(job, &format!("offset {offset}")).await;
+    run(job, "commit").await;
+    delay
+}
+
+/// Sends FindCoordinator, version 0, for the job's group.
+fn find_coordinator(broker: &Broker) -> i32 {
+    let mut stream = TcpStream::connect(broker.setting("listen.kafka")).unwrap();
+    let request = b"\0\0\0\x0d\0\x0a\0\0\0\0\0\x01\0\0\0\x01g";
+    stream.write_all(request).unwrap();
+    // The length, the correlation id, the error code and the node id.
+    let mut response = [0; 14];
+    stream.read_exact(&mut response).unwrap();
+    assert_eq!(response[8..10], [0, 0]);
+    i32::from_be_bytes(*response.last_chunk().unwrap())
+}
+
+async fn continues_after(stop: fn(&mut Broker)) {
+    let mut cluster = Cluster::start().await;
+    let admin = cluster.client.admin();
+    let created = admin.create_topic(SOURCE, 1, Default::default(), false);
+    created.await.unwrap();
+    let args = ["transact", TOPIC, SOURCE];
+    let mut job = KafkaClient::named("librdkafka").start(&cluster.bootstrap, &args);
+    transact(&mut job, 0).await;
+
+    // The job must refresh its metadata before it sends offsets, so the coordinator leads its output.
+    let coordinator = find_coordinator(&cluster.brokers[0]);
+    let [second, third] = [0, 1].map(|step| (coordinator + step) % 3 + 1);
+    for partition in 0..PARTITIONS {
+        cluster.brokers[0].run(&format!(
+            "cluster move {TOPIC} {partition} --to {coordinator},{second},{third} --yes --wait"
+        ));
+    }
+    WAIT.until("the coordinator leads", async || {
+        let partitions = admin.list_partitions(TOPIC).await.unwrap();
+        observe(partitions, |all| {
+            all.iter().all(|it| it.leader == coordinator)
+        })
+    })
+    .await;
+    transact(&mut job, 0).await;
+
+    stop(&mut cluster.brokers[coordinator as usize - 1]);
+    let delay = transact(&mut job, 1).await;
+    assert!(delay < OFFSETS_DELAY_MAX, "{delay:?}");
+    WAIT.until("the offset is committed", async || {
+        let offsets = admin.group_offsets(SOURCE).await;
+        observe(offsets.map_err(|error| error.to_string())?, |all| {
+            all[0].offset == 1
+        })
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs the clients that e2e/clients/kafka/install installs"]
+async fn librdkafka_continues_its_transactions_after_sigkill() {
+    continues_after(|broker| drop(broker.kill())).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs the clients that e2e/clients/kafka/install installs"]
+async fn librdkafka_continues_its_transactions_after_sigterm() {
+    continues_after(|broker| assert!(broker.stop().success())).await;
+}
