@@ -48,6 +48,24 @@ struct RetentionUnit {
 }
 
 impl RetainJob {
+    /// Like [`Tier::retain`], for a partition without a head.
+    pub fn retain_local(&self) -> Option<Offset> {
+        let units: Vec<_> = self.local_units(Offset::ZERO).collect();
+        let total_bytes = units.iter().map(|unit| unit.bytes).sum::<u64>() + self.active_bytes;
+        deletable_prefix(&units, total_bytes, self).0
+    }
+
+    fn local_units(&self, tier_end: Offset) -> impl Iterator<Item = RetentionUnit> {
+        self.sealed
+            .iter()
+            .filter(move |segment| segment.end_offset > tier_end)
+            .map(move |segment| RetentionUnit {
+                end: segment.end_offset,
+                bytes: bytes_above(tier_end, segment.base_offset, segment.size_bytes),
+                latest_append_ms: segment.latest_append_ms,
+            })
+    }
+
     /// Returns the size of the unsealed segments, or 0 if the tier already covers part of them, so
     /// that no bytes are counted twice. That happens when a restart makes an uploaded segment
     /// active again because no segment follows it, or before a new leader's high watermark has
@@ -89,15 +107,7 @@ impl Tier {
         let tier_end = job.head.map_or(Offset::ZERO, |head| head.end);
         // Data that is both on the local disk and in the tier is counted only as tiered.
         let counted_end = planted::substitute(Bug::RetainCountsTwice, tier_end, Offset::ZERO);
-        let local = job
-            .sealed
-            .iter()
-            .filter(|segment| segment.end_offset > counted_end)
-            .map(|segment| RetentionUnit {
-                end: segment.end_offset,
-                bytes: bytes_above(counted_end, segment.base_offset, segment.size_bytes),
-                latest_append_ms: segment.latest_append_ms,
-            });
+        let local = job.local_units(counted_end);
         let mut remaining: Vec<RetentionUnit> = tiered.into_iter().chain(local).collect();
         remaining.retain(|unit| unit.end > job.log_start);
         let total_bytes =
