@@ -63,7 +63,7 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::TombstoneRemovalIgnoresAbsent, Compaction, 1_000_011),
     (Bug::TombstoneRemovalFromStored, Compaction, 1_000_005),
     (Bug::TombstoneAgeIgnored, Compaction, 1_000_031),
-    (Bug::LastRecordRemoved, Compaction, 1_000_003),
+    (Bug::LastRecordRemoved, Compaction, 573_308_027_315),
     (Bug::FillerNotSplit, Compaction, 1_000_009),
     (Bug::SegmentNameReused, Compaction, 13),
     (Bug::ReplacedSegmentUnlinkedEarly, Compaction, 1_000_003),
