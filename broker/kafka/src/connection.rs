@@ -131,6 +131,7 @@ async fn serve_client(
         last_heartbeat: Default::default(),
         last_added: Default::default(),
         fetch_session: Default::default(),
+        filler_runs: Default::default(),
         records_fetched: Notify::new(),
         broker,
         settings,

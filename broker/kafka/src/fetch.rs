@@ -1,5 +1,7 @@
 //! `Fetch`: opens, continues and closes the connection's fetch session.
 
+mod batches;
+mod fillers;
 mod full;
 mod incremental;
 mod session;
@@ -7,6 +9,7 @@ mod session;
 use headwater_kafka::messages::{FetchRequest, FetchResponse};
 use headwater_kafka::{ErrorCode, Response};
 
+pub(super) use self::fillers::FillerRuns;
 pub(super) use self::full::{isolation, parse_epoch};
 pub(super) use self::incremental::FetchSession;
 use headwater_broker_service::runtime::limits::REQUEST_PARTITIONS_MAX;

@@ -22,15 +22,21 @@ use tokio::time::Instant;
 use super::super::leader_hints::LeaderHints;
 use super::super::redirect::take_redirects;
 use super::super::topic_ref::TopicRef;
-use super::super::{Caller, error, fillers};
+use super::super::{Caller, error};
+use super::fillers::{EMPTY_BATCH_ALONE_SINCE, ReadStart};
 
 const READ_COMMITTED: i8 = 1;
 pub(super) const TOPIC_IDS_SINCE: i16 = 13;
 const LEADER_HINTS_SINCE: i16 = 16;
 
+/// A fetch with a shorter wait may still read past fillers for this long.
+const SKIP_TIME_MIN: Duration = Duration::from_millis(500);
+
 /// The results of a request's partitions, in request order.
 struct Results {
     fetched: Vec<FetchedPartition>,
+    /// `None` for a partition that was not read.
+    starts: Vec<Option<ReadStart>>,
     /// The preferred read replicas, by index in `fetched`.
     followers: BTreeMap<usize, BrokerId>,
 }
@@ -38,16 +44,21 @@ struct Results {
 pub(super) async fn fetch(
     caller: &Caller,
     version: i16,
-    mut request: FetchRequest,
+    request: FetchRequest,
 ) -> (FetchResponse, ResponseMemory) {
     let wait = Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or_default());
     let start = Instant::now();
     let (results, memory) = loop {
         let remaining = wait.saturating_sub(start.elapsed());
         let (mut results, memory) = read(caller, version, &request, remaining).await;
-        if version >= fillers::FETCH_VERSION_MIN
-            || fillers::hide(&mut request, &mut results.fetched)
-        {
+        let mut runs = caller.filler_runs.lock();
+        let must_read_again = runs.translate(&results.starts, &mut results.fetched);
+        let is_late = start.elapsed() >= wait.max(SKIP_TIME_MIN);
+        if !must_read_again || is_late || !results.followers.is_empty() {
+            if version >= EMPTY_BATCH_ALONE_SINCE {
+                runs.add_empty_batches(&results.starts, &mut results.fetched);
+            }
+            runs.shrink(&results.starts);
             break (results, memory);
         }
     };
@@ -66,7 +77,9 @@ fn response(
     caller: &Caller,
     version: i16,
     request: FetchRequest,
-    Results { fetched, followers }: Results,
+    Results {
+        fetched, followers, ..
+    }: Results,
 ) -> FetchResponse {
     let (image, mut leaders) = (caller.broker.image(), LeaderHints::default());
     let mut fetched = fetched.into_iter().enumerate();
@@ -129,6 +142,7 @@ async fn read(
         }));
     }
     let redirects = take_redirects(caller, &image, &request.rack_id, &mut entries);
+    let mut starts = caller.filler_runs.lock().skip(&mut entries);
     let (mut readable, mut excluded) = (Vec::with_capacity(entries.len()), Vec::new());
     for (index, entry) in entries.into_iter().enumerate() {
         match entry {
@@ -157,8 +171,16 @@ async fn read(
     for redirect in redirects {
         followers.insert(redirect.index, redirect.follower);
         fetched.insert(redirect.index, redirect.fetched);
+        starts.insert(redirect.index, None);
     }
-    (Results { fetched, followers }, memory)
+    (
+        Results {
+            fetched,
+            starts,
+            followers,
+        },
+        memory,
+    )
 }
 
 /// As in Kafka, an unknown or denied partition does not end the wait for the others. Its consumer
@@ -262,7 +284,7 @@ fn partition_data(
         high_watermark,
         last_stable_offset: bounds.map_or(-1, |bounds| bounds.last_stable_offset.to_i64()),
         log_start_offset: bounds.map_or(-1, |bounds| bounds.log_start.to_i64()),
-        // Aborted batches are replaced with fillers.
+        // The response omits aborted batches.
         aborted_transactions: lists_aborted.then(Vec::new),
         preferred_read_replica: -1,
         records: Some(records),

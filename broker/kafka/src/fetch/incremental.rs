@@ -15,7 +15,8 @@ use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::{FetchRequest, FetchResponse};
 use tokio::time::{Instant, sleep_until};
 
-use super::super::{Caller, fillers};
+use super::super::Caller;
+use super::fillers::EMPTY_BATCH_ALONE_SINCE;
 use super::full::{self, TOPIC_IDS_SINCE};
 use super::session::{Offsets, Readiness, SessionPartitions};
 
@@ -38,8 +39,8 @@ impl FetchSession {
         version: i16,
         request: &FetchRequest,
     ) -> Option<FetchSession> {
-        // A client that gets no fillers may never reach the end of a partition.
-        if version < fillers::FETCH_VERSION_MIN
+        // An older client may never reach the end of a partition.
+        if version < EMPTY_BATCH_ALONE_SINCE
             || full::partition_count(request) < FETCH_SESSION_PARTITIONS_MIN
         {
             return None;

@@ -1,0 +1,48 @@
+//! Translates stored batches into those that Kafka sends (ADR 51).
+
+use bytes::{Bytes, BytesMut};
+use headwater_record::{Batch, BatchHeader, Offset, headers};
+
+pub(super) enum Translated {
+    Batches(Bytes),
+    /// Holds the last filler.
+    OnlyFillers(BatchHeader),
+}
+
+/// Drops fillers, and our own fields of markers. A filler that reaches `read_end` becomes an empty
+/// batch, so that the consumer's position does too. Copies only if there is a control batch.
+pub(super) fn translate(stored: Bytes, read_end: Offset) -> Translated {
+    if !headers(&stored).any(|it| it.is_control()) {
+        return Translated::Batches(stored);
+    }
+    let (mut sent, mut last_filler) = (BytesMut::with_capacity(stored.len()), None);
+    let mut rest = &stored[..];
+    for header in headers(&stored) {
+        let batch;
+        (batch, rest) = rest.split_at(header.size_bytes.min(rest.len()));
+        if header.is_filler() {
+            last_filler = Some(header);
+        } else if header.is_marker()
+            && let Some(marker) = kafka_marker(stored.slice_ref(batch), &header)
+        {
+            sent.extend_from_slice(marker.bytes());
+        } else {
+            sent.extend_from_slice(batch);
+        }
+    }
+    match last_filler {
+        Some(filler) if sent.is_empty() => return Translated::OnlyFillers(filler),
+        Some(filler) if filler.end_offset() >= read_end => {
+            sent.extend_from_slice(&filler.to_empty_kafka_batch());
+        }
+        _ => {}
+    }
+    Translated::Batches(sent.freeze())
+}
+
+/// Returns `None` for damaged bytes, which must not get a valid CRC.
+fn kafka_marker(stored: Bytes, header: &BatchHeader) -> Option<Batch> {
+    let marker = Batch::verify(stored, header.size_bytes).ok()?.marker()?;
+    let batch = marker.to_kafka_batch(header.max_timestamp_ms);
+    Some(batch.stamped(header.base_offset, header.leader_epoch))
+}

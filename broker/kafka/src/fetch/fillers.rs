@@ -1,0 +1,254 @@
+//! Reads past fillers on behalf of a consumer, because some advance only past records (ADR 51).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use headwater_broker_service::facade::{FetchEntry, FetchedPartition, Payload};
+use headwater_broker_service::runtime::error::BrokerError;
+use headwater_broker_service::storage::partition::read::{Bounds, Position};
+use headwater_kafka::ErrorCode;
+use headwater_log::PartitionKey;
+use headwater_record::{BatchHeader, Offset};
+
+use super::super::error;
+use super::batches::{Translated, translate};
+
+/// The first version of `Fetch` that gets an empty batch without records before it. kafka-go sends
+/// version 10, and loses its position on such a response.
+pub(super) const EMPTY_BATCH_ALONE_SINCE: i16 = 11;
+
+/// Bounds a connection's memory between fetches. A run that is forgotten is read again.
+const RUNS_MAX: usize = 128;
+
+/// A partition of a request, with the offset that the client has sent.
+#[derive(Clone, Copy)]
+pub(super) struct ReadStart {
+    key: PartitionKey,
+    fetch_offset: i64,
+}
+
+/// Only fillers lie between `fetch_offset` and the end of `last`.
+#[derive(Clone, Copy)]
+struct Run {
+    fetch_offset: i64,
+    last: BatchHeader,
+    bounds: Bounds,
+}
+
+impl Run {
+    /// An election may have put records in place of the fillers, and so does another isolation level.
+    fn is_outdated(&self, fetched: &FetchedPartition) -> bool {
+        let view = |bounds: Bounds| (bounds.leader_epoch, bounds.isolation);
+        match &fetched.result {
+            Ok(_) => fetched
+                .bounds
+                .is_some_and(|it| view(it) != view(self.bounds)),
+            Err(error) => error::code(error) == ErrorCode::OffsetOutOfRange,
+        }
+    }
+}
+
+/// The fillers that a connection's fetches have passed without finding a record. A repeated fetch
+/// resumes after them, so a run may be longer than one request has time to read.
+#[derive(Default)]
+pub(in super::super) struct FillerRuns(BTreeMap<PartitionKey, Run>);
+
+impl FillerRuns {
+    /// Moves the entries past their known fillers, and returns their original positions.
+    pub(super) fn skip(
+        &mut self,
+        entries: &mut [Result<FetchEntry, BrokerError>],
+    ) -> Vec<Option<ReadStart>> {
+        let skip = |entry: &mut Result<FetchEntry, BrokerError>| {
+            let entry = entry.as_mut().ok()?;
+            let Position::Offset(fetch_offset) = entry.position else {
+                return None;
+            };
+            let start = ReadStart {
+                key: entry.partition.key(),
+                fetch_offset,
+            };
+            entry.position = Position::Offset(self.resume(start));
+            Some(start)
+        };
+        entries.iter_mut().map(skip).collect()
+    }
+
+    fn resume(&mut self, start: ReadStart) -> i64 {
+        match self.0.get(&start.key) {
+            Some(run) if run.fetch_offset == start.fetch_offset => run.last.end_offset().to_i64(),
+            _ => {
+                self.0.remove(&start.key);
+                start.fetch_offset
+            }
+        }
+    }
+
+    /// Translates the results of a read. Returns whether there is nothing to send, and the next read
+    /// would start at other offsets.
+    pub(super) fn translate(
+        &mut self,
+        starts: &[Option<ReadStart>],
+        fetched: &mut [FetchedPartition],
+    ) -> bool {
+        let (mut has_moved, mut has_response) = (false, false);
+        for (start, fetched) in starts.iter().zip(fetched) {
+            if let Some(start) = start {
+                has_moved |= self.translate_partition(*start, fetched);
+                has_response |= !is_empty(fetched);
+            }
+        }
+        has_moved && !has_response
+    }
+
+    /// Returns whether the next read would start at another offset.
+    fn translate_partition(
+        &mut self,
+        ReadStart { key, fetch_offset }: ReadStart,
+        fetched: &mut FetchedPartition,
+    ) -> bool {
+        if let Some(run) = self.0.get(&key).filter(|it| it.is_outdated(fetched)) {
+            fetched.result = Ok(Payload::Batches(Bytes::new()));
+            fetched.bounds.get_or_insert(run.bounds);
+            self.0.remove(&key);
+            return true;
+        }
+        let (Ok(Payload::Batches(batches)), Some(bounds)) = (&mut fetched.result, fetched.bounds)
+        else {
+            return false;
+        };
+        match translate(std::mem::take(batches), bounds.read_end()) {
+            Translated::Batches(translated) => {
+                *batches = translated;
+                false
+            }
+            Translated::OnlyFillers(last) => {
+                self.0.insert(
+                    key,
+                    Run {
+                        fetch_offset,
+                        last,
+                        bounds,
+                    },
+                );
+                true
+            }
+        }
+    }
+
+    /// Gives each partition that had only fillers an empty batch at their last offset.
+    pub(super) fn add_empty_batches(
+        &self,
+        starts: &[Option<ReadStart>],
+        fetched: &mut [FetchedPartition],
+    ) {
+        for (start, fetched) in starts.iter().zip(fetched) {
+            let read_end: Option<Offset> = fetched.bounds.map(|it| it.read_end());
+            if let Some(run) = start.and_then(|it| self.0.get(&it.key))
+                && is_empty(fetched)
+                && Some(run.last.end_offset()) <= read_end
+            {
+                let batch = Bytes::copy_from_slice(&run.last.to_empty_kafka_batch());
+                fetched.result = Ok(Payload::Batches(batch));
+            }
+        }
+    }
+
+    /// Enforces the limit. Prefers the runs of this request that are not read to their end.
+    pub(super) fn shrink(&mut self, starts: &[Option<ReadStart>]) {
+        if self.0.len() > RUNS_MAX {
+            let requested: BTreeSet<_> = starts.iter().flatten().map(|it| it.key).collect();
+            let mut runs = Vec::from_iter(std::mem::take(&mut self.0));
+            runs.sort_by_key(|(key, run)| {
+                !requested.contains(key) || run.last.end_offset() >= run.bounds.read_end()
+            });
+            self.0.extend(runs.into_iter().take(RUNS_MAX));
+        }
+    }
+}
+
+fn is_empty(fetched: &FetchedPartition) -> bool {
+    matches!(&fetched.result, Ok(Payload::Batches(batches)) if batches.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::ops::Range;
+
+    use headwater_broker_service::storage::partition::read::Isolation;
+    use headwater_record::{Batch, BatchBuilder, Compression, LeaderEpoch, Record};
+
+    use super::*;
+
+    const BOUNDS: Bounds = Bounds {
+        log_start: Offset::ZERO,
+        high_watermark: Offset::new(100),
+        last_stable_offset: Offset::new(100),
+        isolation: Isolation::Committed,
+        leader_epoch: LeaderEpoch(1),
+    };
+
+    fn start(index: u32, fetch_offset: i64) -> ReadStart {
+        let key = PartitionKey {
+            topic: uuid::Uuid::nil(),
+            index,
+        };
+        ReadStart { key, fetch_offset }
+    }
+
+    fn read(batch: &Batch, bounds: Bounds) -> FetchedPartition {
+        FetchedPartition {
+            bounds: Some(bounds),
+            next_offset: batch.header().end_offset(),
+            result: Ok(Payload::Batches(batch.bytes().clone())),
+        }
+    }
+
+    fn filler(offsets: Range<u64>) -> FetchedPartition {
+        let offsets = Offset::new(offsets.start)..Offset::new(offsets.end);
+        read(&Batch::filler(offsets, LeaderEpoch(1), None), BOUNDS)
+    }
+
+    fn record(bounds: Bounds) -> FetchedPartition {
+        let mut builder = BatchBuilder::new(Compression::None);
+        builder.push(&Record::default()).unwrap();
+        read(&builder.build().unwrap(), bounds)
+    }
+
+    #[test]
+    fn a_run_delays_no_other_partition_and_resumes_only_for_the_same_offset() {
+        let (mut runs, starts) = (FillerRuns::default(), [start(0, 5), start(1, 0)].map(Some));
+        for end in [10, 20] {
+            assert!(!runs.translate(&starts, &mut [filler(end - 10..end), record(BOUNDS)]));
+            assert_eq!(runs.resume(start(0, 5)), end.cast_signed());
+        }
+        assert_eq!(runs.resume(start(0, 4)), 4);
+    }
+
+    #[test]
+    fn a_run_is_read_again_after_an_election_or_at_another_isolation_level() {
+        let (mut elected, mut uncommitted) = (BOUNDS, BOUNDS);
+        elected.leader_epoch = LeaderEpoch(2);
+        uncommitted.isolation = Isolation::Uncommitted;
+        for bounds in [elected, uncommitted] {
+            let (mut runs, starts) = (FillerRuns::default(), [Some(start(0, 5))]);
+            assert!(runs.translate(&starts, &mut [filler(0..10)]));
+            let mut fetched = [record(bounds)];
+            assert!(runs.translate(&starts, &mut fetched));
+            runs.add_empty_batches(&starts, &mut fetched);
+            assert!(is_empty(&fetched[0]));
+            assert_eq!(runs.resume(start(0, 5)), 5);
+        }
+    }
+
+    #[test]
+    fn idle_partitions_do_not_displace_an_unfinished_run() {
+        let starts: Vec<_> = (0..=500).map(|it| Some(start(it, 0))).collect();
+        let mut fetched: Vec<_> = (0..500).map(|_| filler(0..100)).collect();
+        fetched.push(filler(0..10));
+        let mut runs = FillerRuns::default();
+        runs.translate(&starts, &mut fetched);
+        runs.shrink(&starts);
+        assert_eq!((runs.0.len(), runs.resume(start(500, 0))), (RUNS_MAX, 10));
+    }
+}
