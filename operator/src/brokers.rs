@@ -14,6 +14,7 @@ use headwater_proto::internal::v1::broker_service_client::BrokerServiceClient;
 use headwater_proto::internal::v1::change_members_request::Change;
 use headwater_proto::internal::v1::member_service_client::MemberServiceClient;
 use headwater_proto::internal::v1::recovery_service_client::RecoveryServiceClient;
+use headwater_proto::internal::v1::resource_service_client::ResourceServiceClient;
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 use headwater_proto::v1::group_service_client::GroupServiceClient;
@@ -203,6 +204,15 @@ pub trait Brokers: Send + Sync + 'static {
     fn tier_url_in_use(&self, _endpoint: &BrokerEndpoint) -> ResponseFuture<Option<String>> {
         async { Ok(None) }.boxed()
     }
+    /// Returns whether the broker has the list of resources afterwards. The default implementation
+    /// wants none.
+    fn report_resources(
+        &self,
+        _endpoint: &BrokerEndpoint,
+        _request: internal::ReportResourcesRequest,
+    ) -> ResponseFuture<bool> {
+        async { Ok(true) }.boxed()
+    }
     /// Returns the login switch, and the resources that own passwords, rules or quotas.
     fn security(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<v1::GetSecurityResponse>;
     /// Makes `changes` all that `owner` owns. Returns whether anything changed.
@@ -381,6 +391,17 @@ fn require_topic(topic: Option<v1::Topic>) -> Result<v1::Topic, Status> {
 }
 
 impl Brokers for GrpcBrokers {
+    fn report_resources(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: internal::ReportResourcesRequest,
+    ) -> ResponseFuture<bool> {
+        self.call(endpoint, async move |connection| {
+            let mut client = ResourceServiceClient::new(connection);
+            Ok(client.report_resources(request).await?.into_inner().current)
+        })
+    }
+
     fn describe_broker(
         &self,
         endpoint: &BrokerEndpoint,

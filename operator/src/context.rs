@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
-use headwater_crds::{Cluster, Readiness, Reason, Topic, User};
+use headwater_crds::{Cluster, ConsumerGroup, Readiness, Reason, Topic, User};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::Api;
 use kube::runtime::events::{Recorder, Reporter};
@@ -130,6 +130,8 @@ pub struct Context {
     pub topics: OnceLock<Store<Topic>>,
     /// The User cache. Set after its initial list.
     pub users: OnceLock<Store<User>>,
+    /// The ConsumerGroup cache. Empty until its initial list.
+    pub groups: OnceLock<Store<ConsumerGroup>>,
     /// Notified when a resource may have lost the right to its password or rules.
     pub access_changed: Notify,
 }
@@ -159,6 +161,7 @@ impl Context {
             metrics,
             topics: OnceLock::new(),
             users: OnceLock::new(),
+            groups: OnceLock::new(),
             access_changed: Notify::new(),
         })
     }

@@ -19,6 +19,7 @@ mod finalizers;
 mod group;
 pub mod http;
 pub mod lease;
+mod managed;
 pub mod metrics;
 pub mod program;
 mod secrets;
@@ -183,6 +184,7 @@ async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) 
     let background_tasks = async {
         tokio::select! {
             _ = join3(trigger_loop, remove_finalizers, access::revoke_forever(&context)) => {}
+            () = managed::report_forever(&context) => {}
             () = cluster::report_forbidden_namespaces(&context) => {}
             () = wait_for_stop(stopped) => {}
         }

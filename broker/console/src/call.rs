@@ -1,6 +1,5 @@
 //! A request that has passed the guards, and the links between pages.
 
-use std::str::FromStr;
 use std::sync::Arc;
 
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -11,6 +10,7 @@ use headwater_broker_service::runtime::net::CloseHandle;
 use url::form_urlencoded;
 
 use super::Console;
+use crate::format::parse_integer;
 
 pub(super) type Reply = Result<Response, BrokerError>;
 
@@ -44,17 +44,19 @@ impl Call {
             .map_or("", |(_, value)| value)
     }
 
-    pub(super) fn number<T: FromStr>(&self, name: &str) -> Result<Option<T>, BrokerError> {
+    pub(super) fn number<T: TryFrom<i64>>(&self, name: &str) -> Result<Option<T>, BrokerError> {
         let text = self.get(name).trim();
         let parse = || {
-            text.parse().map_err(|_| {
-                BrokerError::invalid(name, format!("{text:?} is not a whole number in range"))
-            })
+            parse_integer(text)
+                .and_then(|it| it.try_into().ok())
+                .ok_or_else(|| {
+                    BrokerError::invalid(name, format!("{text:?} is not a whole number in range"))
+                })
         };
         (!text.is_empty()).then(parse).transpose()
     }
 
-    pub(super) fn required_number<T: FromStr>(&self, name: &str) -> Result<T, BrokerError> {
+    pub(super) fn required_number<T: TryFrom<i64>>(&self, name: &str) -> Result<T, BrokerError> {
         self.number(name)?
             .ok_or_else(|| BrokerError::invalid(name, "enter a number"))
     }

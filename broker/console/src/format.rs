@@ -2,13 +2,33 @@
 
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_core::ids::BrokerId;
-use headwater_settings::parse_time_ms;
 pub(super) use headwater_settings::shell_word as quote;
+use headwater_settings::{parse_number, parse_time_ms};
 use prost_types::Timestamp;
 
 /// Formats a count with thousands separators. A negative one is shown as 0.
 pub(super) fn count(value: impl TryInto<u64>) -> String {
     headwater_settings::format_count(value.try_into().unwrap_or(0))
+}
+
+/// Parses a whole number with an optional sign, also as [`count`] writes it.
+pub(super) fn parse_integer(text: &str) -> Option<i64> {
+    let digits = text.strip_prefix(['-', '+']).unwrap_or(text);
+    let magnitude = i64::try_from(parse_number(digits).ok()?).ok()?;
+    Some(if text.starts_with('-') {
+        -magnitude
+    } else {
+        magnitude
+    })
+}
+
+/// Formats an amount per second. A small one is not rounded to 0.
+pub(super) fn rate(value: f64) -> String {
+    if value > 0.0 && value < 10.0 {
+        format!("{:.1}", value.max(0.1))
+    } else {
+        count(value.round() as u64)
+    }
 }
 
 pub(super) fn counted(value: impl TryInto<u64>, noun: &str) -> String {
@@ -50,10 +70,11 @@ pub(super) fn time(ms: i64) -> String {
     )
 }
 
-/// Parses a time as [`time`] or RFC 3339 writes it, or one such as `-1h`.
+/// Parses a time as [`time`], [`time_argument`] or RFC 3339 writes it, or one such as `-1h`.
 pub(super) fn parse_time(field: &str, text: &str, now_ms: i64) -> Result<i64, BrokerError> {
-    let text = text.trim().replace(' ', "T");
+    let text = text.trim().trim_start_matches('@').trim_end_matches(" UTC");
     let ago = text.strip_prefix('-').and_then(|it| parse_time_ms(it).ok());
+    let text = text.replace(' ', "T");
     let mut absolute = ["", "Z", ":00Z"]
         .into_iter()
         .filter_map(|it| format!("{text}{it}").parse::<Timestamp>().ok());
@@ -98,6 +119,8 @@ mod tests {
             ("2013-01-01 12:00", noon),
             ("2013-01-01T07:00:00-05:00", noon),
             ("-1h", 0),
+            ("-3,600 s", 0),
+            (&*time_argument(noon), noon),
         ] {
             assert_eq!(parse_time("at", text, 3_600_000).unwrap(), ms, "{text}");
         }

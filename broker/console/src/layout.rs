@@ -21,6 +21,11 @@ pub(super) struct Page<'a> {
 }
 
 impl Page<'_> {
+    /// Shows a form again, which has not been applied.
+    pub(super) fn reject(self, call: &Call) -> Reply {
+        Ok((StatusCode::UNPROCESSABLE_ENTITY, self.render(call)?).into_response())
+    }
+
     pub(super) fn render(self, call: &Call) -> Reply {
         let content = html! {
             @if self.section != "/" && !call.broker().in_quorum() {
@@ -34,7 +39,7 @@ impl Page<'_> {
             }
         };
         Ok(document(
-            self.title,
+            &format!("{} · {}", self.title, cluster_name(call)),
             navigation(call, self.section),
             content,
         ))
@@ -67,6 +72,13 @@ pub(super) fn document(title: &str, navigation: Markup, content: Markup) -> Resp
     Html(page.into_string()).into_response()
 }
 
+fn cluster_name(call: &Call) -> String {
+    let configured = call.console.settings.cluster_name.clone();
+    configured
+        .or_else(|| call.broker().managed_resources().cluster.clone())
+        .unwrap_or_else(|| format!("cluster {:.8}", call.broker().cluster_id().to_string()))
+}
+
 fn navigation(call: &Call, section: &str) -> Markup {
     let sees_cluster = call.may(Action::Describe, Resource::Cluster);
     let entries = [
@@ -77,6 +89,7 @@ fn navigation(call: &Call, section: &str) -> Markup {
         ("/users", "Users", true),
     ];
     html! {
+        span #cluster title={ "Cluster id " (call.broker().cluster_id()) } { (exact(cluster_name(call))) }
         nav aria-label="Sections" {
             @for (path, name, _) in entries.into_iter().filter(|it| it.2) {
                 a href=(path) aria-current=[(path == section).then_some("page")] { (name) }
@@ -156,10 +169,15 @@ pub(super) fn figure(name: &str, value: String) -> Markup {
 
 /// A table that scrolls sideways on a narrow screen. A heading that starts with `>` has numbers below it.
 pub(super) fn table(label: &str, headings: &[&str], rows: Markup) -> Markup {
+    let headings = html! { @for heading in headings {
+        th scope="col" .number[heading.starts_with('>')] { (heading.trim_start_matches('>')) }
+    } };
+    table_frame(label, headings, rows)
+}
+
+pub(super) fn table_frame(label: &str, headings: Markup, rows: Markup) -> Markup {
     html! { div .table tabindex="0" role="region" aria-label=(label) { table {
-        thead { tr { @for heading in headings {
-            th scope="col" .number[heading.starts_with('>')] { (heading.trim_start_matches('>')) }
-        } } }
+        thead { tr { (headings) } }
         tbody { (rows) }
     } } }
 }
@@ -185,11 +203,15 @@ pub(super) fn select<'a>(
 }
 
 /// The heading of a list, with a field that filters it by name.
-pub(super) fn list_heading(call: &Call, title: &str, detail: &str) -> Markup {
+pub(super) fn list_heading(call: &Call, title: &str, detail: &str, action: Markup) -> Markup {
     html! { div .heading {
         h1 { (title) " " small { (detail) } }
-        form action=(call.path) role="search" {
-            input type="search" name="filter" value=(call.get("filter")) placeholder="Filter by name" aria-label="Filter by name" data-search;
+        div .buttons {
+            form action=(call.path) role="search" {
+                input type="search" name="filter" value=(call.get("filter")) placeholder="Filter by name" aria-label="Filter by name" data-search;
+                @if !call.get("sort").is_empty() { input type="hidden" name="sort" value=(call.get("sort")); }
+            }
+            (action)
         }
     } }
 }

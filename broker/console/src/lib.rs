@@ -6,11 +6,13 @@ mod call;
 mod chart;
 mod format;
 mod guard;
+mod lag;
 mod layout;
 mod pages;
 mod records;
 mod routes;
 mod session;
+mod sort;
 mod text;
 
 use std::convert::Infallible;

@@ -1,6 +1,9 @@
 //! The pages about the cluster. Those about records are in `records`.
 
 pub(super) mod brokers;
+pub(super) mod create;
+pub(super) mod delete_group;
+pub(super) mod edit;
 pub(super) mod group;
 pub(super) mod groups;
 pub(super) mod login;
@@ -8,5 +11,6 @@ pub(super) mod overview;
 pub(super) mod plan;
 pub(super) mod reset;
 pub(super) mod topic;
+mod topic_form;
 pub(super) mod topics;
 pub(super) mod users;

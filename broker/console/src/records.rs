@@ -1,6 +1,8 @@
 //! The pages that read and write records. Reading joins no group and commits nothing.
 
+mod decimal;
 pub(super) mod download;
+mod field;
 mod filter;
 pub(super) mod list;
 mod pace;

@@ -18,7 +18,10 @@ use hyper::body::Incoming;
 use url::form_urlencoded;
 
 use super::call::{Call, Reply, link, redirect};
-use super::pages::{brokers, group, groups, login, overview, plan, reset, topic, topics, users};
+use super::pages::{
+    brokers, create, delete_group, edit, group, groups, login, overview, plan, reset, topic,
+    topics, users,
+};
 use super::records::{download, list, produce, record, tail};
 use super::{Console, layout};
 
@@ -26,7 +29,8 @@ const FORM_BYTES_MAX: usize = 1 << 20;
 const LOGIN_FORM_BYTES_MAX: usize = 8 << 10;
 const FORM_TIMEOUT: Duration = Duration::from_secs(10);
 /// These read records or plan moves, so a link on another site must not start them.
-const COSTLY_PATHS: [&str; 7] = [
+const COSTLY_PATHS: [&str; 8] = [
+    "/edit",
     "/records",
     "/record",
     "/download",
@@ -169,6 +173,9 @@ async fn get(call: &Call) -> Reply {
         "/topics" => topics::show(call).await,
         "/topic" => topic::show(call).await,
         "/settings" => topic::show_settings(call),
+        "/create" => create::show(call),
+        "/edit" => edit::show(call).await,
+        "/delete-group" => delete_group::show(call).await,
         "/records" => list::show(call).await,
         "/record" => record::show(call).await,
         "/download" => download::stream(call).await,
@@ -191,6 +198,9 @@ async fn post(call: &Call) -> Reply {
     match call.path.as_str() {
         "/produce" => produce::send(call).await,
         "/resend" => produce::send_again(call).await,
+        "/create" => create::apply(call).await,
+        "/edit" => edit::apply(call).await,
+        "/delete-group" => delete_group::apply(call).await,
         "/reset" => reset::apply(call).await,
         "/plan" => plan::start(call).await,
         "/login" => login::log_in(call).await,

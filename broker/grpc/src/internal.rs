@@ -26,6 +26,7 @@ use headwater_broker_service::runtime::lifecycle::{
 use headwater_broker_service::runtime::limits::{
     ADMISSION_TIMEOUT, HTTP2_CONNECTION_WINDOW_BYTES, INTERNAL_REQUEST_BYTES_MAX,
     INTERNAL_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, QUORUM_REQUEST_BYTES_MAX,
+    REPORT_BYTES_MAX,
 };
 use headwater_broker_service::runtime::net::{
     Admission, ConnectionLimit, Incoming, OpenConnections,
@@ -44,6 +45,7 @@ use headwater_proto::internal::v1::member_service_server::MemberServiceServer;
 use headwater_proto::internal::v1::peer_service_server::PeerServiceServer;
 use headwater_proto::internal::v1::quorum_service_server::QuorumServiceServer;
 use headwater_proto::internal::v1::replica_service_server::ReplicaServiceServer;
+use headwater_proto::internal::v1::resource_service_server::ResourceServiceServer;
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
 use headwater_proto::v1::group_service_server::GroupServiceServer;
@@ -251,6 +253,9 @@ fn serving_routes(serving: ServingHandles, stopped_serving: watch::Receiver<bool
         .add_service(SecurityServiceServer::new(service.clone()))
         .add_service(FindingServiceServer::new(findings))
         .add_service(ReplicaServiceServer::new(replicas))
+        .add_service(
+            ResourceServiceServer::new(service.clone()).max_decoding_message_size(REPORT_BYTES_MAX),
+        )
         .add_service(MemberServiceServer::new(service.clone()))
         .add_service(ZeroCopyService(forwarded))
         .add_service(ZeroCopyService(leaders))

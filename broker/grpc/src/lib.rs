@@ -22,6 +22,7 @@ mod operate;
 mod poll;
 mod producer;
 mod request_memory;
+mod resources;
 mod security;
 pub mod server;
 mod stream;

@@ -7,6 +7,7 @@
 
 mod access;
 mod admin;
+mod append_times;
 pub mod authorization_header;
 mod calls;
 mod cleanup;
@@ -18,6 +19,7 @@ mod fetch;
 mod forwarded;
 mod full_disk;
 mod group;
+mod group_lists;
 mod health;
 mod issuers;
 mod last_records;
@@ -31,10 +33,12 @@ mod quota;
 mod reassign;
 mod replicas;
 mod reports;
+mod resources;
 mod route;
 mod security;
 mod storage_quota;
 mod tier;
+mod topic_rates;
 mod traffic;
 mod transaction;
 mod validate;
@@ -50,6 +54,7 @@ pub use group::{
     ClassicJoin, GroupView, Lag, OffsetReset, PartitionView, PollRequest, Polled, RemoteRead,
     ResetTo, StartPositions,
 };
+pub use group_lists::{GroupListing, SampledLags};
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::Image;
 use headwater_core::names::TopicName;
@@ -60,9 +65,11 @@ pub use login::Credential;
 pub use nearest::nearest_follower;
 pub use produce::{CompleteRequest, ProduceRequest, ProduceResult, RecordsRequest, StoredRecords};
 pub use reports::{QuorumView, Reports};
+pub use resources::ManagedResources;
 pub use route::key_of;
 pub use tier::PartitionTier;
 use tokio::sync::{Mutex, Semaphore, watch};
+pub use topic_rates::TopicRates;
 pub use traffic::{SAMPLE_INTERVAL_MS, SAMPLES_MAX};
 pub use transaction::TransactionOffsets;
 pub use verify::{VerifyEvent, VerifySummary};
@@ -178,6 +185,8 @@ struct SharedState {
     usage: UsageTable,
     anonymous_clients: AnonymousClients,
     traffic: traffic::TrafficHistory,
+    topic_growth: topic_rates::TopicGrowth,
+    resources: parking_lot::Mutex<Arc<ManagedResources>>,
     console_links: console_links::ConsoleLinks,
     next_stream_id: AtomicU64,
     next_partition: AtomicU64,

@@ -52,6 +52,7 @@ struct Outcome {
 /// Runs the controller until stopped.
 pub(crate) async fn run(context: Arc<Context>, stopped: watch::Receiver<bool>) {
     let (store, writer) = reflector::store();
+    context.groups.get_or_init(|| store.clone());
     let all: Api<ConsumerGroup> = Api::all(context.client.clone());
     let changes = watcher(all, watcher::Config::default())
         .reflect(writer)

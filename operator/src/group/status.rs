@@ -5,7 +5,7 @@ use headwater_crds::{
     set_conditions,
 };
 use headwater_proto::v1;
-use headwater_settings::{Form, format_time};
+use headwater_settings::{Form, LagTotal, format_time};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 
 use super::Outcome;
@@ -15,27 +15,16 @@ const MEMBERS_SHOWN_MAX: usize = 32;
 /// Clients choose their ids freely.
 const CLIENT_ID_CHARS_MAX: usize = 128;
 
-/// The lag of the partitions that have a committed offset.
 struct Lag {
-    records: i64,
-    ms: i64,
-    /// Whether the lag of some partition is unknown, so that `records` is a lower bound.
-    lacks_records: bool,
-    /// The same for `ms`.
-    lacks_age: bool,
+    records: LagTotal,
+    ms: LagTotal,
 }
 
 impl Lag {
     fn of(partitions: &[v1::GroupPartition]) -> Option<Lag> {
-        let committed = || partitions.iter().filter(|it| it.committed.is_some());
-        committed().next()?;
-        Some(Lag {
-            records: committed()
-                .filter_map(|it| it.lag)
-                .fold(0, i64::saturating_add),
-            ms: committed().filter_map(|it| it.lag_ms).max().unwrap_or(0),
-            lacks_records: committed().any(|it| it.lag.is_none()),
-            lacks_age: committed().any(|it| it.lag_ms.is_none()),
+        (!partitions.is_empty()).then(|| Lag {
+            records: LagTotal::sum(partitions.iter().map(|it| it.lag.map(i64::unsigned_abs))),
+            ms: LagTotal::max(partitions.iter().map(|it| it.lag_ms.map(i64::unsigned_abs))),
         })
     }
 }
@@ -95,8 +84,13 @@ pub(super) fn status(
         state: observed.map(|it| state(it).to_owned()),
         member_count: observed.map(|it| it.members.len() as i32),
         members: members.take(MEMBERS_SHOWN_MAX).map(member).collect(),
-        lag_records: lag.as_ref().map(|it| it.records),
-        lag_seconds: lag.as_ref().map(|it| it.ms / 1_000),
+        lag_records: lag
+            .as_ref()
+            .and_then(|it| it.records.value()?.try_into().ok()),
+        lag_seconds: lag.as_ref().and_then(|it| {
+            let known = it.ms.known / 1_000;
+            LagTotal { known, ..it.ms }.value()?.try_into().ok()
+        }),
         reset: outcome.reset.clone().or_else(|| old.reset.clone()),
     }
 }
@@ -113,15 +107,15 @@ fn objective(
         return Some(unknown("no committed offset is known"));
     };
     Some(match (records_max, lag_ms_max(group).ok().flatten()) {
-        (Some(max), _) if lag.records > max => {
+        (Some(max), _) if lag.records.known > max.unsigned_abs() => {
             missed(format!("more than {max} records are unread"))
         }
-        (_, Some(max)) if lag.ms > max => missed(format!(
+        (_, Some(max)) if lag.ms.known > max.unsigned_abs() => missed(format!(
             "the oldest unread record is older than {}",
             format_time(max.unsigned_abs())
         )),
-        (_, ms_max) if lag.lacks_records || ms_max.is_some() && lag.lacks_age => {
-            unknown("the lag of some partitions cannot be read")
+        (_, ms_max) if !lag.records.is_complete() || ms_max.is_some() && !lag.ms.is_complete() => {
+            unknown("some partitions have records but no committed offset, or cannot be read")
         }
         _ => (
             "True",

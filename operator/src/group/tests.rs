@@ -176,3 +176,23 @@ fn a_reset_after_its_deadline_stalls() {
     assert!(matches!(expired, Readiness::Stalled { .. }), "{expired:?}");
     assert_eq!(expired.reason(), Reason::ResetExpired);
 }
+
+#[test]
+fn records_without_a_committed_offset_are_an_unknown_lag() {
+    let group = group("shop", json!({"lagObjective": {"records": 10}}));
+    let mut observed = observed(&[Some((0, 0)), None]);
+    observed.partitions[1].committed = None;
+    assert_eq!(objective_status(&group, observed.clone()), "Unknown");
+    let outcome = Outcome {
+        readiness: invalid(String::new()),
+        group: Some((String::new(), observed)),
+        reset: None,
+    };
+    let status = status::status(
+        &Default::default(),
+        &group,
+        &outcome,
+        &Time(Timestamp::now()),
+    );
+    assert_eq!((status.lag_records, status.lag_seconds), (None, None));
+}

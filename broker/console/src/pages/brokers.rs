@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use headwater_broker_service::runtime::auth::{Action, Resource};
+use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::LIST_REPORT_TIMEOUT;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{AdminState, Broker};
@@ -12,7 +13,20 @@ use maud::{Markup, html};
 use crate::call::{Call, PAGE_ROWS, Reply, link, topic_link};
 use crate::format::{broker_ids, count, counted, size};
 use crate::layout::{Page, badge, empty, qualified, table};
+use crate::sort::{Column, Sort};
 use crate::text::exact;
+
+const COLUMNS: [Column; 9] = [
+    ("Broker", "id"),
+    ("State", "state"),
+    ("Quorum", ""),
+    ("Rack", ""),
+    ("Version", ""),
+    (">Leaders", "leaders"),
+    (">Replicas", "replicas"),
+    ("Disk", "disk"),
+    (">Actions", ""),
+];
 
 pub(crate) async fn show(call: &Call) -> Reply {
     let request = GetOverviewRequest { samples_max: 0 };
@@ -27,7 +41,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
             @if may_operate { a .button href="/plan?operation=rebalance" { "Rebalance…" } }
         }
         @if call.get("done") == "started" { p .notice .good role="status" { "The plan was started." } }
-        (list(call, &overview.brokers, may_operate))
+        (list(call, &overview.brokers, may_operate)?)
         h2 { "Moves in progress" }
         (moves(call).await)
     };
@@ -41,7 +55,11 @@ pub(crate) async fn show(call: &Call) -> Reply {
     .render(call)
 }
 
-pub(super) fn list(call: &Call, activity: &[BrokerActivity], has_actions: bool) -> Markup {
+pub(super) fn list(
+    call: &Call,
+    activity: &[BrokerActivity],
+    has_actions: bool,
+) -> Result<Markup, BrokerError> {
     let (image, quorum) = (call.broker().image(), call.broker().quorum_status());
     let mut leader_counts = BTreeMap::<BrokerId, usize>::new();
     for leader in image
@@ -51,8 +69,18 @@ pub(super) fn list(call: &Call, activity: &[BrokerActivity], has_actions: bool) 
     {
         *leader_counts.entry(leader).or_default() += 1;
     }
-    let rows = html! { @for broker in image.brokers() {
-        @let activity = activity.iter().find(|it| it.broker_id as u32 == broker.id.0);
+    let activity_of = |id: BrokerId| activity.iter().find(|it| it.broker_id as u32 == id.0);
+    let sort = Sort::parse(call, &COLUMNS[..COLUMNS.len() - usize::from(!has_actions)])?;
+    let mut brokers: Vec<_> = image.brokers().collect();
+    sort.apply(&mut brokers, |broker| match sort.column {
+        "state" => Some(broker.fenced.into()),
+        "leaders" => Some(leader_counts.get(&broker.id).copied().unwrap_or(0) as f64),
+        "replicas" => Some(broker.replica_count as f64),
+        _ => activity_of(broker.id)
+            .map(|it| 1.0 - it.disk_free_bytes as f64 / it.disk_total_bytes.max(1) as f64),
+    });
+    let rows = html! { @for broker in brokers {
+        @let activity = activity_of(broker.id);
         tr {
             th scope="row" { (broker.id) " " span .muted { (exact(&broker.node_name)) } }
             td { (state(broker)) }
@@ -68,22 +96,7 @@ pub(super) fn list(call: &Call, activity: &[BrokerActivity], has_actions: bool) 
             @if has_actions { td .actions { (actions(broker)) } }
         }
     } };
-    let headings = [
-        "Broker",
-        "State",
-        "Quorum",
-        "Rack",
-        "Version",
-        ">Leaders",
-        ">Replicas",
-        "Disk",
-        ">Actions",
-    ];
-    table(
-        "Brokers",
-        &headings[..headings.len() - usize::from(!has_actions)],
-        rows,
-    )
+    Ok(sort.table("Brokers", rows))
 }
 
 fn state(broker: &Broker) -> Markup {

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use headwater_broker_service::facade::{GroupView, PartitionView};
+use headwater_broker_service::peer::replica_service::LagSelection;
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_core::names::GroupKey;
@@ -10,7 +11,8 @@ use maud::{Markup, html};
 
 use super::groups::state;
 use crate::call::{Call, PAGE_ROWS, Reply, group_link, link, record_link, redirect, topic_link};
-use crate::format::{age, count, quote};
+use crate::format::{age, count, counted, quote};
+use crate::lag::Lag;
 use crate::layout::{Page, empty, figure, qualified, table};
 use crate::text::exact;
 
@@ -24,15 +26,6 @@ pub(super) fn key(call: &Call) -> Result<GroupKey, BrokerError> {
 fn lag(partition: &PartitionView) -> Option<(u64, Option<u64>)> {
     let lag = partition.lag.as_ref().ok()?;
     Some((lag.records?, lag.age_ms))
-}
-
-pub(super) fn total_lag(view: &GroupView) -> Option<(u64, u64)> {
-    let lags = view
-        .partitions
-        .iter()
-        .filter_map(lag)
-        .map(|(records, age_ms)| (records, age_ms.unwrap_or(0)));
-    lags.reduce(|a, b| (a.0 + b.0, a.1.max(b.1)))
 }
 
 fn unread_link(partition: &PartitionView) -> Option<String> {
@@ -63,22 +56,40 @@ pub(crate) async fn go_to_blocking_record(call: &Call) -> Reply {
 
 pub(crate) async fn show(call: &Call) -> Reply {
     let key = key(call)?;
-    let view = view(call, &key).await?;
-    let (name, lag) = (key.as_str(), total_lag(&view));
+    let name = key.as_str();
+    let selection = LagSelection {
+        groups: [name.to_owned()].into(),
+        ..LagSelection::default()
+    };
+    let (view, sampled) = tokio::join!(
+        view(call, &key),
+        call.broker().sampled_lags(&call.principal, selection)
+    );
+    let view = view?;
+    let lag = Lag {
+        growth: Lag::sampled(&sampled.lags).growth,
+        ..Lag::current(&view)
+    };
+    let resources = call.broker().managed_resources();
+    let resource = resources.groups.get(name);
     let body = html! {
         div .heading {
             h1 { (qualified(name)) " " (state(&view.group.summary)) }
             div .buttons {
                 @if let Some(link) = view.partitions.first().and_then(unread_link) { a .button .primary href=(link) { "Oldest unread record" } }
                 @if call.may_change(Action::Read, Resource::Group(&key)) { a .button href=(link("/reset", &[("group", name)])) { "Reset offsets…" } }
+                @if resource.is_none() && call.may_change(Action::Delete, Resource::Group(&key)) { a .button href=(link("/delete-group", &[("group", name)])) { "Delete…" } }
             }
         }
         @if call.get("done") == "reset" { p .notice .good role="status" { "The offsets were reset." } }
+        @if let Some(resource) = resource { p .muted { "The ConsumerGroup resource " code { (resource) } " manages this group." } }
+        (uncommitted(&view))
         dl .figures {
             (figure("Members", count(view.group.members.len())))
             (figure("Partitions", count(view.partitions.len())))
-            (figure("Lag in records", lag.map_or("none".to_owned(), |it| count(it.0))))
-            (figure("Lag in time", lag.map_or("none".to_owned(), |it| age(it.1))))
+            (figure("Lag in records", lag.records.format(count)))
+            (figure("Lag in time", lag.age_ms.format(age)))
+            div { dt { "Trend" } dd { (lag.trend()) } }
         }
         h2 { "Partitions " small { "the longest wait first" } }
         (partitions(&view))
@@ -95,6 +106,18 @@ pub(crate) async fn show(call: &Call) -> Reply {
     .render(call)
 }
 
+/// Explains the unknown lag of partitions without a committed offset, and gives its upper bound.
+fn uncommitted(view: &GroupView) -> Markup {
+    let lags = view.partitions.iter().filter_map(|it| it.lag.as_ref().ok());
+    let sizes: Vec<u64> = lags
+        .filter(|it| it.records.is_none())
+        .map(|it| it.bounds.high_watermark.since(it.bounds.log_start))
+        .collect();
+    html! { @if !sizes.is_empty() { p .notice .warning {
+        "The group has committed no offset in " (counted(sizes.len(), "partition")) ". Up to " (counted(sizes.iter().sum::<u64>(), "record")) " may be unread there."
+    } } }
+}
+
 fn partitions(view: &GroupView) -> Markup {
     if view.partitions.is_empty() {
         return empty("The group has no offsets.");
@@ -107,8 +130,8 @@ fn partitions(view: &GroupView) -> Markup {
             Err(error) => td .prose colspan="3" { (exact(error.message())) },
             Ok(lag) => {
                 td .number { (count(lag.bounds.high_watermark.get())) }
-                td .number { @if let Some(records) = lag.records { a href=[unread_link(it)] { (count(records)) } } }
-                td .number { @if let Some(ms) = lag.age_ms { (age(ms)) } }
+                td .number { @if let Some(records) = lag.records { a href=[unread_link(it)] { (count(records)) } } @else { "unknown" } }
+                td .number { @if let Some(ms) = lag.age_ms { (age(ms)) } @else { "unknown" } }
             }
         }
         td { @if let Some(owner) = view.group.members.iter().find(|member| Some(&member.id) == it.member.as_ref()) { (exact(&owner.client.id)) } }

@@ -1,25 +1,36 @@
 //! The list of consumer groups.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::join_all;
 use headwater_broker_service::peer::replica_service::LagSelection;
-use headwater_broker_service::runtime::error::BrokerError;
-use headwater_broker_service::runtime::limits::{LIST_PAGE_SIZE_MAX, LIST_REPORT_TIMEOUT};
+use headwater_broker_service::runtime::auth::{Action, Resource};
+use headwater_broker_service::runtime::limits::LIST_REPORT_TIMEOUT;
 use headwater_core::group::{GroupState, GroupSummary};
+use headwater_core::ids::PartitionIdx;
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::names::GroupKey;
 use maud::{Markup, html};
-use tokio::time::{Instant, timeout};
+use tokio::time::timeout;
 
-use super::group::total_lag;
 use super::topics::filtered;
 use crate::call::{Call, PAGE_ROWS, Reply, group_link, link};
-use crate::format::{age, count};
-use crate::layout::{Page, badge, empty, list_heading, pager, qualified, table};
+use crate::format::{broker_ids, count};
+use crate::lag::Lag;
+use crate::layout::{Page, badge, empty, list_heading, qualified};
+use crate::sort::{Column, Sort};
 
-/// A filter that has not filled its page by then offers the next one.
-const FILTER_TIMEOUT: Duration = Duration::from_secs(5);
+const COLUMNS: [Column; 7] = [
+    ("Group", "name"),
+    ("State", "state"),
+    (">Members", "members"),
+    (">Lag in records", "lag"),
+    (">Lag in time", "age"),
+    ("Trend", "trend"),
+    (">Actions", ""),
+];
+/// Maximum number of groups per coordinator that a page holds in order to sort them.
+const SORTED_MAX: usize = 2_000;
 /// Maximum number of groups without a sample whose lag is looked up.
 const LOOKUPS_MAX: usize = 8;
 
@@ -34,29 +45,54 @@ pub(super) fn state(group: &GroupSummary) -> Markup {
 }
 
 pub(crate) async fn show(call: &Call) -> Reply {
-    let filter = call.get("filter").trim();
-    let (groups, last) = find(call, filter).await?;
-    let lags = lags(call, &groups).await;
-    let rows = html! { @for group in &groups {
+    let (filter, sort) = (call.get("filter").trim(), Sort::parse(call, &COLUMNS)?);
+    let (after, max) = if sort.is_default() {
+        (GroupKey::parse(call.get("after")).ok(), PAGE_ROWS + 1)
+    } else {
+        (None, SORTED_MAX)
+    };
+    let mut listing = call
+        .broker()
+        .list_reachable_groups(&call.principal, filter, after.as_ref(), max)
+        .await;
+    if sort.is_default() {
+        listing.groups.truncate(max);
+    }
+    let mut groups = with_lags(call, &listing.groups).await;
+    sort.apply(&mut groups, |(group, lag)| match sort.column {
+        "state" => Some(match group.state {
+            GroupState::Stable => 0.0,
+            GroupState::Empty => 1.0,
+            GroupState::Reconciling | GroupState::Preparing | GroupState::Completing => 2.0,
+        }),
+        "members" => Some(group.member_count as f64),
+        "lag" => Some(lag.records.value()? as f64),
+        "age" => Some(lag.age_ms.value()? as f64),
+        _ => lag.growth,
+    });
+    let pager = sort.page(&mut groups, |(group, _)| group.key.as_str())?;
+    let rows = html! { @for (group, lag) in &groups {
         @let name = group.key.as_str();
         tr {
             th scope="row" { a href=(group_link(name)) { (qualified(name)) } }
             td { (state(group)) }
             td .number { (count(group.member_count)) }
-            @if let Some((records, age_ms)) = lags.get(name) {
-                td .number { (count(*records)) }
-                td .number { (age(*age_ms)) }
-                td .actions { @if *records > 0 { a href=(link("/blocking", &[("group", name)])) { "Oldest unread record" } } }
-            } @else { td colspan="3" {} }
+            (lag.cells())
+            td .actions { @if lag.records.known > 0 { a href=(link("/blocking", &[("group", name)])) { "Oldest unread record" } } }
         }
     } };
     let body = html! {
-        (list_heading(call, "Groups", ""))
-        @if groups.is_empty() { (empty("There is no such group, or you may not see it.")) } @else {
-            (table("Groups", &["Group", "State", ">Members", ">Lag in records", ">Lag in time", ">Actions"], rows))
-            p .muted { "This list samples the lag every 15 seconds. A group's page shows the current one." }
+        (list_heading(call, "Groups", "", html! {}))
+        @if call.get("done") == "deleted" { p .notice .good role="status" { "The group was deleted." } }
+        @if !listing.unavailable.is_empty() { (outage(call, &listing.unavailable)) }
+        @if listing.is_truncated && !sort.is_default() {
+            p .notice .warning { "Only " (count(listing.groups.len())) " groups were sorted. Filter by name to reach the others." }
         }
-        (pager(call, &["filter"], last.as_ref().map(GroupKey::as_str)))
+        @if !groups.is_empty() {
+            (sort.table("Groups", rows))
+            p .muted { "This list samples the lag every 15 seconds, and the trend covers a minute. A group's page shows the current lag." }
+        } @else if listing.unavailable.is_empty() { (empty("There is no such group, or you may not see it.")) }
+        (pager)
     };
     Page {
         section: "/groups",
@@ -67,53 +103,38 @@ pub(crate) async fn show(call: &Call) -> Reply {
     .render(call)
 }
 
-/// Returns one page, and the key after which the next one starts.
-async fn find(
-    call: &Call,
-    filter: &str,
-) -> Result<(Vec<GroupSummary>, Option<GroupKey>), BrokerError> {
-    let (mut found, mut after, start) = (
-        Vec::new(),
-        GroupKey::parse(call.get("after")).ok(),
-        Instant::now(),
-    );
-    let wanted = if filter.is_empty() {
-        PAGE_ROWS + 1
-    } else {
-        4 * LIST_PAGE_SIZE_MAX
-    };
-    loop {
-        let groups = call
-            .broker()
-            .list_groups(&call.principal, None, after.as_ref(), wanted)
-            .await?;
-        after = groups.get(wanted - 1).map(|it| it.key.clone());
-        found.extend(
-            groups
-                .into_iter()
-                .filter(|it| it.key.as_str().contains(filter)),
-        );
-        if found.len() > PAGE_ROWS {
-            found.truncate(PAGE_ROWS);
-            after = found.last().map(|it| it.key.clone());
+/// Explains why groups are missing, and what their consumers experience.
+fn outage(call: &Call, unavailable: &[PartitionIdx]) -> Markup {
+    let broker = call.broker();
+    let hosts: BTreeSet<_> = unavailable
+        .iter()
+        .filter_map(|it| broker.coordinator(*it))
+        .collect();
+    html! { section .card role="status" {
+        h3 { (badge("critical", "incomplete")) " " (unavailable.len()) " of " (GROUPS_TOPIC_PARTITIONS) " coordinators do not respond" }
+        p { "Their groups are missing here. Those consumers can neither commit nor rebalance, but their committed offsets are kept." }
+        p .remedy {
+            b { "Remedy: " }
+            @if broker.in_quorum() { "Reload in a few seconds. A coordinator moves to another broker if one has an in-sync replica." }
+            @else { "Start or reconnect a majority of the quorum's voters. No coordinator can move without a quorum." }
+            @if call.may(Action::Describe, Resource::Cluster) {
+                @if !hosts.is_empty() { " Brokers of these coordinators: " (broker_ids(&Vec::from_iter(hosts))) "." }
+                " The " a href="/" { "overview" } " shows which brokers are down."
+            }
         }
-        if after.is_none() || found.len() == PAGE_ROWS || start.elapsed() > FILTER_TIMEOUT {
-            return Ok((found, after));
-        }
-    }
+    } }
 }
 
-/// Returns each group's unread records and the age of the oldest.
-async fn lags(call: &Call, groups: &[GroupSummary]) -> BTreeMap<String, (u64, u64)> {
+async fn with_lags<'a>(call: &Call, groups: &'a [GroupSummary]) -> Vec<(&'a GroupSummary, Lag)> {
     let selection = LagSelection {
         groups: groups.iter().map(|it| it.key.to_string()).collect(),
         ..LagSelection::default()
     };
-    let mut lags = BTreeMap::<String, (u64, u64)>::new();
-    for lag in call.broker().sampled_lags(&call.principal, selection).await {
-        let (records, age_ms) = lags.entry(lag.group).or_default();
-        (*records, *age_ms) = (*records + lag.records, lag.age_ms.max(*age_ms));
-    }
+    let sampled = call.broker().sampled_lags(&call.principal, selection).await;
+    let by_group = sampled.lags.chunk_by(|a, b| a.group == b.group);
+    let mut lags: BTreeMap<_, _> = by_group
+        .map(|it| (it[0].group.as_str(), Lag::sampled(it)))
+        .collect();
     let new = groups
         .iter()
         .filter(|it| !lags.contains_key(it.key.as_str()))
@@ -123,8 +144,17 @@ async fn lags(call: &Call, groups: &[GroupSummary]) -> BTreeMap<String, (u64, u6
             .await
             .ok()?
             .ok()?;
-        Some((group.key.to_string(), total_lag(&view)?))
+        Some((group.key.as_str(), Lag::current(&view)))
     }));
     lags.extend(looked_up.await.into_iter().flatten());
-    lags
+    groups
+        .iter()
+        .map(|it| {
+            (
+                it,
+                lags.remove(it.key.as_str())
+                    .unwrap_or_else(|| Lag::sampled(&[])),
+            )
+        })
+        .collect()
 }

@@ -38,6 +38,11 @@ pub(crate) async fn show(call: &Call) -> Reply {
             (figure("Partitions", partition_count(&image)))
             (figure("Connections", count(activity.iter().map(|it| it.connections).sum::<i64>())))
         }
+        nav .buttons aria-label="Rankings" {
+            a .button href="/topics?sort=-disk" { "Largest topics" }
+            a .button href="/topics?sort=-rate" { "Busiest topics" }
+            a .button href="/groups?sort=-lag" { "Highest lags" }
+        }
         @if !findings.is_empty() {
             h2 { "Findings" }
             ul .findings { @for it in findings.iter().take(FINDINGS_MAX) { (finding(call, it)) } }
@@ -49,7 +54,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
             (chart("Bytes per second", &Series::of(activity, |it| it.produced_bytes), &Series::of(activity, |it| it.fetched_bytes), size))
         }
         h2 { "Brokers" }
-        (brokers::list(call, activity, false))
+        (brokers::list(call, activity, false)?)
     };
     Page {
         section: "/",

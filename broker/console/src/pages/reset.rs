@@ -12,11 +12,12 @@ use maud::{Markup, html};
 
 use super::group::key;
 use crate::call::{Call, PAGE_ROWS, Reply, group_link, link, redirect};
-use crate::format::{count, parse_time, quote, time_argument};
+use crate::format::{count, parse_integer, parse_time, quote, time, time_argument};
 use crate::layout::{Page, input, problem, qualified, select, table};
 use crate::text::exact;
 
-const TARGETS: [(&str, &str); 5] = [
+const TARGETS: [(&str, &str); 6] = [
+    ("", "Automatic"),
     ("begin", "The beginning"),
     ("end", "The end"),
     ("time", "A time"),
@@ -27,7 +28,19 @@ const TARGETS: [(&str, &str); 5] = [
 /// Returns the target, and the command line's flag for it.
 fn target(call: &Call) -> Result<(ResetTo, String), BrokerError> {
     let to = |position, text: String| Ok((ResetTo::Position(position), format!("--to {text}")));
-    match call.get("to") {
+    let kind = match (call.get("to"), call.get("at").trim()) {
+        ("", word @ ("" | "begin" | "end")) => word,
+        ("", text) if parse_integer(text).is_none() => "time",
+        ("", text) if text.starts_with(['-', '+']) => "shift",
+        ("", _) => "offset",
+        ("begin" | "end", text) if !text.is_empty() => {
+            let message =
+                format!("{text:?} conflicts with the menu; clear it, or choose Automatic");
+            return Err(BrokerError::invalid("at", message));
+        }
+        (kind, _) => kind,
+    };
+    match kind {
         "" | "begin" => to(Position::Earliest, "begin".to_owned()),
         "end" => to(Position::Latest, "end".to_owned()),
         "time" => parse_time("at", call.get("at"), call.broker().wall_ms())
@@ -45,6 +58,18 @@ fn target(call: &Call) -> Result<(ResetTo, String), BrokerError> {
             "to",
             "choose begin, end, time, offset or shift",
         )),
+    }
+}
+
+fn describe_target(target: ResetTo) -> String {
+    match target {
+        ResetTo::Shift(distance) => format!("a shift by {distance:+} offsets"),
+        ResetTo::Position(Position::Offset(offset)) => format!("offset {}", count(offset)),
+        ResetTo::Position(Position::Timestamp(ms)) => {
+            format!("the first record with a timestamp from {} UTC on", time(ms))
+        }
+        ResetTo::Position(Position::Earliest) => "the beginning".to_owned(),
+        ResetTo::Position(_) => "the end".to_owned(),
     }
 }
 
@@ -91,6 +116,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
         @match &preview {
             Err(error) => (problem(error)),
             Ok(resets) => {
+                p { "Target: " b { (describe_target(target(call)?.0)) } "." }
                 (describe(resets))
                 @if call.may_change(Action::Read, Resource::Group(&group)) && resets.iter().any(|it| it.to.is_ok()) {
                     form .buttons method="post" action=(call.link("/reset", &["group"], &[])) {
@@ -119,7 +145,12 @@ fn command(call: &Call, group: &GroupKey) -> String {
     let given = ["topic", "partition"]
         .into_iter()
         .filter(|it| !call.get(it).is_empty());
-    let selection = given.map(|name| format!(" --{name} {}", quote(call.get(name))));
+    let selection = given.map(|name| {
+        format!(
+            " --{name} {}",
+            quote(&call.get(name).trim().replace(',', ""))
+        )
+    });
     format!(
         "headwater group reset {} {flag}{}",
         quote(group.as_str()),

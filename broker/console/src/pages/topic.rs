@@ -12,7 +12,8 @@ use maud::{Markup, html};
 
 use super::topics::{Totals, partition_status};
 use crate::call::{Call, PAGE_ROWS, Reply, group_link, link};
-use crate::format::{age, broker_ids, count, quote, size};
+use crate::format::{broker_ids, count, quote, rate, size};
+use crate::lag::Lag;
 use crate::layout::{Page, badge, empty, figure, pager, qualified, table, topic_heading};
 
 /// With more brokers, the replicas share one column.
@@ -27,30 +28,34 @@ pub(crate) async fn show(call: &Call) -> Reply {
         topics: names.clone().into(),
         ..LagSelection::default()
     };
-    let (status, mut lags) = tokio::join!(
+    let (rates, status, sampled) = tokio::join!(
+        call.broker().topic_rates(),
         partition_status(call, &names),
         call.broker().sampled_lags(&call.principal, selection)
     );
     let (status, mut totals) = (status?, Totals::default());
     status.iter().for_each(|it| totals.add(it));
+    let mut lags = sampled.lags;
     lags.sort_by_key(|it| std::cmp::Reverse(it.records));
     let groups = html! { @for lag in lags.iter().take(PAGE_ROWS) { tr {
         th scope="row" { a href=(group_link(&lag.group)) { (qualified(&lag.group)) } }
-        td .number { (count(lag.records)) }
-        td .number { (age(lag.age_ms)) }
+        (Lag::sampled(std::slice::from_ref(lag)).cells())
     } } };
     let body = html! {
         (topic_heading(call, &topic, "/topic"))
+        @if call.get("done") == "created" { p .notice .good role="status" { "The topic was created." } }
         dl .figures {
             (figure("Partitions", count(topic.partitions.len())))
             (figure("Offsets", totals.bounded(count(totals.offsets))))
+            (figure("Records per second", rates.of(&topic).map_or("unknown".to_owned(), rate)))
             (figure("On the leaders' disks", totals.bounded(size(totals.local_bytes))))
             (figure("In the tier", totals.bounded(size(totals.tiered_bytes))))
         }
         (partitions(call, &topic, &status, call.number::<u32>("after")?.map_or(0, |it| it as usize + 1)))
         h2 { "Groups" }
-        @if lags.is_empty() { (empty("No group has offsets in this topic. New ones appear within 15 seconds.")) }
-        @else { (table("Groups", &["Group", ">Lag in records", ">Lag in time"], groups)) }
+        @if !sampled.is_complete { p .notice .warning { "Some coordinators do not respond, so groups may be missing." } }
+        @if !lags.is_empty() { (table("Groups", &["Group", ">Lag in records", ">Lag in time", "Trend"], groups)) }
+        @else if sampled.is_complete { (empty("No group reads this topic. New ones appear within 15 seconds.")) }
     };
     let command = format!(
         "headwater topic describe {0} && headwater tier status {0}",
@@ -178,8 +183,13 @@ pub(crate) fn show_settings(call: &Call) -> Reply {
     } } };
     let body = html! {
         (topic_heading(call, topic, "/settings"))
+        @if call.get("done") == "changed" { p .notice .good role="status" { "The topic was changed." } }
+        @if let Some(resource) = call.broker().managed_resources().topics.get(topic.name.as_str()) {
+            p .notice .info { "The Topic resource " code { (resource) } " manages this topic. Change the settings there." }
+        } @else if call.may_change(Action::AlterConfigs, Resource::Topic(&topic.name)) {
+            div .heading { a .button href=(link("/edit", &[("topic", topic.name.as_str())])) { "Edit…" } }
+        }
         (table("Settings", &["Setting", "Value", "Source", "Meaning"], rows))
-        p .muted { "Change them with " code { "headwater topic edit" } ", or in the Topic resource if Kubernetes has one." }
     };
     let command = format!("headwater topic describe {}", quote(topic.name.as_str()));
     Page {

@@ -1,18 +1,36 @@
-//! The list of topics. Sizes and lag are collected only for the rows that are shown.
+//! The list of topics. Sizes and lag are collected only for the rows that are shown, unless they
+//! determine the order.
 
 use std::collections::BTreeMap;
+use std::slice::from_ref;
 
-use headwater_broker_service::peer::replica_service::LagSelection;
+use headwater_broker_service::peer::replica_service::{LagSelection, TopicLag};
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::LIST_REPORT_TIMEOUT;
 use headwater_core::metadata::Topic;
 use headwater_proto::v1::PartitionTierStatus;
+use headwater_settings::LagTotal;
 use maud::{Markup, html};
 
-use crate::call::{Call, PAGE_ROWS, Reply, group_link, link, topic_link};
-use crate::format::{count, quote, size};
-use crate::layout::{Page, badge, empty, list_heading, pager, qualified, table};
+use crate::call::{Call, Reply, group_link, link, topic_link};
+use crate::format::{count, quote, rate, size};
+use crate::lag::Lag;
+use crate::layout::{Page, badge, empty, list_heading, qualified};
+use crate::sort::{Column, Sort};
+
+const COLUMNS: [Column; 10] = [
+    ("Topic", "name"),
+    ("State", "state"),
+    (">Partitions", "partitions"),
+    (">Replicas", "replicas"),
+    (">Records/s", "rate"),
+    (">Offsets", "offsets"),
+    (">On disk", "disk"),
+    (">In the tier", "tier"),
+    (">Groups", "groups"),
+    (">Highest lag", "lag"),
+];
 
 /// The sums over the partitions whose leaders have responded.
 #[derive(Default)]
@@ -56,7 +74,8 @@ pub(crate) async fn partition_status(
         .partitions)
 }
 
-pub(super) fn state(topic: &Topic) -> Markup {
+/// Returns the numbers of partitions that are not writable, and that are out of sync.
+fn problems(topic: &Topic) -> (usize, usize) {
     let min = topic.min_in_sync() as usize;
     let unwritable = topic
         .partitions
@@ -68,30 +87,85 @@ pub(super) fn state(topic: &Topic) -> Markup {
         .iter()
         .filter(|it| it.isr.len() < it.replicas.len())
         .count();
-    match (unwritable, behind) {
+    (unwritable, behind)
+}
+
+fn state(topic: &Topic) -> Markup {
+    match problems(topic) {
         (0, 0) => badge("good", "in sync"),
-        (0, _) => badge("warning", &format!("{behind} out of sync")),
-        _ => badge("critical", &format!("{unwritable} not writable")),
+        (0, behind) => badge("warning", &format!("{behind} out of sync")),
+        (unwritable, _) => badge("critical", &format!("{unwritable} not writable")),
     }
 }
 
-pub(crate) async fn show(call: &Call) -> Reply {
-    let (image, filter) = (call.broker().image(), call.get("filter").trim());
-    let is_listed = |it: &&Topic| {
-        it.name.as_str().contains(filter) && call.may(Action::Describe, Resource::Topic(&it.name))
-    };
-    let matching: Vec<&Topic> = image.topics().filter(is_listed).collect();
-    let remaining =
-        &matching[matching.partition_point(|it| it.name.as_str() <= call.get("after"))..];
-    let shown = &remaining[..remaining.len().min(PAGE_ROWS)];
-    let names: Vec<String> = shown.iter().map(|it| it.name.to_string()).collect();
+struct Row<'a> {
+    topic: &'a Topic,
+    rate: Option<f64>,
+    totals: Option<Totals>,
+    lags: Vec<TopicLag>,
+    has_all_groups: bool,
+}
+
+impl Row<'_> {
+    /// Returns `None` if the topic has no group.
+    fn highest_lag(&self) -> Option<LagTotal> {
+        let lags = self
+            .lags
+            .iter()
+            .map(|it| Lag::sampled(from_ref(it)).records);
+        let missing = (!self.has_all_groups).then(|| LagTotal::from(None));
+        lags.chain(missing).reduce(|a, b| LagTotal::max([a, b]))
+    }
+
+    fn value(&self, column: &str) -> Option<f64> {
+        Some(match column {
+            "state" => match problems(self.topic) {
+                (0, behind) => behind as f64 / self.topic.partitions.len() as f64,
+                (unwritable, _) => 1.0 + unwritable as f64,
+            },
+            "partitions" => self.topic.partitions.len() as f64,
+            "replicas" => self.topic.final_replica_count() as f64,
+            "rate" => self.rate?,
+            "offsets" => self.totals.as_ref()?.offsets as f64,
+            "disk" => self.totals.as_ref()?.local_bytes as f64,
+            "tier" => self.totals.as_ref()?.tiered_bytes as f64,
+            "groups" => self.lags.len() as f64,
+            _ => self.highest_lag()?.value()? as f64,
+        })
+    }
+
+    fn markup(&self, call: &Call) -> Markup {
+        let (topic, name) = (self.topic, self.topic.name.as_str());
+        let may_read = call.may(Action::Read, Resource::Topic(&topic.name));
+        let worst = self
+            .lags
+            .iter()
+            .max_by_key(|it| (it.records, it.unknown_records));
+        html! { tr {
+            th scope="row" { a href=(if may_read { link("/records", &[("topic", name)]) } else { topic_link(name) }) { (qualified(name)) } }
+            td { a href=(topic_link(name)) { (state(topic)) } }
+            td .number { (count(topic.partitions.len())) }
+            td .number { (topic.final_replica_count()) }
+            td .number { (self.rate.map_or("unknown".to_owned(), rate)) }
+            @if let Some(it) = &self.totals {
+                @for figure in [count(it.offsets), size(it.local_bytes), size(it.tiered_bytes)] { td .number { (it.bounded(figure)) } }
+            } @else { td colspan="3" {} }
+            td .number { @if !self.has_all_groups { "≥ " } (count(self.lags.len())) }
+            td .number { @if let Some(lag) = self.highest_lag() { a href=[worst.map(|it| group_link(&it.group))] { (lag.format(count)) } } }
+        } }
+    }
+}
+
+async fn measure<'a>(call: &Call, topics: Vec<&'a Topic>) -> Vec<Row<'a>> {
+    let names: Vec<String> = topics.iter().map(|it| it.name.to_string()).collect();
     let selection = LagSelection {
         topics: names.iter().cloned().collect(),
         ..LagSelection::default()
     };
-    let (status, lags) = tokio::join!(
+    let (status, sampled, rates) = tokio::join!(
         partition_status(call, &names),
-        call.broker().sampled_lags(&call.principal, selection)
+        call.broker().sampled_lags(&call.principal, selection),
+        call.broker().topic_rates()
     );
     let mut totals = BTreeMap::<String, Totals>::new();
     // The report fails if a topic was deleted just now.
@@ -101,37 +175,44 @@ pub(crate) async fn show(call: &Call) -> Reply {
             .or_default()
             .add(&partition);
     }
-    let rows = html! { @for topic in shown {
-        @let name = topic.name.as_str();
-        @let lags = lags.iter().filter(|it| it.topic == name);
-        @let may_read = call.may(Action::Read, Resource::Topic(&topic.name));
-        tr {
-            th scope="row" { a href=(if may_read { link("/records", &[("topic", name)]) } else { topic_link(name) }) { (qualified(name)) } }
-            td { a href=(topic_link(name)) { (state(topic)) } }
-            td .number { (count(topic.partitions.len())) }
-            td .number { (topic.final_replica_count()) }
-            @if let Some(it) = totals.get(name) {
-                @for figure in [count(it.offsets), size(it.local_bytes), size(it.tiered_bytes)] { td .number { (it.bounded(figure)) } }
-            } @else { td colspan="3" {} }
-            td .number { (count(lags.clone().count())) }
-            td .number { @if let Some(worst) = lags.max_by_key(|it| it.records) { a href=(group_link(&worst.group)) { (count(worst.records)) } } }
-        }
-    } };
-    let headings = [
-        "Topic",
-        "State",
-        ">Partitions",
-        ">Replicas",
-        ">Offsets",
-        ">On disk",
-        ">In the tier",
-        ">Groups",
-        ">Highest lag",
-    ];
+    let mut lags = BTreeMap::<String, Vec<_>>::new();
+    for lag in sampled.lags {
+        lags.entry(lag.topic.clone()).or_default().push(lag);
+    }
+    let row = |topic: &'a Topic| Row {
+        topic,
+        rate: rates.of(topic),
+        totals: totals.remove(topic.name.as_str()),
+        lags: lags.remove(topic.name.as_str()).unwrap_or_default(),
+        has_all_groups: sampled.is_complete,
+    };
+    topics.into_iter().map(row).collect()
+}
+
+pub(crate) async fn show(call: &Call) -> Reply {
+    let (image, filter) = (call.broker().image(), call.get("filter").trim());
+    let is_listed = |it: &&Topic| {
+        it.name.as_str().contains(filter) && call.may(Action::Describe, Resource::Topic(&it.name))
+    };
+    let mut topics: Vec<&Topic> = image.topics().filter(is_listed).collect();
+    let (sort, total) = (Sort::parse(call, &COLUMNS)?, count(topics.len()));
+    let (pager, rows) = if sort.is_default() {
+        let pager = sort.page(&mut topics, |it| it.name.as_str())?;
+        (pager, measure(call, topics).await)
+    } else {
+        let mut rows = measure(call, topics).await;
+        sort.apply(&mut rows, |it| it.value(sort.column));
+        (sort.page(&mut rows, |it| it.topic.name.as_str())?, rows)
+    };
+    // The permission depends on the name, so only the form can check it.
+    let create = html! { @if !call.console.settings.is_read_only { a .button href="/create" { "Create a topic…" } } };
     let body = html! {
-        (list_heading(call, "Topics", &count(matching.len())))
-        @if shown.is_empty() { (empty("There is no such topic, or you may not see it.")) } @else { (table("Topics", &headings, rows)) }
-        (pager(call, &["filter"], names.last().filter(|_| remaining.len() > PAGE_ROWS).map(String::as_str)))
+        (list_heading(call, "Topics", &total, create))
+        @if rows.is_empty() { (empty("There is no such topic, or you may not see it.")) } @else {
+            (sort.table("Topics", html! { @for row in &rows { (row.markup(call)) } }))
+            p .muted { "Rates cover the last minute. Sizes count one replica." }
+        }
+        (pager)
     };
     Page {
         section: "/topics",

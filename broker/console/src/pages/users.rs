@@ -25,7 +25,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
         .find(|it| it.name() == call.get("kind"));
     let question = action.zip(kind).map(|(action, kind)| (*action, *kind));
     let body = html! {
-        @if sees_all { (list_heading(call, "Users", "")) } @else { h1 { "Your permissions" } }
+        @if sees_all { (list_heading(call, "Users", "", html! {})) } @else { h1 { "Your permissions" } }
         form .card .fields action="/users" {
             @if sees_all { (input(call, "principal", "May", &call.principal.to_string())) }
             (select("action", "Do", call.get("action"), Action::VALUES.iter().filter(|it| **it != Action::All).map(|it| (it.name(), it.name()))))

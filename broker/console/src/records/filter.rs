@@ -1,12 +1,10 @@
 //! The conditions of a search, all of which must hold.
 
-use std::collections::BTreeMap;
-
 use headwater_broker_service::runtime::error::BrokerError;
 use memchr::memmem::Finder;
 use serde_json::json;
-use serde_json::value::RawValue;
 
+use super::field::Field;
 use super::reader::Shown;
 use crate::call::Call;
 use crate::format::quote;
@@ -18,13 +16,6 @@ pub(super) struct Filter {
     /// A name, and optionally a value.
     header: Option<(String, Option<String>)>,
     field: Option<Field>,
-}
-
-struct Field {
-    path: Vec<String>,
-    value: String,
-    /// Rules out most records without parsing them.
-    finder: Finder<'static>,
 }
 
 impl Filter {
@@ -74,6 +65,19 @@ impl Filter {
                 .is_none_or(|it| shown.value().is_some_and(|value| it.matches(value)))
     }
 
+    /// Returns likely reasons why a search has found nothing.
+    pub(super) fn hints(&self) -> impl Iterator<Item = String> {
+        let name = self.header.as_ref().map(|(name, _)| name);
+        let header = name
+            .filter(|it| it.contains([':', '<', '>', '!', ' ']))
+            .map(|name| {
+                format!("The header's name was taken to be {name:?}. Write name or name=value.")
+            });
+        header
+            .into_iter()
+            .chain(self.field.as_ref().and_then(Field::hint))
+    }
+
     /// Returns the flags and the pipeline that apply this filter to a command's records.
     pub(super) fn pipeline(&self) -> String {
         let header = self.header.as_ref().map(|(name, value)| {
@@ -86,17 +90,7 @@ impl Filter {
                 value.unwrap_or_default()
             )
         });
-        let field = self.field.as_ref().map(|it| {
-            let steps = it.path.iter().map(|step| {
-                step.parse::<usize>()
-                    .map_or_else(|_| json!(step), |index| json!(index))
-            });
-            format!(
-                "(.value | (fromjson? // .) | getpath({})? | tostring == {})",
-                json!(steps.collect::<Vec<_>>()),
-                json!(it.value)
-            )
-        });
+        let field = self.field.as_ref().map(Field::jq);
         let key = self.key.as_ref().map(|it| format!(".key == {}", json!(it)));
         let text = self.text.as_ref().map(|it| {
             format!(
@@ -112,75 +106,5 @@ impl Filter {
             " -o ndjson | jq -c {}",
             quote(&format!("select({})", conditions.join(" and ")))
         )
-    }
-}
-
-impl Field {
-    fn parse(text: &str) -> Result<Field, BrokerError> {
-        let (path, value) = text
-            .split_once('=')
-            .ok_or_else(|| BrokerError::invalid("field", "write path.to.field=value"))?;
-        let value = serde_json::from_str(value).unwrap_or_else(|_| value.trim().to_owned());
-        let path = path.trim().split('.').map(str::to_owned).collect();
-        Ok(Field {
-            path,
-            finder: Finder::new(&value).into_owned(),
-            value,
-        })
-    }
-
-    /// Compares text, so that no number is rounded.
-    fn matches(&self, json: &[u8]) -> bool {
-        let may_match = self.finder.find(json).is_some() || memchr::memchr(b'\\', json).is_some();
-        let found = may_match
-            .then(|| {
-                self.path
-                    .iter()
-                    .try_fold(str::from_utf8(json).ok()?, |json, step| child(json, step))
-            })
-            .flatten();
-        found.is_some_and(|raw| {
-            serde_json::from_str::<String>(raw).map_or(raw == self.value, |it| it == self.value)
-        })
-    }
-}
-
-/// Returns an object's member, or an array's element.
-fn child<'a>(json: &'a str, step: &str) -> Option<&'a str> {
-    let raw: &RawValue = if json.trim_start().starts_with('[') {
-        serde_json::from_str::<Vec<&RawValue>>(json)
-            .ok()?
-            .get(step.parse::<usize>().ok()?)?
-    } else {
-        serde_json::from_str::<BTreeMap<String, &RawValue>>(json)
-            .ok()?
-            .get(step)?
-    };
-    Some(raw.get())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_field_is_compared_exactly() {
-        let json = br#"{"id": 9007199254740993, "to": {"city": "K\u00f6ln", "tags": ["a", null]}}"#;
-        let matches = |text| Field::parse(text).unwrap().matches(json);
-        assert!(
-            [
-                "id=9007199254740993",
-                "to.city = Köln",
-                "to.tags.0=\"a\"",
-                "to.tags.1=null"
-            ]
-            .into_iter()
-            .all(matches)
-        );
-        assert!(
-            !["id=9007199254740992", "city=Köln", "to.tags.2=a", "id.x=1"]
-                .into_iter()
-                .any(matches)
-        );
     }
 }

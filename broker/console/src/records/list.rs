@@ -10,7 +10,8 @@ use crate::format::{count, counted, quote};
 use crate::layout::{Page, badge, empty, input, problem, select, topic_heading};
 use crate::text::exact;
 
-const STARTS: [(&str, &str); 4] = [
+const STARTS: [(&str, &str); 5] = [
+    ("", "Automatic"),
     ("end", "End"),
     ("begin", "Beginning"),
     ("offset", "Offset"),
@@ -87,6 +88,9 @@ fn results(call: &Call, query: &Query, found: &Found) -> Markup {
                 @if query.start.is_none() { ", newest first" }
             }
             a .button href=(call.link("/download", &FIELDS, &[])) { @if is_search { "Download all matches" } @else { "Download all" } }
+        }
+        @if found.rows.is_empty() && found.read_count > 0 {
+            @for hint in query.filter.hints() { p .notice .warning { (exact(hint)) } }
         }
         @if found.rows.is_empty() { (empty(if is_search { "No record matches." } else { "There are no records here." })) } @else { (table(rows)) }
         @if !found.cursor.is_empty() {

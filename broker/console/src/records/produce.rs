@@ -40,17 +40,16 @@ fn form(call: &Call, error: Option<&BrokerError>) -> Reply {
         "echo VALUE | headwater produce {} --key KEY --header NAME=VALUE",
         quote(topic.name.as_str())
     );
-    let mut response = Page {
+    let page = Page {
         section: "/topics",
         title: topic.name.as_str(),
         command,
         body,
+    };
+    match error {
+        Some(_) => page.reject(call),
+        None => page.render(call),
     }
-    .render(call)?;
-    if error.is_some() {
-        *response.status_mut() = http::StatusCode::UNPROCESSABLE_ENTITY;
-    }
-    Ok(response)
 }
 
 pub(crate) async fn send(call: &Call) -> Reply {
@@ -67,6 +66,12 @@ pub(crate) async fn send(call: &Call) -> Reply {
 }
 
 fn typed_record(call: &Call) -> Result<Record, BrokerError> {
+    if !call.get("null").is_empty() && !call.get("value").is_empty() {
+        return Err(BrokerError::invalid(
+            "value",
+            "a null value has no text; clear the text or the checkbox",
+        ));
+    }
     let header = |line: &str| {
         let (name, value) = line.split_once('=').ok_or_else(|| {
             BrokerError::invalid("headers", format!("write {line:?} as name=value"))

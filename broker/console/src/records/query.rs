@@ -12,7 +12,7 @@ use maud::{Markup, html};
 
 use super::filter::Filter;
 use crate::call::Call;
-use crate::format::{parse_time, quote, time_argument};
+use crate::format::{parse_integer, parse_time, quote, time_argument};
 use crate::layout::input;
 
 pub(super) const FIELDS: [&str; 9] = [
@@ -55,7 +55,8 @@ impl Query {
     pub(super) fn parse(call: &Call) -> Result<Query, BrokerError> {
         let (topic, filter) = (readable_topic(call)?, Filter::parse(call)?);
         let count = topic.partitions.len() as u32;
-        let partitions = match call.number("partition")? {
+        let (partition, start) = parse_start(call)?;
+        let partitions = match partition {
             Some(index) => vec![headwater_broker_service::facade::key_of(&topic, index)?.index],
             None => {
                 let likely = filter
@@ -67,22 +68,6 @@ impl Query {
                     .chain((0..count).filter(|it| Some(*it) != likely))
                     .take(PARTITIONS_MAX)
                     .collect()
-            }
-        };
-        let start = match call.get("from") {
-            "" | "end" => None,
-            "begin" => Some(Position::Earliest),
-            "offset" => Some(Position::Offset(call.required_number::<i64>("at")?.max(0))),
-            "time" => Some(Position::Timestamp(parse_time(
-                "at",
-                call.get("at"),
-                call.broker().wall_ms(),
-            )?)),
-            _ => {
-                return Err(BrokerError::invalid(
-                    "from",
-                    "choose end, begin, offset or time",
-                ));
             }
         };
         let cursor = Some(call.get("cursor"))
@@ -118,6 +103,54 @@ impl Query {
     }
 }
 
+/// Returns the selected partition too, because the list writes a position as `partition:offset`.
+fn parse_start(call: &Call) -> Result<(Option<i32>, Option<Position>), BrokerError> {
+    let (mut partition, text) = (call.number("partition")?, call.get("at").trim());
+    let invalid = |problem| BrokerError::invalid("at", format!("{text:?} {problem}"));
+    let (index, offset) = match text.split_once(':').map(|(index, it)| (index.parse(), it)) {
+        // 12:05 is a time of day.
+        Some((Ok(index), it)) if it == "0" || !it.starts_with('0') => {
+            (Some(index), parse_integer(it))
+        }
+        _ => (None, parse_integer(text)),
+    };
+    let start = match (call.get("from"), text, offset) {
+        ("" | "end", "" | "end", _) => None,
+        ("begin", "", _) | ("" | "begin", "begin", _) => Some(Position::Earliest),
+        ("begin" | "end", ..) => {
+            return Err(invalid(
+                "conflicts with the menu; clear it, or choose Automatic",
+            ));
+        }
+        ("" | "offset", _, Some(offset @ 0..)) => {
+            if index.zip(partition).is_some_and(|(a, b)| a != b) {
+                return Err(invalid(
+                    "is in another partition; clear the field Partition",
+                ));
+            }
+            partition = partition.or(index);
+            Some(Position::Offset(offset))
+        }
+        ("offset", ..) | ("", _, Some(_)) => {
+            return Err(invalid(
+                "is not an offset; write 25164, or 3:25164 with its partition",
+            ));
+        }
+        ("" | "time", ..) => Some(Position::Timestamp(parse_time(
+            "at",
+            text,
+            call.broker().wall_ms(),
+        )?)),
+        _ => {
+            return Err(BrokerError::invalid(
+                "from",
+                "choose end, begin, offset or time",
+            ));
+        }
+    };
+    Ok((partition, start))
+}
+
 fn parse_cursor(text: &str) -> Result<BTreeMap<u32, u64>, BrokerError> {
     let entry = |it: &str| {
         it.split_once('-')
@@ -144,7 +177,7 @@ pub(super) fn filter_fields(call: &Call, topic: &Topic) -> Markup {
         label .wide { span { "Text in the value" } input name="text" value=(call.get("text")) autocomplete="off" spellcheck="false" data-search; }
         (input(call, "key", "Key", ""))
         (input(call, "header", "Header", "name=value"))
-        (input(call, "field", "JSON field", "a.b=value"))
+        (input(call, "field", "JSON field", "a.b >= 1"))
         (input(call, "partition", "Partition", "all"))
     }
 }

@@ -420,6 +420,12 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         help: "Serve the console without a login beyond loopback too, unless the cluster requires logins.",
     },
     Key {
+        name: "web.cluster_name",
+        default: "auto",
+        form: None,
+        help: "Name in the console's header. auto is the name of the Cluster resource, or the start of the cluster id.",
+    },
+    Key {
         name: "web.read_only",
         default: "false",
         form: Some(Form::Switch),
@@ -435,7 +441,7 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         name: "groups.offsets_retention",
         default: "7d",
         form: Some(Form::Time(MINUTE, TIME_MS_MAX)),
-        help: "Time until an empty, inactive group is deleted with its offsets.",
+        help: "Time until an empty, inactive group is deleted with its offsets, and until any other group loses its offsets in a topic that it has left.",
     },
     Key {
         name: "groups.first_rebalance_delay",

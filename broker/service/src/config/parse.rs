@@ -206,6 +206,10 @@ fn web(reader: &Reader<'_>) -> Result<Web, ConfigError> {
                 .collect()
         })?,
         is_anonymous: reader.number::<i64>("web.anonymous")? == 1,
+        cluster_name: reader.text("web.cluster_name", |text| match text.chars().count() {
+            1..=64 => Ok((text != "auto").then(|| text.to_owned())),
+            _ => Err("must have 1 to 64 characters, or be auto".to_owned()),
+        })?,
         is_read_only: reader.number::<i64>("web.read_only")? == 1,
         schemas_url: reader.text("schemas.url", |text| {
             (text != "none").then(|| registry(text)).transpose()

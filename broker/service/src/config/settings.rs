@@ -137,6 +137,7 @@ pub struct Web {
     pub hosts: Vec<String>,
     /// Whether callers beyond loopback may stay anonymous.
     pub is_anonymous: bool,
+    pub cluster_name: Option<String>,
     pub is_read_only: bool,
     pub schemas_url: Option<url::Url>,
 }

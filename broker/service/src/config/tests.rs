@@ -481,6 +481,7 @@ fn every_key_changes_the_settings() {
         ("listen.web", "127.0.0.1:10"),
         ("web.hosts", "other"),
         ("web.anonymous", "true"),
+        ("web.cluster_name", "other"),
         ("web.read_only", "true"),
         ("schemas.url", "http://other"),
         ("tier.recovery_point", "7m"),

@@ -1,15 +1,16 @@
 //! Reports on the replicas that this broker holds, as leader or follower.
 
+use std::collections::BTreeMap;
+
 use headwater_core::group::LogEnds;
+use headwater_core::ids::TopicId;
 use headwater_core::metadata::Image;
-use headwater_core::names::GroupKey;
 use headwater_core::placement::{Copies, LogCopy};
 use headwater_log::{ActiveProducer, DiskSpace, PartitionKey};
 
 use super::Broker;
 use crate::peer::fan_out::RemoteBrokers;
-use crate::peer::replica_service::{LagSelection, LocalReplicas, LogDir, TopicLag};
-use crate::runtime::auth::{Principal, Resource};
+use crate::peer::replica_service::{LagSelection, LocalReplicas, LogDir, LogPosition, TopicLag};
 use crate::runtime::error::BrokerError;
 
 impl Broker {
@@ -18,27 +19,6 @@ impl Broker {
             metadata: &self.metadata,
             forwarding: self.forwarding.as_deref(),
         }
-    }
-
-    /// Returns the selected lags of all brokers, as far as the principal may see group and topic.
-    pub async fn sampled_lags(
-        &self,
-        principal: &Principal,
-        selection: LagSelection,
-    ) -> Vec<TopicLag> {
-        let mut lags = self.lags(&selection);
-        lags.extend(self.remote_brokers().lags(selection).await);
-        // Two brokers report a group for a while after its coordinator has moved.
-        lags.sort_by(|a, b| (&a.group, &a.topic).cmp(&(&b.group, &b.topic)));
-        lags.dedup_by(|a, b| (&a.group, &a.topic) == (&b.group, &b.topic));
-        lags.retain(|lag| {
-            GroupKey::parse(&lag.group)
-                .is_ok_and(|it| self.may_describe(principal, Resource::Group(&it)))
-                && self
-                    .topic_name("topic", &lag.topic)
-                    .is_ok_and(|it| self.may_describe(principal, Resource::Topic(&it)))
-        });
-        lags
     }
 
     /// Returns the copies of these partitions on all live brokers, for an unclean election.
@@ -128,6 +108,14 @@ impl LocalReplicas for Broker {
         )
     }
 
+    fn led_rates(&self) -> BTreeMap<TopicId, f64> {
+        self.shared.topic_growth.rates()
+    }
+
+    async fn append_times(&self, positions: Vec<LogPosition>) -> BTreeMap<LogPosition, i64> {
+        self.local_append_times(positions).await
+    }
+
     fn lags(&self, selection: &LagSelection) -> Vec<TopicLag> {
         self.metrics.groups.select(|name, lag| {
             let group = format!("{}/{}", name.namespace, name.group);
@@ -135,9 +123,11 @@ impl LocalReplicas for Broker {
                 || TopicLag {
                     group,
                     topic: name.topic.clone(),
-                    records: lag.records,
-                    age_ms: lag.age_ms,
-                    ..TopicLag::default()
+                    records: lag.records.known,
+                    unknown_records: lag.records.unknown_count,
+                    age_ms: lag.age_ms.known,
+                    unknown_ages: lag.age_ms.unknown_count,
+                    growth: lag.growth,
                 },
             )
         })

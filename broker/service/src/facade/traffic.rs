@@ -29,6 +29,7 @@ impl Broker {
     /// Takes a sample at the end of each interval, forever.
     pub async fn sample_traffic(self: Arc<Broker>) {
         let mut before = self.metrics.traffic_totals();
+        let mut high_watermarks = self.high_watermarks();
         loop {
             let now_ms = self.wall_ms();
             let end_ms = (now_ms.div_euclid(SAMPLE_INTERVAL_MS) + 1) * SAMPLE_INTERVAL_MS;
@@ -37,6 +38,7 @@ impl Broker {
             let totals = self.metrics.traffic_totals();
             let amounts = std::array::from_fn(|index| totals[index] - before[index]);
             before = totals;
+            high_watermarks = self.sample_growth(&high_watermarks);
             let mut samples = self.shared.traffic.0.lock();
             if samples.len() == SAMPLES_MAX {
                 samples.pop_front();

@@ -1,7 +1,9 @@
 //! Periodically samples the lag of all groups, for metrics and findings.
 
+mod logs;
+mod trend;
+
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 use std::sync::Arc;
 
 use futures::future::{BoxFuture, join_all};
@@ -13,14 +15,16 @@ use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
-use tokio::time::interval;
+use headwater_settings::LagTotal;
+use tokio::time::{MissedTickBehavior, interval};
 
+use self::logs::Logs;
+use self::trend::Trends;
 use super::coordinators::Groups;
 use super::parts::MonitorParts;
 use super::windows::{GroupSample, PartitionSample, Windows};
 use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_SAMPLE_PAGE_SIZE, GROUP_SERIES_MAX};
 use crate::runtime::metrics::{GroupLag, GroupTopic};
-use crate::storage::partition::published::PublishedState;
 
 /// The part of a group's description that a sample needs. All groups are in memory at once.
 struct Positions {
@@ -28,6 +32,16 @@ struct Positions {
     epoch: GroupEpoch,
     assigned: BTreeSet<PartitionKey>,
     offsets: Vec<(PartitionKey, Offset)>,
+}
+
+impl Positions {
+    fn topics(&self) -> BTreeSet<TopicId> {
+        let committed = self.offsets.iter().map(|(key, _)| key);
+        committed
+            .chain(&self.assigned)
+            .map(|key| TopicId(key.topic))
+            .collect()
+    }
 }
 
 impl From<GroupDescription> for Positions {
@@ -58,6 +72,8 @@ pub fn run_monitor(
     Box::pin(async move {
         let mut windows = Windows::default();
         let mut samples = interval(GROUP_SAMPLE_INTERVAL);
+        samples.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (mut logs, mut trends) = (Logs::default(), Trends::default());
         tokio::pin!(stopped);
         loop {
             tokio::select! {
@@ -66,17 +82,20 @@ pub fn run_monitor(
             }
             let listed = list_local_groups(&coordinators, &parts, Positions::from).await;
             let groups: Vec<_> = listed.into_values().flatten().collect();
-            let offsets = tokio::select! {
-                offsets = record_offsets(&parts, &groups) => offsets,
+            tokio::select! {
+                () = logs.refresh(&parts, &groups) => {}
                 () = &mut stopped => return,
-            };
+            }
             let sampler_parts = parts.clone();
-            // Record timestamps are read from the disk.
+            // The groups can have a million offsets.
             let sampled = tokio::task::spawn_blocking(move || {
-                sample_groups(&sampler_parts, &groups, &offsets)
+                (sample_groups(&sampler_parts, &groups, &logs), logs)
             });
-            let samples = sampled.await.expect("sampling does not panic");
+            let (samples, mut lags);
+            ((samples, lags), logs) = sampled.await.expect("sampling does not panic");
             let now_ms = parts.clock.now().monotonic_ms;
+            trends.observe(now_ms, &mut lags);
+            parts.metrics.update(samples.len(), lags);
             if let Some(findings) = windows.observe(now_ms, &samples) {
                 coordinators.set_findings(findings);
             }
@@ -132,128 +151,83 @@ pub async fn list_groups<T>(
     }
 }
 
-/// Returns the offsets from the log start to the last record, for each of the groups' partitions.
-async fn record_offsets(
-    parts: &MonitorParts,
-    groups: &[Positions],
-) -> BTreeMap<PartitionKey, Range<Offset>> {
-    let mut offsets = remote_offsets(parts, groups).await;
-    let mut lagging = BTreeSet::new();
-    for (key, committed) in groups.iter().flat_map(|group| &group.offsets) {
-        if let Some(published) = local_replica(parts, *key) {
-            offsets.insert(*key, published.view.log_start()..published.high_watermark);
-        }
-        let is_lagging = |range: &Range<Offset>| (*committed).max(range.start) < range.end;
-        if offsets.get(key).is_some_and(is_lagging) {
-            lagging.insert(*key);
-        }
-    }
-    let lookups = lagging
-        .into_iter()
-        .map(|key| async move { (key, parts.record_ends.record_end(key).await) });
-    for (key, end) in join_all(lookups).await {
-        if let Some((range, end)) = offsets.get_mut(&key).zip(end) {
-            range.end = range.end.min(end);
-        }
-    }
-    offsets
-}
-
-fn local_replica(parts: &MonitorParts, key: PartitionKey) -> Option<Arc<PublishedState>> {
-    let handle = parts.registry.get(key);
-    handle
-        .filter(|_| parts.metadata.is_replica_of(key))?
-        .published()
-}
-
-/// Returns the log start and high watermark of the groups' partitions that have no local replica.
-/// Sends one request per leader and topic.
-async fn remote_offsets(
-    parts: &MonitorParts,
-    groups: &[Positions],
-) -> BTreeMap<PartitionKey, Range<Offset>> {
-    let image = parts.metadata.image();
-    let committed = groups.iter().flat_map(|group| &group.offsets);
-    let not_local = committed.filter(|(key, _)| !parts.metadata.is_replica_of(*key));
-    let leaders: BTreeSet<_> = not_local
-        .filter_map(|(key, _)| Some((image.partition(*key)?.leader?, TopicId(key.topic))))
-        .collect();
-    let mut offsets = BTreeMap::new();
-    for (leader, id) in leaders {
-        let Some((forwarding, topic)) = parts.forwarding.as_ref().zip(image.topic_by_id(id)) else {
-            continue;
-        };
-        for led in forwarding
-            .list_partitions(leader, topic.name.as_str())
-            .await
-        {
-            let [start, end] = [led.log_start_offset, led.high_watermark].map(Offset::from_i64);
-            let key = id.partition(PartitionIdx(led.partition as u32));
-            offsets.extend(start.zip(end).map(|(start, end)| (key, start..end)));
-        }
-    }
-    offsets
-}
-
-/// Samples each group's progress, and publishes the lag metrics.
+/// Returns each group's progress, and its lag in each topic.
 fn sample_groups(
     parts: &MonitorParts,
     groups: &[Positions],
-    offsets: &BTreeMap<PartitionKey, Range<Offset>>,
-) -> BTreeMap<GroupKey, GroupSample> {
+    logs: &Logs,
+) -> (
+    BTreeMap<GroupKey, GroupSample>,
+    BTreeMap<GroupTopic, GroupLag>,
+) {
     let image = parts.metadata.image();
     let now_ms = parts.clock.now().wall_ms;
-    let mut lags: BTreeMap<GroupTopic, GroupLag> = BTreeMap::new();
-    let mut samples = BTreeMap::new();
-    // Abandoned groups often share their positions.
-    let mut timestamps: BTreeMap<(PartitionKey, Offset), Option<i64>> = BTreeMap::new();
+    let (mut samples, mut lags) = (BTreeMap::new(), BTreeMap::new());
     for group in groups {
         let Positions { key, assigned, .. } = group;
-        let mut partitions = BTreeMap::new();
-        for (partition, committed) in &group.offsets {
-            let topic = image.topic_by_id(TopicId(partition.topic));
-            let Some((topic, offsets)) = topic.zip(offsets.get(partition)) else {
-                continue;
-            };
-            let next_offset = (*committed).max(offsets.start);
-            let lag = offsets.end.get().saturating_sub(next_offset.get());
-            let name = GroupTopic {
-                namespace: key.namespace().to_owned(),
-                group: key.name().to_owned(),
-                topic: topic.name.to_string(),
-            };
-            if lags.len() < GROUP_SERIES_MAX || lags.contains_key(&name) {
-                let read = || {
-                    local_replica(parts, *partition)
-                        .filter(|_| lag > 0)?
-                        .view
-                        .append_time_ms(next_offset)
+        let totals = topic_lags(group, logs, now_ms);
+        // Some of a group's topics would pass for its whole lag.
+        if lags.len() + totals.len() <= GROUP_SERIES_MAX {
+            lags.extend(totals.into_iter().filter_map(|(id, lag)| {
+                let name = GroupTopic {
+                    namespace: key.namespace().to_owned(),
+                    group: key.name().to_owned(),
+                    topic: image.topic_by_id(id)?.name.to_string(),
                 };
-                let oldest_timestamp_ms = *timestamps
-                    .entry((*partition, next_offset))
-                    .or_insert_with(read);
-                let total = lags.entry(name).or_default();
-                total.records += lag;
-                let waited_ms = oldest_timestamp_ms.map_or(0, |oldest_timestamp_ms| {
-                    now_ms.saturating_sub(oldest_timestamp_ms)
-                });
-                total.age_ms = total.age_ms.max(waited_ms.max(0) as u64);
-            }
-            // A group without partitions can neither be stuck nor fall behind.
-            if assigned.is_empty() {
-                continue;
-            }
+                Some((name, lag))
+            }));
+        }
+        // A group without partitions can neither be stuck nor fall behind.
+        let watched = group.offsets.iter().filter(|_| !assigned.is_empty());
+        let partitions = watched.filter_map(|&(partition, offset)| {
+            let topic = image.topic_by_id(TopicId(partition.topic))?;
+            let unread = logs.unread(partition, offset)?;
             let progress = PartitionSample {
                 name: format!("{}/{}", topic.name, partition.index),
-                is_assigned: assigned.contains(partition),
-                offset: *committed,
-                lag,
+                is_assigned: assigned.contains(&partition),
+                offset,
+                lag: unread.end.since(unread.start),
             };
-            partitions.insert(*partition, progress);
-        }
-        let epoch = group.epoch;
+            Some((partition, progress))
+        });
+        let (epoch, partitions) = (group.epoch, partitions.collect());
         samples.insert(key.clone(), GroupSample { epoch, partitions });
     }
-    parts.metrics.update(groups.len(), lags);
-    samples
+    (samples, lags)
+}
+
+/// Starts from the lag of a group without offsets, so that the cost grows only with the offsets.
+fn topic_lags(group: &Positions, logs: &Logs, now_ms: i64) -> BTreeMap<TopicId, GroupLag> {
+    let without_offsets = |topic| {
+        let total = LagTotal {
+            known: 0,
+            unknown_count: logs.occupied_count(topic),
+        };
+        (
+            topic,
+            GroupLag {
+                records: total,
+                age_ms: total,
+                growth: None,
+            },
+        )
+    };
+    let mut lags: BTreeMap<_, _> = group.topics().into_iter().map(without_offsets).collect();
+    for &(key, committed) in group.offsets.iter().filter(|(key, _)| !logs.is_empty(*key)) {
+        let Some((lag, unread)) = lags
+            .get_mut(&TopicId(key.topic))
+            .zip(logs.unread(key, committed))
+        else {
+            continue;
+        };
+        lag.records.known += unread.end.since(unread.start);
+        lag.records.unknown_count -= 1;
+        let time_ms = unread.is_empty().then_some(now_ms);
+        if let Some(time_ms) = time_ms.or_else(|| logs.append_time_ms((key, unread.start))) {
+            let age_ms = now_ms.saturating_sub(time_ms).max(0) as u64;
+            lag.age_ms.known = lag.age_ms.known.max(age_ms);
+            lag.age_ms.unknown_count -= 1;
+        }
+    }
+    lags
 }

@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use futures::future::join_all;
 use headwater_core::group::LogEnds;
-use headwater_core::ids::BrokerId;
+use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::metadata::LogEnd;
 use headwater_core::placement::{Copies, LogCopy};
 use headwater_log::{ActiveProducer, PartitionKey};
@@ -41,11 +42,22 @@ pub struct LagSelection {
     pub groups: BTreeSet<String>,
 }
 
+pub type LogPosition = (PartitionKey, Offset);
+
+/// Keeps a request below the default size limit of 4 MiB.
+const POSITIONS_MAX: usize = 50_000;
+
 #[tonic::async_trait]
 pub trait LocalReplicas: Send + Sync {
     fn log_dir(&self) -> LogDir;
     fn lags(&self, selection: &LagSelection) -> Vec<TopicLag>;
     fn log_ends(&self) -> LogEnds;
+
+    /// Offsets per second in the partitions that this broker leads. Omits idle topics.
+    fn led_rates(&self) -> BTreeMap<TopicId, f64>;
+
+    /// Returns the append time of the first record at or after each position, where it is known.
+    async fn append_times(&self, positions: Vec<LogPosition>) -> BTreeMap<LogPosition, i64>;
 
     /// `None` if this broker has no open log of the partition, not even as a former replica.
     fn log_copy(&self, key: PartitionKey) -> Option<LogCopy>;
@@ -100,6 +112,36 @@ impl ReplicaService for ReplicaServer {
         Ok(Response::new(v1::ListLagsResponse {
             lags: self.0.lags(&selection),
         }))
+    }
+
+    async fn find_append_times(
+        &self,
+        request: Request<v1::FindAppendTimesRequest>,
+    ) -> Result<Response<v1::FindAppendTimesResponse>, Status> {
+        let positions = request
+            .into_inner()
+            .positions
+            .into_iter()
+            .filter_map(position_from_wire);
+        let times = self.0.append_times(positions.collect()).await;
+        let to_wire = |(position, time_ms)| v1::AppendTime {
+            position: Some(position_to_wire(position)),
+            time_ms,
+        };
+        let times = times.into_iter().map(to_wire).collect();
+        Ok(Response::new(v1::FindAppendTimesResponse { times }))
+    }
+
+    async fn list_topic_rates(
+        &self,
+        _: Request<v1::ListTopicRatesRequest>,
+    ) -> Result<Response<v1::ListTopicRatesResponse>, Status> {
+        let to_wire = |(id, offsets_per_second): (TopicId, f64)| v1::TopicRate {
+            topic_id: id.0.as_bytes().to_vec().into(),
+            offsets_per_second,
+        };
+        let rates = self.0.led_rates().into_iter().map(to_wire).collect();
+        Ok(Response::new(v1::ListTopicRatesResponse { rates }))
     }
 
     async fn list_log_ends(
@@ -207,8 +249,75 @@ impl RemoteBrokers<'_> {
         ends
     }
 
+    /// Like [`LocalReplicas::append_times`], and queries the leaders for the remaining positions.
+    pub(crate) async fn append_times(
+        self,
+        local: &dyn LocalReplicas,
+        positions: Vec<LogPosition>,
+    ) -> BTreeMap<LogPosition, i64> {
+        let mut times = local.append_times(positions.clone()).await;
+        let image = self.metadata.image();
+        let mut requests = BTreeMap::<BrokerId, v1::FindAppendTimesRequest>::new();
+        for position in positions
+            .into_iter()
+            .filter(|it| !times.contains_key(it))
+            .take(POSITIONS_MAX)
+        {
+            if let Some(leader) = image.partition(position.0).and_then(|it| it.leader) {
+                requests
+                    .entry(leader)
+                    .or_default()
+                    .positions
+                    .push(position_to_wire(position));
+            }
+        }
+        requests.remove(&self.metadata.own_id());
+        let call = |channel, request| async move {
+            ReplicaServiceClient::new(channel)
+                .find_append_times(request)
+                .await
+        };
+        let calls = requests
+            .into_iter()
+            .map(|(leader, request)| self.fan_out([leader], REPORT_TIMEOUT, request, call));
+        for (_, response) in join_all(calls)
+            .await
+            .into_iter()
+            .flat_map(|it| it.succeeded)
+        {
+            let from_wire =
+                |it: v1::AppendTime| Some((position_from_wire(it.position?)?, it.time_ms));
+            times.extend(response.times.into_iter().filter_map(from_wire));
+        }
+        times
+    }
+
+    /// Returns [`LocalReplicas::led_rates`] of the other brokers that respond.
+    pub(crate) async fn led_rates(self) -> BTreeMap<BrokerId, BTreeMap<TopicId, f64>> {
+        let call = |channel, request| async move {
+            ReplicaServiceClient::new(channel)
+                .list_topic_rates(request)
+                .await
+        };
+        let (others, request) = (self.other_brokers(), v1::ListTopicRatesRequest {});
+        let responses = self
+            .fan_out(others, LIST_REPORT_TIMEOUT, request, call)
+            .await;
+        let from_wire = |it: v1::TopicRate| {
+            Some((
+                TopicId(Uuid::from_slice(&it.topic_id).ok()?),
+                it.offsets_per_second,
+            ))
+        };
+        responses
+            .succeeded
+            .into_iter()
+            .map(|(id, it)| (id, it.rates.into_iter().filter_map(from_wire).collect()))
+            .collect()
+    }
+
     /// Returns the selected lags of the other brokers that respond.
-    pub(crate) async fn lags(self, selection: LagSelection) -> Vec<TopicLag> {
+    pub(crate) async fn lags(self, selection: LagSelection) -> BTreeMap<BrokerId, Vec<TopicLag>> {
         let call = |channel, request| async move {
             let mut client =
                 ReplicaServiceClient::new(channel).max_decoding_message_size(REPORT_BYTES_MAX);
@@ -224,7 +333,7 @@ impl RemoteBrokers<'_> {
         responses
             .succeeded
             .into_iter()
-            .flat_map(|(_, it)| it.lags)
+            .map(|(id, it)| (id, it.lags))
             .collect()
     }
 
@@ -270,6 +379,17 @@ fn copy_from_wire(wire: v1::LogCopy) -> Option<(PartitionKey, LogCopy)> {
     };
     let is_intact = wire.intact;
     Some((key_from_wire(wire.key)?, LogCopy { end, is_intact }))
+}
+
+fn position_to_wire((key, offset): LogPosition) -> v1::RecordPosition {
+    v1::RecordPosition {
+        key: Some(key_to_wire(key)),
+        offset: offset.to_i64(),
+    }
+}
+
+fn position_from_wire(wire: v1::RecordPosition) -> Option<LogPosition> {
+    key_from_wire(wire.key).zip(Offset::from_i64(wire.offset))
 }
 
 fn key_to_wire(key: PartitionKey) -> v1::ReplicaKey {

@@ -1,7 +1,6 @@
 //! Describes a group together with its lag.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::BoxFuture;
 use futures::{StreamExt as _, stream};
@@ -10,21 +9,16 @@ use headwater_core::ids::TopicId;
 use headwater_core::names::{GroupKey, TopicName};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
-use tokio::time::timeout;
 
-use super::super::blocking;
-use crate::facade::{Broker, FetchEntry, FetchRequest, Payload, ReadFormat, Route};
+use crate::facade::{Broker, Route};
 use crate::group::RecordEnds as _;
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
-use crate::runtime::net::CloseHandle;
 use crate::storage::partition::read::{Bounds, Position};
 
-/// Time for the ages that need another broker or the tier. The rest stay unknown.
-const AGE_FETCH_TIMEOUT: Duration = Duration::from_secs(1);
-const AGE_FETCH_CONCURRENCY: usize = 8;
+const LOOKUP_CONCURRENCY: usize = 16;
 
-/// A group, with each partition that it reads or has an offset in.
+/// A group, with each partition of the topics that it reads or has an offset in.
 pub struct GroupView {
     /// The coordinator's description of the group.
     pub group: GroupDescription,
@@ -53,9 +47,10 @@ impl PartitionView {
 /// A group's lag in one partition.
 pub struct Lag {
     pub bounds: Bounds,
-    /// Number of unconsumed offsets up to the last record, if the group has an offset.
+    /// Number of unconsumed offsets up to the last record. Without a committed offset it is unknown,
+    /// because a consumer may have started anywhere, unless the partition is empty.
     pub records: Option<u64>,
-    /// Age of the oldest unconsumed record, if known.
+    /// Time since the append of the oldest unconsumed record, if known.
     pub age_ms: Option<u64>,
 }
 
@@ -81,27 +76,34 @@ impl Broker {
                 }
             }
             by_partition.retain(|key, _| !self.is_hidden(principal, *key));
-            let mut partitions = Vec::new();
-            for (key, (member, committed)) in by_partition {
-                let image = self.image();
-                let Some(topic) = image.topic_by_id(TopicId(key.topic)) else {
-                    continue;
-                };
-                let lag = match self.route_for(principal, topic, key.index as i32) {
-                    Ok(partition) => self.lag(partition, committed.clone()).await,
-                    Err(error) => Err(error),
-                };
-                partitions.push(PartitionView {
-                    topic: topic.name.clone(),
-                    partition: key.index,
-                    member,
-                    committed,
-                    lag,
-                });
+            let image = self.image();
+            let topics: BTreeSet<_> = by_partition.keys().map(|key| TopicId(key.topic)).collect();
+            let mut lookups = Vec::new();
+            for topic in topics.into_iter().filter_map(|id| image.topic_by_id(id)) {
+                for (key, _) in topic.keyed_partitions() {
+                    let (member, committed) = by_partition.remove(&key).unwrap_or_default();
+                    lookups.push(async move {
+                        let lag = match self.route_for(principal, topic, key.index as i32) {
+                            Ok(partition) => Box::pin(self.lag(partition, committed.clone())).await,
+                            Err(error) => Err(error),
+                        };
+                        let view = PartitionView {
+                            topic: topic.name.clone(),
+                            partition: key.index,
+                            member,
+                            committed,
+                            lag,
+                        };
+                        (key, view)
+                    });
+                }
             }
-            let fetches = stream::iter(&mut partitions)
-                .for_each_concurrent(AGE_FETCH_CONCURRENCY, |it| self.complete_age(principal, it));
-            _ = timeout(AGE_FETCH_TIMEOUT, fetches).await;
+            let mut views = stream::iter(lookups)
+                .buffer_unordered(LOOKUP_CONCURRENCY)
+                .collect()
+                .await;
+            self.add_ages(&mut views).await;
+            let mut partitions: Vec<_> = views.into_values().collect();
             partitions.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
             Ok(GroupView { group, partitions })
         })
@@ -115,10 +117,11 @@ impl Broker {
         let latest = self.resolve_at(&partition, Position::Latest).await?;
         let bounds = latest.bounds;
         let Some(CommittedOffset { offset, .. }) = committed else {
+            let records = (bounds.log_start >= bounds.high_watermark).then_some(0);
             return Ok(Lag {
                 bounds,
-                records: None,
-                age_ms: None,
+                records,
+                age_ms: records,
             });
         };
         let next_offset = offset.max(bounds.log_start);
@@ -131,64 +134,22 @@ impl Broker {
                 .min(end);
         }
         let records = end.get().saturating_sub(next_offset.get());
-        let age_ms = match records {
-            0 => Some(0),
-            _ => self.local_age_ms(partition.key(), next_offset).await,
-        };
         Ok(Lag {
             bounds,
             records: Some(records),
-            age_ms,
+            age_ms: (records == 0).then_some(0),
         })
     }
 
-    /// Reads one batch header of this broker's replica, which may be a follower.
-    async fn local_age_ms(&self, key: PartitionKey, offset: Offset) -> Option<u64> {
-        let published = self.registry.get(key)?.published()?;
-        if offset >= published.high_watermark {
-            return None;
-        }
-        let timestamp_ms = blocking(move || published.view.append_time_ms(offset)).await?;
-        Some(self.age_ms(timestamp_ms))
-    }
-
-    async fn complete_age(&self, principal: &Principal, view: &mut PartitionView) {
-        if view.lag.as_ref().is_ok_and(|it| it.age_ms.is_none()) {
-            let age_ms = self.fetch_age_ms(principal, view).await;
-            if let Ok(lag) = &mut view.lag {
-                lag.age_ms = age_ms;
+    async fn add_ages(&self, views: &mut BTreeMap<PartitionKey, PartitionView>) {
+        let unread = views
+            .iter()
+            .filter_map(|(key, it)| Some((*key, it.first_unread()?)))
+            .collect();
+        for ((key, _), time_ms) in self.remote_brokers().append_times(self, unread).await {
+            if let Some(Ok(lag)) = views.get_mut(&key).map(|it| &mut it.lag) {
+                lag.age_ms = Some(self.wall_ms().saturating_sub(time_ms).max(0) as u64);
             }
         }
-    }
-
-    /// Fetches the first unread batch. Only its time is revealed, so this needs no permission to read.
-    async fn fetch_age_ms(&self, principal: &Principal, view: &PartitionView) -> Option<u64> {
-        let (offset, image) = (view.first_unread()?, self.image());
-        let route = self.route_for(principal, image.topic(&view.topic)?, view.partition as i32);
-        let entry = route.map(|partition| FetchEntry {
-            partition,
-            position: Position::Offset(offset.to_i64()),
-            leader_epoch: None,
-            bytes_max: 1,
-        });
-        let request = FetchRequest {
-            entries: vec![entry],
-            bytes_min: 0,
-            bytes_max: 1,
-            wait: Duration::ZERO,
-            format: ReadFormat::Stored,
-            reader: CloseHandle::default(),
-            upcoming: Vec::new(),
-        };
-        let (mut fetched, _memory) = self.fetch(principal.tenant(), request).await;
-        let Payload::Batches(batches) = fetched.pop()?.result.ok()? else {
-            return None;
-        };
-        let header = headwater_record::headers(&batches).find(|it| !it.is_filler())?;
-        Some(self.age_ms(header.max_timestamp_ms))
-    }
-
-    fn age_ms(&self, timestamp_ms: i64) -> u64 {
-        self.wall_ms().saturating_sub(timestamp_ms).max(0) as u64
     }
 }

@@ -69,6 +69,10 @@ fn encode_divergence(diverged: &Diverged) -> v1::ReplicateDivergence {
 }
 
 pub(super) fn encode_response(response: FetchResponse) -> v1::ReplicateAnswer {
+    let marker = |(offset, time_ms): (Offset, i64)| v1::AppendMarker {
+        offset: offset.to_i64(),
+        time_ms,
+    };
     v1::ReplicateAnswer {
         topic_id: response.key.topic.into_bytes().to_vec().into(),
         partition: response.key.index as i32,
@@ -79,7 +83,7 @@ pub(super) fn encode_response(response: FetchResponse) -> v1::ReplicateAnswer {
         append_time_ms: response.append_time_ms,
         divergence: response.divergence.as_ref().map(encode_divergence),
         batches: response.batches,
-        ..Default::default()
+        append_markers: response.append_markers.into_iter().map(marker).collect(),
     }
 }
 
@@ -93,7 +97,11 @@ pub(super) fn decode_response(response: v1::ReplicateAnswer) -> Result<FetchResp
         log_start: offset(response.log_start)?,
         tombstone_removal_offset: offset(response.erase_end)?,
         append_time_ms: response.append_time_ms,
-        append_markers: Vec::new(),
+        append_markers: response
+            .append_markers
+            .iter()
+            .map(|it| Ok((offset(it.offset)?, it.time_ms)))
+            .collect::<Result<_, _>>()?,
         divergence: divergence
             .map(|it| decode_divergence(it, leader_epoch))
             .transpose()?,

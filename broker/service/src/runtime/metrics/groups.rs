@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
+use headwater_settings::LagTotal;
 use parking_lot::Mutex;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
@@ -21,12 +22,14 @@ pub struct GroupTopic {
 }
 
 /// A group's lag in one topic.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct GroupLag {
     /// Unconsumed records, over all partitions.
-    pub records: u64,
+    pub records: LagTotal,
     /// Age of the oldest unconsumed record.
-    pub age_ms: u64,
+    pub age_ms: LagTotal,
+    /// Change of `records` per second, over the last minute.
+    pub growth: Option<f64>,
 }
 
 /// Group metrics as of the last sample.
@@ -35,6 +38,7 @@ pub struct GroupMetrics {
     groups: Gauge,
     lag_records: Family<GroupTopic, Gauge>,
     lag_seconds: Family<GroupTopic, Gauge<f64, AtomicU64>>,
+    unknown_partitions: Family<GroupTopic, Gauge>,
     current_lags: Arc<Mutex<BTreeMap<GroupTopic, GroupLag>>>,
 }
 
@@ -45,12 +49,18 @@ impl GroupMetrics {
             lag_records: registrar.add(
                 "group_lag_records",
                 "Records that a consumer group has not yet committed, over all partitions of a \
-                 topic",
+                 topic; absent if unknown",
             ),
             lag_seconds: registrar.add_seconds(
                 "group_lag",
-                "Age of the oldest record in a topic that a consumer group has not yet committed",
+                "Time since the append of the oldest record in a topic that a consumer group has \
+                 not yet committed; absent if unknown",
                 Family::default(),
+            ),
+            unknown_partitions: registrar.add(
+                "group_lag_unknown_partitions",
+                "Partitions that are missing from a consumer group's lag, such as those with \
+                 records but no committed offset",
             ),
             current_lags: Arc::default(),
         }
@@ -69,16 +79,29 @@ impl GroupMetrics {
     pub fn update(&self, group_count: usize, lags: BTreeMap<GroupTopic, GroupLag>) {
         self.groups.set(group_count as i64);
         for (topic, lag) in &lags {
-            self.lag_records
+            match lag.records.value() {
+                Some(records) => _ = self.lag_records.get_or_create(topic).set(records as i64),
+                None => _ = self.lag_records.remove(topic),
+            }
+            match lag.age_ms.value() {
+                Some(ms) => {
+                    _ = self
+                        .lag_seconds
+                        .get_or_create(topic)
+                        .set(ms as f64 / 1_000.0)
+                }
+                None => _ = self.lag_seconds.remove(topic),
+            }
+            // A partition whose records are unknown has no age either.
+            self.unknown_partitions
                 .get_or_create(topic)
-                .set(lag.records as i64);
-            let seconds = lag.age_ms as f64 / 1_000.0;
-            self.lag_seconds.get_or_create(topic).set(seconds);
+                .set(lag.age_ms.unknown_count.into());
         }
         let mut current = self.current_lags.lock();
         for removed in current.keys().filter(|topic| !lags.contains_key(topic)) {
             self.lag_records.remove(removed);
             self.lag_seconds.remove(removed);
+            self.unknown_partitions.remove(removed);
         }
         *current = lags;
     }

@@ -1,0 +1,78 @@
+//! A group's total lag and its trend, as all pages show them.
+
+use headwater_broker_service::facade::GroupView;
+use headwater_broker_service::peer::replica_service::TopicLag;
+use headwater_broker_service::runtime::limits::GROUP_SAMPLE_INTERVAL;
+use headwater_settings::LagTotal;
+use maud::{Markup, html};
+
+use crate::format::{age, count, rate};
+use crate::layout::badge;
+
+#[derive(Clone, Copy)]
+pub(super) struct Lag {
+    pub(super) records: LagTotal,
+    pub(super) age_ms: LagTotal,
+    /// Records per second.
+    pub(super) growth: Option<f64>,
+}
+
+impl Lag {
+    /// Adds up the samples of a group's topics. Without any, all is unknown.
+    pub(super) fn sampled(topics: &[TopicLag]) -> Lag {
+        let total = |known, unknown_count| LagTotal {
+            known,
+            unknown_count,
+        };
+        let records = LagTotal::sum(
+            topics
+                .iter()
+                .map(|it| total(it.records, it.unknown_records)),
+        );
+        Lag {
+            records,
+            age_ms: LagTotal::max(topics.iter().map(|it| total(it.age_ms, it.unknown_ages))),
+            growth: records.value().and(topics.iter().map(|it| it.growth).sum()),
+        }
+    }
+
+    pub(super) fn current(view: &GroupView) -> Lag {
+        let lags = || view.partitions.iter().map(|it| it.lag.as_ref().ok());
+        Lag {
+            records: LagTotal::sum(lags().map(|it| it?.records)),
+            age_ms: LagTotal::max(lags().map(|it| it?.age_ms)),
+            growth: None,
+        }
+    }
+
+    /// The cells for records, time and trend.
+    pub(super) fn cells(&self) -> Markup {
+        html! {
+            td .number { (self.records.format(count)) }
+            td .number { (self.age_ms.format(age)) }
+            td { (self.trend()) }
+        }
+    }
+
+    pub(super) fn trend(&self) -> Markup {
+        // Samples of so short a lag differ only by the timing of the commits.
+        let is_short = self.age_ms.is_complete()
+            && u128::from(self.age_ms.known) < GROUP_SAMPLE_INTERVAL.as_millis();
+        match (self.records.value(), self.growth) {
+            (None, _) => badge("", "unknown"),
+            (Some(0), _) => badge("good", "caught up"),
+            (_, None) => badge("", "no history"),
+            _ if is_short => badge("good", "keeping up"),
+            (_, Some(growth)) if growth > 0.0 => {
+                html! { (badge("critical", "growing")) " " small { "by " (rate(growth)) "/s" } }
+            }
+            (Some(records), Some(growth)) if growth < 0.0 => html! {
+                (badge("good", "shrinking")) " " small {
+                    "by " (rate(-growth)) "/s"
+                    @if self.records.is_complete() { ", about " (count((records as f64 / -growth / 60.0).ceil() as u64)) " min to go" }
+                }
+            },
+            _ => badge("warning", "unchanged"),
+        }
+    }
+}

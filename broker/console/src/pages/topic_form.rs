@@ -1,0 +1,102 @@
+//! The fields for a topic's settings, which creating and editing share.
+
+use headwater_broker_service::runtime::error::BrokerError;
+use headwater_core::metadata::TopicConfig;
+use headwater_core::names::TopicName;
+use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
+use maud::{Markup, html};
+
+use crate::call::Call;
+use crate::format::quote;
+use crate::layout::select;
+
+/// The other settings are folded away.
+const COMMON: [&str; 4] = [
+    "retention_ms",
+    "retention_bytes",
+    "cleanup_policy",
+    "min_in_sync_replicas",
+];
+
+/// The operator would revert a change, but not the deletions that it has caused by then.
+pub(super) fn check_unmanaged(call: &Call, name: &TopicName) -> Result<(), BrokerError> {
+    match call.broker().managed_resources().topics.get(name.as_str()) {
+        Some(resource) => Err(BrokerError::invalid(
+            "topic",
+            format!("the Topic resource {resource} manages it; change that instead"),
+        )),
+        None => Ok(()),
+    }
+}
+
+/// Returns a setting's field, or its current value if the request lacks the field. Empty means the default.
+fn text(call: &Call, setting: &Setting, current: &TopicConfig) -> String {
+    match call.fields.iter().find(|(name, _)| name == setting.name) {
+        Some((_, text)) => text.trim().to_owned(),
+        None => current
+            .get(setting)
+            .map(|it| setting.form.format(it))
+            .unwrap_or_default(),
+    }
+}
+
+pub(super) fn parse(call: &Call, current: &TopicConfig) -> Result<TopicConfig, BrokerError> {
+    let mut config = TopicConfig::default();
+    for setting in TOPIC_SETTINGS {
+        let text = text(call, setting, current);
+        if !matches!(&*text, "" | "default") {
+            let invalid =
+                |problem| BrokerError::invalid(setting.name, format!("{text:?} {problem}"));
+            let number = setting.form.parse(&text).map_err(invalid)?;
+            config
+                .set(setting, number)
+                .map_err(|_| invalid(setting.form.out_of_range()))?;
+        }
+    }
+    Ok(config)
+}
+
+/// Returns the command line's flags for the same change.
+pub(super) fn flags(current: &TopicConfig, wanted: &TopicConfig) -> String {
+    let changed = TOPIC_SETTINGS
+        .iter()
+        .filter(|it| current.get(it) != wanted.get(it));
+    let flags = changed.map(|setting| {
+        let value = wanted.get(setting).map(|it| setting.form.format(it));
+        format!(
+            " --{}={}",
+            setting.flags[0],
+            quote(value.as_deref().unwrap_or("default"))
+        )
+    });
+    flags.collect::<Vec<_>>().concat()
+}
+
+pub(super) fn fields(call: &Call, current: &TopicConfig) -> Markup {
+    let (common, others): (Vec<_>, Vec<_>) = TOPIC_SETTINGS
+        .iter()
+        .partition(|it| COMMON.contains(&it.name));
+    let list = |settings: &[&Setting]| html! { div .settings { @for it in settings { (field(it, &text(call, it, current))) } } };
+    let has_others = others.iter().any(|it| !text(call, it, current).is_empty());
+    html! {
+        (list(&common))
+        details open[has_others] { summary { "More settings" } (list(&others)) }
+    }
+}
+
+fn field(setting: &Setting, text: &str) -> Markup {
+    let words: &[&str] = match setting.form {
+        Form::Choice(words) => words,
+        Form::Switch => &["true", "false"],
+        _ => &[],
+    };
+    html! { div {
+        @if words.is_empty() {
+            label { span { (setting.name) } input name=(setting.name) value=(text) placeholder="default" autocomplete="off" spellcheck="false"; }
+            small { (setting.help) " Range: " (setting.form) "." }
+        } @else {
+            (select(setting.name, setting.name, text, [("", "default")].into_iter().chain(words.iter().map(|it| (*it, *it)))))
+            small { (setting.help) }
+        }
+    } }
+}

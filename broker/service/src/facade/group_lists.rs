@@ -1,0 +1,121 @@
+//! Lists of groups and of their sampled lag, which tolerate unavailable coordinators.
+
+use futures::future::join_all;
+use headwater_core::group::{GroupSummary, Response};
+use headwater_core::ids::PartitionIdx;
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::names::GroupKey;
+use tokio::time::timeout;
+
+use super::Broker;
+use crate::peer::forward::CoordinatorRequest;
+use crate::peer::replica_service::{LagSelection, LocalReplicas as _, TopicLag};
+use crate::runtime::auth::{Principal, Resource, ResourceKind};
+use crate::runtime::limits::{LIST_PAGE_SIZE_MAX, REPORT_TIMEOUT};
+
+#[derive(Default)]
+pub struct GroupListing {
+    /// Sorted by key.
+    pub groups: Vec<GroupSummary>,
+    /// The partitions of the groups topic whose groups are missing.
+    pub unavailable: Vec<PartitionIdx>,
+    /// Whether a coordinator may have more groups.
+    pub is_truncated: bool,
+}
+
+pub struct SampledLags {
+    pub lags: Vec<TopicLag>,
+    /// Whether every coordinator has responded.
+    pub is_complete: bool,
+}
+
+impl Broker {
+    /// Lists up to `max` visible groups per coordinator, whose keys contain `filter`.
+    pub async fn list_reachable_groups(
+        &self,
+        principal: &Principal,
+        filter: &str,
+        after: Option<&GroupKey>,
+        max: usize,
+    ) -> GroupListing {
+        let (image, mut listing) = (self.image(), GroupListing::default());
+        let may_see_any = image
+            .security()
+            .may_describe_any(&principal.identity(), ResourceKind::Group);
+        if image.groups_topic().is_none() || !may_see_any {
+            return listing;
+        }
+        let list = |partition| async move {
+            let (mut groups, mut after) = (Vec::new(), after.cloned());
+            loop {
+                let query = CoordinatorRequest::List {
+                    namespace: None,
+                    after,
+                    max: LIST_PAGE_SIZE_MAX,
+                };
+                let Ok(Response::Groups(page)) =
+                    self.query_coordinator(principal, partition, query).await
+                else {
+                    return None;
+                };
+                after = page
+                    .get(LIST_PAGE_SIZE_MAX - 1)
+                    .map(|it| it.summary.key.clone());
+                groups.extend(page.into_iter().map(|it| it.summary).filter(|it| {
+                    it.key.as_str().contains(filter)
+                        && self.may_describe(principal, Resource::Group(&it.key))
+                }));
+                if after.is_none() || groups.len() >= max {
+                    groups.truncate(max);
+                    return Some(groups);
+                }
+            }
+        };
+        let partitions = (0..GROUPS_TOPIC_PARTITIONS).map(PartitionIdx);
+        let lists = join_all(
+            partitions
+                .clone()
+                .map(|it| timeout(REPORT_TIMEOUT, list(it))),
+        )
+        .await;
+        for (partition, listed) in partitions.zip(lists) {
+            if let Ok(Some(groups)) = listed {
+                listing.is_truncated |= groups.len() == max;
+                listing.groups.extend(groups);
+            } else {
+                listing.unavailable.push(partition);
+            }
+        }
+        listing.groups.sort_by(|a, b| a.key.cmp(&b.key));
+        listing
+    }
+
+    /// Returns the selected lags of all brokers, as far as the principal may see group and topic.
+    pub async fn sampled_lags(
+        &self,
+        principal: &Principal,
+        selection: LagSelection,
+    ) -> SampledLags {
+        let local = self.lags(&selection);
+        let mut by_broker = self.remote_brokers().lags(selection).await;
+        by_broker.insert(self.id(), local);
+        let has_responded = |index| {
+            self.coordinator(PartitionIdx(index))
+                .is_some_and(|it| by_broker.contains_key(&it))
+        };
+        let is_complete = self.image().groups_topic().is_none()
+            || (self.in_quorum() && (0..GROUPS_TOPIC_PARTITIONS).all(has_responded));
+        let mut lags: Vec<_> = by_broker.into_values().flatten().collect();
+        // Two brokers report a group for a while after its coordinator has moved.
+        lags.sort_by(|a, b| (&a.group, &a.topic).cmp(&(&b.group, &b.topic)));
+        lags.dedup_by(|a, b| (&a.group, &a.topic) == (&b.group, &b.topic));
+        lags.retain(|lag| {
+            GroupKey::parse(&lag.group)
+                .is_ok_and(|it| self.may_describe(principal, Resource::Group(&it)))
+                && self
+                    .topic_name("topic", &lag.topic)
+                    .is_ok_and(|it| self.may_describe(principal, Resource::Topic(&it)))
+        });
+        SampledLags { lags, is_complete }
+    }
+}

@@ -1,0 +1,166 @@
+//! The logs that the groups read: their bounds, and the append times of the first unread records.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use futures::future::join_all;
+use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
+use headwater_core::metadata::{Partition, Topic};
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+use tokio::time::timeout;
+
+use super::Positions;
+use crate::group::MonitorParts;
+use crate::peer::fan_out::RemoteBrokers;
+use crate::peer::replica_service::LogPosition;
+use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_WINDOW};
+
+#[derive(Default)]
+pub(super) struct Logs {
+    /// From the log start to the last record. Omits the partitions that cannot be reached.
+    offsets: BTreeMap<PartitionKey, Range<Offset>>,
+    occupied_counts: BTreeMap<TopicId, u32>,
+    /// Kept between samples, so that an abandoned group does not keep reading the tier.
+    append_times: BTreeMap<LogPosition, i64>,
+    /// The times expire, because compaction may remove their records.
+    times_expire_at_ms: u64,
+}
+
+impl Logs {
+    pub(super) fn unread(&self, key: PartitionKey, committed: Offset) -> Option<Range<Offset>> {
+        let offsets = self.offsets.get(&key)?;
+        Some(committed.max(offsets.start).min(offsets.end)..offsets.end)
+    }
+
+    pub(super) fn is_empty(&self, key: PartitionKey) -> bool {
+        self.offsets.get(&key).is_some_and(Range::is_empty)
+    }
+
+    /// Returns the number of partitions that are not known to be empty.
+    pub(super) fn occupied_count(&self, topic: TopicId) -> u32 {
+        self.occupied_counts.get(&topic).copied().unwrap_or(0)
+    }
+
+    pub(super) fn append_time_ms(&self, position: LogPosition) -> Option<i64> {
+        self.append_times.get(&position).copied()
+    }
+
+    pub(super) async fn refresh(&mut self, parts: &MonitorParts, groups: &[Positions]) {
+        let image = parts.metadata.image();
+        let ids: BTreeSet<_> = groups.iter().flat_map(Positions::topics).collect();
+        let topics: Vec<_> = ids
+            .into_iter()
+            .filter_map(|id| image.topic_by_id(id))
+            .collect();
+        self.offsets = bounds(parts, &topics).await;
+        let lagging: BTreeSet<_> = self
+            .first_unread(groups)
+            .into_iter()
+            .map(|it| it.0)
+            .collect();
+        let lookups = lagging
+            .into_iter()
+            .map(|key| async move { (key, parts.record_ends.record_end(key).await) });
+        for (key, end) in join_all(lookups).await {
+            if let Some((range, end)) = self.offsets.get_mut(&key).zip(end) {
+                range.end = range.end.min(end);
+            }
+        }
+        let counts = topics.iter().map(|topic| {
+            let occupied = topic.keyed_partitions().filter(|it| !self.is_empty(it.0));
+            (topic.id, occupied.count() as u32)
+        });
+        self.occupied_counts = counts.collect();
+
+        let now_ms = parts.clock.now().monotonic_ms;
+        if now_ms >= self.times_expire_at_ms {
+            self.append_times.clear();
+            self.times_expire_at_ms = now_ms + GROUP_WINDOW.as_millis() as u64;
+        }
+        let mut wanted = self.first_unread(groups);
+        self.append_times
+            .retain(|position, _| wanted.remove(position));
+        let brokers = RemoteBrokers {
+            metadata: &parts.metadata,
+            forwarding: parts.forwarding.as_deref(),
+        };
+        let found = brokers.append_times(&*parts.replicas, Vec::from_iter(wanted));
+        self.append_times.extend(found.await);
+    }
+
+    fn first_unread(&self, groups: &[Positions]) -> BTreeSet<LogPosition> {
+        let committed = groups.iter().flat_map(|group| &group.offsets);
+        let first = committed.filter_map(|&(key, offset)| {
+            let unread = self.unread(key, offset)?;
+            (!unread.is_empty()).then_some((key, unread.start))
+        });
+        first.collect()
+    }
+}
+
+/// Returns the log start and high watermark of the partitions of `topics`.
+async fn bounds(parts: &MonitorParts, topics: &[&Topic]) -> BTreeMap<PartitionKey, Range<Offset>> {
+    let mut offsets = BTreeMap::new();
+    let mut remote = BTreeMap::<BrokerId, BTreeMap<TopicId, &Topic>>::new();
+    for topic in topics {
+        for (key, partition) in topic.keyed_partitions() {
+            if let Some(bounds) = local_bounds(parts, key, partition) {
+                offsets.insert(key, bounds);
+            } else if let Some(leader) = partition.leader {
+                remote.entry(leader).or_default().insert(topic.id, topic);
+            }
+        }
+    }
+    remote.remove(&parts.metadata.own_id());
+    let mut lookups = Vec::new();
+    for (leader, topics) in remote {
+        lookups.push(remote_bounds(parts, leader, topics.into_values().collect()));
+    }
+    offsets.extend(join_all(lookups).await.into_iter().flatten());
+    offsets
+}
+
+/// A replica that may be behind would understate the lag, so it does not count.
+fn local_bounds(
+    parts: &MonitorParts,
+    key: PartitionKey,
+    partition: &Partition,
+) -> Option<Range<Offset>> {
+    let published = parts.registry.get(key)?.published()?;
+    let now_ms = parts.clock.now().monotonic_ms;
+    let is_current = partition.leader.is_some()
+        && partition.isr.contains(&parts.metadata.own_id())
+        && published.leading_epoch == published.serving_epoch
+        && (parts.session.has_lease(now_ms) || parts.session.is_within_grace(now_ms));
+    is_current.then(|| published.view.log_start()..published.high_watermark)
+}
+
+/// Sends one request per topic, until the next sample is due.
+async fn remote_bounds(
+    parts: &MonitorParts,
+    leader: BrokerId,
+    topics: Vec<&Topic>,
+) -> Vec<(PartitionKey, Range<Offset>)> {
+    let mut offsets = Vec::new();
+    let Some(forwarding) = &parts.forwarding else {
+        return offsets;
+    };
+    let lookups = async {
+        for topic in topics {
+            for led in forwarding
+                .list_partitions(leader, topic.name.as_str())
+                .await
+            {
+                let [start, end] = [led.log_start_offset, led.high_watermark].map(Offset::from_i64);
+                let key = topic.id.partition(PartitionIdx(led.partition as u32));
+                // The leader may know of partitions that `occupied_count` does not include.
+                if (key.index as usize) < topic.partitions.len() {
+                    offsets.extend(start.zip(end).map(|(start, end)| (key, start..end)));
+                }
+            }
+        }
+    };
+    _ = timeout(GROUP_SAMPLE_INTERVAL, lookups).await;
+    offsets
+}
