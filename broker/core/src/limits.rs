@@ -126,6 +126,8 @@ pub const DELETED_TOPICS_MAX: usize = 100_000;
 /// Upper bound of the image's counters, equal to the API's integer range. Real values stay far
 /// below it, so a higher persisted value is invalid.
 pub const COUNTER_MAX: u32 = i32::MAX as u32;
+/// Maximum groups with settings of one tenant. Every broker keeps them in memory, at most 2 KiB each.
+pub const CONFIGURED_GROUPS_MAX: usize = 10_000;
 /// Maximum named producers per cluster, about 300 bytes each.
 pub const NAMED_PRODUCERS_MAX: usize = 100_000;
 /// Once there are [`NAMED_PRODUCERS_MAX`] named producers, a new name evicts the least recently

@@ -65,6 +65,7 @@ fn add_group(
         client: Client {
             id: "service".to_owned(),
             address: "10.244.0.17:48212".to_owned(),
+            rack: None,
         },
         subscription: Subscription::new(vec![topic.clone()], None).unwrap(),
         assignor: Assignor::Sticky,

@@ -23,6 +23,7 @@ pub(super) fn client(id: String, origin: &ConnectionInfo) -> Client {
     Client {
         id,
         address: address.unwrap_or_default(),
+        rack: None,
     }
 }
 

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use headwater_broker_service::facade::TopicChange;
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
-use headwater_core::metadata::{KAFKA_KEYS, KafkaConfigError, KafkaValues, Topic};
+use headwater_core::metadata::{
+    AlterGroupSettings, GROUP_KEYS, KAFKA_KEYS, KafkaConfigError, KafkaValues, Topic,
+};
 use headwater_kafka::Str;
 use headwater_kafka::messages::{
     AlterConfigsRequest, AlterConfigsResponse, IncrementalAlterConfigsRequest,
@@ -134,6 +136,9 @@ async fn alter(
         ConfigResource::Topic => {
             return alter_topic(caller, alteration.name, &changes, validate_only).await;
         }
+        ConfigResource::Group => {
+            return alter_group(caller, alteration, &changes, validate_only).await;
+        }
         ConfigResource::Logger if alteration.replaces_all => {
             let message = "loggers need IncrementalAlterConfigs";
             return Err(BrokerError::invalid("resource_type", message));
@@ -141,7 +146,7 @@ async fn alter(
         ConfigResource::Broker | ConfigResource::ClusterDefault | ConfigResource::Logger => {
             "brokers take their settings from the configuration file; change it and restart them"
         }
-        ConfigResource::Unconfigurable => "groups and client metrics have no settings",
+        ConfigResource::ClientMetrics => "client metrics have no settings",
     };
     let (broker, principal) = (&caller.broker, &caller.principal);
     broker.authorize(principal, Action::AlterConfigs, Resource::Cluster)?;
@@ -189,6 +194,37 @@ async fn alter_topic(
         }
         edited => edited.map(drop),
     }
+}
+
+async fn alter_group(
+    caller: &Caller,
+    alteration: &Alteration<'_>,
+    changes: &[(&str, Operation<'_>)],
+    validate_only: bool,
+) -> Result<(), BrokerError> {
+    let mut values = BTreeMap::new();
+    for &(key, operation) in changes {
+        match operation {
+            Operation::Set(value) => _ = values.insert(key.to_owned(), value.to_owned()),
+            Operation::Delete => {}
+            Operation::Append(_) | Operation::Subtract(_) => {
+                return Err(KafkaConfigError::new(key, "is not a list; use SET").into());
+            }
+        }
+    }
+    let replaced = GROUP_KEYS
+        .iter()
+        .filter(|key| alteration.replaces_all || changes.iter().any(|it| it.0 == key.name));
+    let alter = AlterGroupSettings {
+        group: caller.non_empty_group(alteration.name)?,
+        default_namespace: caller.settings.default_namespace.clone(),
+        values,
+        deleted_keys: replaced.map(|key| key.name.to_owned()).collect(),
+    };
+    caller
+        .broker
+        .alter_group_settings(&caller.principal, alter, validate_only)
+        .await
 }
 
 fn invalid_key(key: &str, problem: &str) -> BrokerError {

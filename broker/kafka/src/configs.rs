@@ -1,7 +1,9 @@
-//! `DescribeConfigs`.
+//! `DescribeConfigs` and `ListConfigResources`.
 
 mod broker;
 mod entry;
+mod group;
+mod list;
 mod topic;
 
 use std::collections::BTreeSet;
@@ -11,6 +13,7 @@ use headwater_kafka::messages::describe_configs::{
 };
 use headwater_kafka::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 
+pub(super) use self::list::list;
 pub(super) use self::topic::topic_configs;
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
@@ -32,8 +35,8 @@ pub(super) enum ConfigResource {
     /// The defaults of all brokers.
     ClusterDefault,
     Logger,
-    /// A group or a client metrics subscription.
-    Unconfigurable,
+    Group,
+    ClientMetrics,
 }
 
 impl ConfigResource {
@@ -49,7 +52,8 @@ impl ConfigResource {
             (BROKER, _) => check_broker(caller, name).map(|()| ConfigResource::Broker),
             (LOGGER, _) => check_broker(caller, name).map(|()| ConfigResource::Logger),
             (_, "") => Err(BrokerError::invalid("resource_name", "specify a name")),
-            _ => Ok(ConfigResource::Unconfigurable),
+            (GROUP, _) => Ok(ConfigResource::Group),
+            _ => Ok(ConfigResource::ClientMetrics),
         }
     }
 }
@@ -58,7 +62,9 @@ fn check_type(resource_type: i8) -> Result<(), BrokerError> {
     if [TOPIC, BROKER, LOGGER, CLIENT_METRICS, GROUP].contains(&resource_type) {
         return Ok(());
     }
-    let message = format!("{resource_type} is unknown; specify 2 for a topic or 4 for a broker");
+    let message = format!(
+        "{resource_type} is unknown; specify 2 for a topic, 4 for a broker or 32 for a group"
+    );
     Err(BrokerError::invalid("resource_type", message))
 }
 
@@ -122,7 +128,7 @@ fn entries(
 ) -> Result<Vec<DescribeConfigsResourceResult>, BrokerError> {
     let name = &resource.resource_name;
     let kind = ConfigResource::parse(caller, resource.resource_type, name)?;
-    if !matches!(kind, ConfigResource::Topic) {
+    if !matches!(kind, ConfigResource::Topic | ConfigResource::Group) {
         let broker = &caller.broker;
         broker.authorize(
             &caller.principal,
@@ -137,8 +143,9 @@ fn entries(
             topic_configs(caller, topic).collect()
         }
         ConfigResource::Broker => broker::broker_configs(caller),
+        ConfigResource::Group => group::group_configs(caller, name)?,
         ConfigResource::ClusterDefault => broker::cluster_configs(caller),
-        ConfigResource::Logger | ConfigResource::Unconfigurable => Vec::new(),
+        ConfigResource::Logger | ConfigResource::ClientMetrics => Vec::new(),
     };
     let keys: BTreeSet<&str> = resource
         .configuration_keys

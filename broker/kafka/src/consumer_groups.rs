@@ -97,7 +97,7 @@ fn member_to_wire(caller: &Caller, image: &Image, member: MemberDescription) -> 
     Member {
         member_id: member.id.as_str().into(),
         instance_id: member.instance.map(instance_to_wire),
-        rack_id: None,
+        rack_id: member.client.rack.map(Str::from),
         member_epoch: MemberEpoch::from(member.epoch).0,
         client_id: member.client.id.into(),
         client_host: client_host(&member.client.address),

@@ -189,7 +189,7 @@ fn read_heartbeat(
     let instance = request.instance_id.as_deref().map(new_instance_id);
     Ok(Heartbeat {
         instance: instance.transpose().map_err(to_failure)?,
-        client: client(caller, header),
+        client: client(caller, header, request.rack_id.as_deref()),
         rebalance_timeout_ms: u32::try_from(request.rebalance_timeout_ms).ok(),
         topics,
         assignor: request

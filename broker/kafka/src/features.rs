@@ -8,16 +8,24 @@ use headwater_kafka::messages::api_versions::{FinalizedFeatureKey, SupportedFeat
 /// Kafka's features and their levels: the consumer protocol (KIP-848), and version 2 of transactions
 /// (KIP-890).
 const FEATURES: [(&str, i16); 2] = [("group.version", 1), ("transaction.version", 2)];
+/// Kafka 4.4-IV2. Tools read a cluster's version from this feature.
+const METADATA_VERSION: (&str, i16) = ("metadata.version", 33);
 
 pub(super) fn api_versions(broker: &Broker, version: i16) -> ApiVersionsResponse {
     let mut response = ApiVersionsResponse::for_version(version);
-    if response.error_code != 0 || !broker.image().may_raise_implicitly(TRANSACTIONS_LEVEL) {
+    if response.error_code != 0 {
         return response;
     }
-    for (name, level) in FEATURES {
+    let (features, epoch) = if broker.image().may_raise_implicitly(TRANSACTIONS_LEVEL) {
+        (&FEATURES[..], TRANSACTIONS_LEVEL)
+    } else {
+        (&[][..], 0)
+    };
+    let ranges = features.iter().map(|feature| (*feature, 1));
+    for ((name, level), min_version) in ranges.chain([(METADATA_VERSION, METADATA_VERSION.1)]) {
         response.supported_features.push(SupportedFeatureKey {
             name: name.into(),
-            min_version: 1,
+            min_version,
             max_version: level,
         });
         response.finalized_features.push(FinalizedFeatureKey {
@@ -26,6 +34,6 @@ pub(super) fn api_versions(broker: &Broker, version: i16) -> ApiVersionsResponse
             max_version_level: level,
         });
     }
-    response.finalized_features_epoch = TRANSACTIONS_LEVEL.into();
+    response.finalized_features_epoch = epoch.into();
     response
 }

@@ -15,11 +15,14 @@ use headwater_kafka::messages::{
 };
 use headwater_kafka::{ErrorCode, Str};
 
-use super::error::coordinator_code;
+use super::error::{coordinator_code, coordinator_failure};
 use super::group_ids::instance_to_wire;
 use super::operations::group_operations;
 use super::partition_lists::encode_assignment;
 use super::{Caller, distinct};
+
+/// From this version of `DescribeGroups` on, an unknown group is an error (KIP-1043).
+const NOT_FOUND_SINCE: i16 = 6;
 
 /// Returns Kafka's name for a group state.
 pub(super) fn state_name(group: &GroupSummary) -> &'static str {
@@ -103,6 +106,7 @@ pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGro
 /// Describes groups and their members.
 pub(super) async fn describe(
     caller: &Caller,
+    version: i16,
     request: DescribeGroupsRequest,
 ) -> DescribeGroupsResponse {
     let mut groups = Vec::new();
@@ -115,7 +119,14 @@ pub(super) async fn describe(
             Ok(group) => group_to_wire(caller, name, group),
             // Kafka reports an unknown group as `Dead`.
             Err(error) if super::error::code(&error) == ErrorCode::GroupIdNotFound => {
+                let (error_code, error_message) = if version >= NOT_FOUND_SINCE {
+                    coordinator_failure(caller, &error)
+                } else {
+                    (0, None)
+                };
                 DescribedGroup {
+                    error_code,
+                    error_message,
                     group_id: name,
                     group_state: "Dead".into(),
                     ..Default::default()

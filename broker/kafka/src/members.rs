@@ -105,7 +105,7 @@ fn read_join(
             "" => None,
             id => Some(member_id(id)),
         },
-        client: client(caller, header),
+        client: client(caller, header, metadata.rack_id.as_deref()),
         session_timeout_ms,
         // Version 0 has no rebalance timeout, and uses the session timeout instead.
         rebalance_timeout_ms: match request.rebalance_timeout_ms {
@@ -126,12 +126,13 @@ fn read_join(
 }
 
 /// Returns the client of a joining member.
-pub(super) fn client(caller: &Caller, header: &RequestHeader) -> Client {
+pub(super) fn client(caller: &Caller, header: &RequestHeader, rack: Option<&str>) -> Client {
     Client {
         id: header.client_id.as_deref().unwrap_or_default().to_owned(),
         address: caller
             .client_address
             .map_or_else(String::new, |client| client.ip().to_string()),
+        rack: rack.map(str::to_owned),
     }
 }
 

@@ -4,9 +4,10 @@ use headwater_kafka::{Request, RequestHeader, Response};
 
 use super::reply::HeldResponse;
 use super::{
-    Caller, acls, admin, alter_configs, commits, configs, consumer_groups, consumers, coordinators,
-    delete_records, delete_topics, elections, features, fetch, groups, log_dirs, members, metadata,
-    offsets, producers, quorum, quotas, reassignments, transaction_reports, transactions, users,
+    Caller, acls, admin, alter_configs, alter_log_dirs, commits, configs, consumer_groups,
+    consumers, coordinators, delegation_tokens, delete_records, delete_topics, elections, features,
+    fetch, groups, log_dirs, members, metadata, offsets, producers, quorum, quotas, reassignments,
+    transaction_reports, transactions, users,
 };
 
 /// Handles any request except Produce and those of SASL. `None` closes the connection.
@@ -97,7 +98,7 @@ pub(super) async fn dispatch(
         }
         Request::ListGroups(request) => Response::ListGroups(groups::list(caller, request).await),
         Request::DescribeGroups(request) => {
-            Response::DescribeGroups(groups::describe(caller, request).await)
+            Response::DescribeGroups(groups::describe(caller, header.version, request).await)
         }
         Request::DeleteGroups(request) => {
             Response::DeleteGroups(groups::delete(caller, request).await)
@@ -159,6 +160,24 @@ pub(super) async fn dispatch(
         Request::AlterClientQuotas(request) => {
             Response::AlterClientQuotas(quotas::alter(caller, request).await)
         }
+        Request::ListConfigResources(request) => {
+            Response::ListConfigResources(configs::list(caller, header.version, &request))
+        }
+        Request::AlterReplicaLogDirs(request) => {
+            Response::AlterReplicaLogDirs(alter_log_dirs::alter(caller, &request))
+        }
+        Request::CreateDelegationToken(_) => {
+            Response::CreateDelegationToken(delegation_tokens::create())
+        }
+        Request::RenewDelegationToken(_) => {
+            Response::RenewDelegationToken(delegation_tokens::renew())
+        }
+        Request::ExpireDelegationToken(_) => {
+            Response::ExpireDelegationToken(delegation_tokens::expire())
+        }
+        Request::DescribeDelegationToken(_) => {
+            Response::DescribeDelegationToken(delegation_tokens::describe())
+        }
         Request::Produce(_) | Request::SaslHandshake(_) | Request::SaslAuthenticate(_) => {
             unreachable!("the connection handles these itself")
         }
@@ -179,6 +198,7 @@ fn is_list(request: &Request) -> bool {
         | Request::DescribeProducers(_)
         | Request::DescribeLogDirs(_)
         | Request::DescribeConfigs(_)
+        | Request::ListConfigResources(_)
         | Request::DescribeAcls(_) => true,
         _ => false,
     }

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use headwater_broker_service::runtime::error::BrokerError;
-use headwater_core::metadata::{KAFKA_LEVEL, KafkaConfigError, KafkaKey, Topic, TopicConfig};
+use headwater_core::metadata::{
+    KAFKA_LEVEL, KafkaConfigError, KafkaKey, RECOVERY_LEVEL, Topic, TopicConfig,
+};
 
 use super::Caller;
 
@@ -49,6 +51,9 @@ pub(super) fn apply(
     }
     config.check_kafka()?;
     check_tier(topic, &config)?;
+    if caller.broker.image().feature_level() < RECOVERY_LEVEL {
+        config.kafka.drop_recent_defaults();
+    }
     if !caller.broker.image().supports_feature_level(KAFKA_LEVEL) {
         config.drop_redundant_kafka_values();
         if let Some((name, _)) = config.kafka.iter().next() {

@@ -27,6 +27,7 @@ fn join(client: &str) -> JoinRequest {
         client: Client {
             id: client.to_owned(),
             address: "10.0.0.7".to_owned(),
+            rack: None,
         },
         session_timeout_ms: 10_000,
         rebalance_timeout_ms: 60_000,

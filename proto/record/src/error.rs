@@ -148,4 +148,14 @@ pub enum RecordError {
         /// The compressor's error message.
         reason: String,
     },
+    /// A record of a compressed batch exceeds its topic's limit.
+    #[error(
+        "a record has {size} bytes when decompressed, the limit is {max}; send smaller records, or raise the topic's max.decompressed.message.bytes"
+    )]
+    RecordTooLarge {
+        /// Size of the largest record.
+        size: usize,
+        /// The limit.
+        max: usize,
+    },
 }

@@ -10,6 +10,8 @@ pub(crate) struct ScannedRecord {
     pub(crate) offset_delta: u32,
     pub(crate) timestamp_ms: i64,
     pub(crate) has_key: bool,
+    /// Excludes the length prefix.
+    pub(crate) size_bytes: usize,
 }
 
 /// Checks the structure of the decompressed records in `input`, and passes each to `visit`.
@@ -108,6 +110,7 @@ impl<R: BufRead> Scanner<R> {
             offset_delta,
             timestamp_ms,
             has_key,
+            size_bytes: length,
         })
     }
 

@@ -64,6 +64,23 @@ impl Batch {
         })
     }
 
+    /// Checks that no decompressed record exceeds `bytes_max`, not counting its length prefix.
+    pub fn check_record_sizes(
+        &self,
+        decoding: Decoding,
+        bytes_max: usize,
+    ) -> Result<(), RecordError> {
+        let mut size = 0;
+        self.scan(decoding, |record| size = size.max(record.size_bytes))?;
+        if size > bytes_max {
+            return Err(RecordError::RecordTooLarge {
+                size,
+                max: bytes_max,
+            });
+        }
+        Ok(())
+    }
+
     /// Clears the flag that replaces each record's timestamp with the batch's append time.
     pub fn with_create_time(&self) -> Batch {
         self.with_header(BatchHeader {

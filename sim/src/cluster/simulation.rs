@@ -123,7 +123,7 @@ impl Simulation {
             has_unary_clients: Rng::new(!seed).per_mille(SEEDS_WITH_UNARY_CLIENTS_PER_MILLE),
             cursor_producer: None,
             consumers: Vec::new(),
-            groups: Groups::default(),
+            groups: Groups::for_seed(seed),
             transactions: Transactions::default(),
             tier: profile.has_tier(seed).then(|| TierWorld::for_seed(seed)),
             disasters: Disasters::default(),

@@ -17,7 +17,7 @@ use self::definition::{Definition, Versions};
 const DEFINITIONS: &str = "proto/kafka/definitions";
 
 /// The supported APIs and their version ranges.
-const SUPPORTED_APIS: [(&str, i16, i16); 49] = [
+const SUPPORTED_APIS: [(&str, i16, i16); 55] = [
     ("Produce", 3, 13),
     ("Fetch", 4, 18),
     ("ListOffsets", 1, 10),
@@ -29,7 +29,7 @@ const SUPPORTED_APIS: [(&str, i16, i16); 49] = [
     ("Heartbeat", 0, 4),
     ("LeaveGroup", 0, 5),
     ("SyncGroup", 0, 5),
-    ("DescribeGroups", 0, 5),
+    ("DescribeGroups", 0, 6),
     ("ListGroups", 0, 5),
     ("SaslHandshake", 0, 1),
     ("ApiVersions", 0, 4),
@@ -47,9 +47,14 @@ const SUPPORTED_APIS: [(&str, i16, i16); 49] = [
     ("DeleteAcls", 1, 3),
     ("DescribeConfigs", 1, 4),
     ("AlterConfigs", 0, 2),
+    ("AlterReplicaLogDirs", 1, 2),
     ("DescribeLogDirs", 1, 4),
     ("SaslAuthenticate", 0, 2),
     ("CreatePartitions", 0, 3),
+    ("CreateDelegationToken", 1, 3),
+    ("RenewDelegationToken", 1, 2),
+    ("ExpireDelegationToken", 1, 2),
+    ("DescribeDelegationToken", 1, 3),
     ("DeleteGroups", 0, 2),
     ("ElectLeaders", 0, 2),
     ("IncrementalAlterConfigs", 0, 1),
@@ -67,6 +72,7 @@ const SUPPORTED_APIS: [(&str, i16, i16); 49] = [
     ("ListTransactions", 0, 2),
     ("ConsumerGroupHeartbeat", 0, 1),
     ("ConsumerGroupDescribe", 0, 1),
+    ("ListConfigResources", 0, 1),
 ];
 
 /// The consumer protocol messages embedded in `JoinGroup` and `SyncGroup`.

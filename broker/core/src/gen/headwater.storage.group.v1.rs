@@ -318,6 +318,9 @@ pub struct Member {
     pub assignment_epoch: u64,
     #[prost(message, repeated, tag = "12")]
     pub owned_partitions: ::prost::alloc::vec::Vec<OwnedPartitions>,
+    /// A Kafka consumer's `client.rack`. Feature level 13.
+    #[prost(string, optional, tag = "15")]
+    pub client_rack: ::core::option::Option<::prost::alloc::string::String>,
     /// Absent for a gRPC member. Feature level 12.
     #[prost(oneof = "member::Kafka", tags = "13, 14")]
     pub kafka: ::core::option::Option<member::Kafka>,
@@ -365,6 +368,9 @@ pub struct TopicOffsets {
     pub initial_partitions: u32,
     #[prost(message, repeated, tag = "3")]
     pub offsets: ::prost::alloc::vec::Vec<PartitionOffset>,
+    /// Milliseconds since the Unix epoch at which no member used the topic. `offsets` is then empty. Feature level 13.
+    #[prost(int64, optional, tag = "4")]
+    pub abandoned_since_ms: ::core::option::Option<i64>,
 }
 /// The committed offset of one partition.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -425,6 +431,9 @@ pub struct ClassicMember {
     /// The partitions in `assignment`, if the broker could parse it.
     #[prost(message, repeated, tag = "10")]
     pub partitions: ::prost::alloc::vec::Vec<TopicPartitions>,
+    /// The rack in `metadata`. Feature level 13.
+    #[prost(string, optional, tag = "11")]
+    pub client_rack: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// Partitions of one topic.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -383,7 +383,7 @@ pub struct Command {
     pub feature_level: u32,
     #[prost(
         oneof = "command::Body",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36"
     )]
     pub body: ::core::option::Option<command::Body>,
 }
@@ -484,6 +484,8 @@ pub mod command {
         /// Level 13, but accepted at any level of the cluster.
         #[prost(message, tag = "35")]
         ResumeCleanup(super::ResumeCleanup),
+        #[prost(message, tag = "36")]
+        AlterGroupSettings(super::AlterGroupSettings),
     }
 }
 /// A broker, regardless of its registration.
@@ -819,6 +821,24 @@ pub struct ScheduleCleanup {
 /// Ends a pause of cleanup.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ResumeCleanup {}
+/// Changes the named settings of a group, which need not exist. Feature level 13.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct AlterGroupSettings {
+    /// `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub group: ::prost::alloc::string::String,
+    /// Determines the group's tenant.
+    #[prost(string, tag = "2")]
+    pub default_namespace: ::prost::alloc::string::String,
+    /// By Kafka's keys.
+    #[prost(btree_map = "string, string", tag = "3")]
+    pub values: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
+    #[prost(string, repeated, tag = "4")]
+    pub deleted_keys: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
 /// The writes that a broker's disk may have lost since its last registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -963,6 +983,22 @@ pub struct Image {
     /// Present from a restore or a recovery until cleanup resumes. Level 13.
     #[prost(message, optional, tag = "20")]
     pub cleanup_pause: ::core::option::Option<CleanupPause>,
+    /// Feature level 13.
+    #[prost(message, repeated, tag = "21")]
+    pub group_settings: ::prost::alloc::vec::Vec<GroupSettings>,
+}
+/// The settings that a group overrides.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GroupSettings {
+    /// `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub group: ::prost::alloc::string::String,
+    /// By Kafka's keys. Empty only in a delta, where it removes the entry.
+    #[prost(btree_map = "string, string", tag = "2")]
+    pub values: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
 }
 /// A pause of retention, compaction, garbage collection and the expiry of group offsets.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1341,6 +1377,7 @@ pub enum Effect {
     DisruptionTokenChanged = 17,
     SecurityChanged = 18,
     CleanupPauseChanged = 19,
+    GroupSettingsChanged = 20,
 }
 impl Effect {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -1369,6 +1406,7 @@ impl Effect {
             Self::DisruptionTokenChanged => "EFFECT_DISRUPTION_TOKEN_CHANGED",
             Self::SecurityChanged => "EFFECT_SECURITY_CHANGED",
             Self::CleanupPauseChanged => "EFFECT_CLEANUP_PAUSE_CHANGED",
+            Self::GroupSettingsChanged => "EFFECT_GROUP_SETTINGS_CHANGED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -1394,6 +1432,7 @@ impl Effect {
             "EFFECT_DISRUPTION_TOKEN_CHANGED" => Some(Self::DisruptionTokenChanged),
             "EFFECT_SECURITY_CHANGED" => Some(Self::SecurityChanged),
             "EFFECT_CLEANUP_PAUSE_CHANGED" => Some(Self::CleanupPauseChanged),
+            "EFFECT_GROUP_SETTINGS_CHANGED" => Some(Self::GroupSettingsChanged),
             _ => None,
         }
     }

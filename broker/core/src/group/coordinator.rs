@@ -29,6 +29,7 @@ pub(crate) struct GroupCoordinator<'a> {
 /// The groups' part of [`GroupConfig`](crate::groups_topic::GroupConfig).
 pub(crate) struct Config {
     pub(crate) offsets_retention_ms: u64,
+    pub(crate) abandoned_retention_ms: u64,
     pub(crate) state_bytes_max: usize,
     pub(crate) first_rebalance_delay_ms: u64,
 }

@@ -42,6 +42,7 @@ fn client() -> Client {
     Client {
         id: "client".into(),
         address: "address".into(),
+        rack: None,
     }
 }
 
@@ -76,11 +77,14 @@ fn member(assignor: Option<Assignor>, protocol: MemberProtocol) -> Change {
     Change::Member(member_id(), membership)
 }
 
-fn generation() -> Change {
+fn generation(rack: Option<&str>) -> Change {
     let member = GenerationMember {
         info: MemberInfo {
             instance: Some(InstanceId::new("instance").unwrap()),
-            client: client(),
+            client: Client {
+                rack: rack.map(str::to_owned),
+                ..client()
+            },
             session_timeout_ms: 45_000,
             rebalance_timeout_ms: 300_000,
             subscription: Subscription::from_topics(vec![name("orders")]).unwrap(),
@@ -102,6 +106,10 @@ fn generation() -> Change {
 
 #[test]
 fn records_keep_their_bytes() {
+    let mut with_rack = member(None, MemberProtocol::Consumer { is_away: false });
+    if let Change::Member(_, membership) = &mut with_rack {
+        membership.client.rack = Some("z1".into());
+    }
     let changes = [
         Change::group(GroupKind::Consumer, GroupEpoch(15), Some(0)),
         Change::group(GroupKind::Classic, GroupEpoch(15), Some(1_700_000_000_000)),
@@ -120,10 +128,16 @@ fn records_keep_their_bytes() {
             ],
         },
         Change::TopicRemoved(topic_id(1)),
-        generation(),
+        generation(None),
         Change::group(GroupKind::Shared, GroupEpoch(15), None),
         member(None, MemberProtocol::Consumer { is_away: true }),
         member(None, MemberProtocol::Classic("range".into())),
+        Change::TopicAbandoned {
+            topic: topic_id(1),
+            since_ms: 1_700_000_000_000,
+        },
+        with_rack,
+        generation(Some("z1")),
     ];
     check(
         "group.Record",

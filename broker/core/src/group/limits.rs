@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 /// Maximum length of a member id or instance id. Kafka's brokers build ids from a client id (in
 /// practice at most 249 bytes) and a UUID.
 pub const MEMBER_ID_BYTES_MAX: usize = 512;
-/// Client ids and addresses are truncated to this length.
+/// Client ids, addresses and racks are truncated to this length.
 pub const CLIENT_BYTES_MAX: usize = 256;
 /// Maximum length of an offset's metadata. Kafka's default of `offset.metadata.max.bytes`.
 pub const METADATA_BYTES_MAX: usize = 4_096;
@@ -49,7 +49,7 @@ pub const SESSION_TIMEOUT_MS_DEFAULT: u32 = 10_000;
 pub const REBALANCE_TIMEOUT_MS: RangeInclusive<u32> = 1_000..=3_600_000;
 /// Used when a member specifies no rebalance timeout.
 pub const REBALANCE_TIMEOUT_MS_DEFAULT: u32 = 60_000;
-/// The session timeout of Kafka's consumer protocol, in which members cannot choose it. Kafka's default.
+/// The session timeout of Kafka's consumer protocol, unless the group overrides it. Kafka's default.
 pub const CONSUMER_SESSION_TIMEOUT_MS: u32 = 45_000;
 /// The heartbeat interval of that protocol. Kafka's default.
 pub const HEARTBEAT_INTERVAL_MS: u32 = 5_000;
@@ -62,6 +62,9 @@ pub const STALL_THRESHOLD_MS: u64 = 3_000;
 /// Minimum and maximum delay before an empty group's expiry is checked again. Expiry uses the wall
 /// clock, which may jump, so a single long timer would not be reliable.
 pub const EXPIRY_CHECK_MS: RangeInclusive<u64> = 1_000..=3_600_000;
+/// Checks for abandoned topics per retention period, within [`EXPIRY_CHECK_MS`]. Each matches a group's
+/// patterns against all topics.
+pub const ABANDONMENT_CHECKS: u64 = 20;
 
 /// Retention of an empty group's offsets. Kafka's default.
 pub const OFFSETS_RETENTION_MS_DEFAULT: u64 = 7 * 24 * 60 * 60 * 1_000;

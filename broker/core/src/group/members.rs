@@ -9,7 +9,7 @@ use super::coordinator::GroupCoordinator;
 use super::key::{GroupEpoch, InstanceId, MemberId};
 use super::limits::{MEMBERS_MAX, REBALANCE_TIMEOUT_MS, SESSION_TIMEOUT_MS};
 use super::messages::{Assignment, Caller, Join, Rejection, Response};
-use super::state::{Change, GroupKind, Member, MemberProtocol, Membership, Ownership};
+use super::state::{Change, Client, GroupKind, Member, MemberProtocol, Membership, Ownership};
 use super::subscription::Subscription;
 use crate::names::GroupKey;
 
@@ -57,6 +57,14 @@ impl GroupCoordinator<'_> {
             assignment: assignment(membership),
             retained: owned.map(|(partition, _)| *partition).collect(),
         })
+    }
+
+    /// Reduces a Kafka client's description to what a record may hold.
+    pub(super) fn storable_client(&self, mut client: Client) -> Client {
+        if self.state.topology.is_below_recovery_level {
+            client.rack = None;
+        }
+        client.truncated()
     }
 
     /// Creates a group or changes its kind, before a member is added.

@@ -14,6 +14,7 @@
 //! acknowledge differently, see [`consumer`], or assign partitions themselves, see [`classic`]. Offsets
 //! and records are the same for all kinds of group.
 
+mod abandoned;
 mod assignor;
 mod backup;
 pub mod classic;

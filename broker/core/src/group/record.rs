@@ -50,6 +50,12 @@ pub(super) fn encode(group: &GroupKey, change: &Change) -> Vec<u8> {
             id: topic.0.as_bytes().to_vec(),
             initial_partitions: *initial_partitions,
             offsets: offsets.iter().map(offset_message).collect(),
+            abandoned_since_ms: None,
+        }),
+        Change::TopicAbandoned { topic, since_ms } => Body::TopicOffsets(pb::TopicOffsets {
+            id: topic.0.as_bytes().to_vec(),
+            abandoned_since_ms: Some(*since_ms),
+            ..Default::default()
         }),
         Change::TopicRemoved(topic) => Body::TopicRemoved(topic.0.as_bytes().to_vec()),
     };
@@ -79,6 +85,7 @@ fn member_message(id: &MemberId, membership: &Membership) -> pb::Member {
             .map(|instance| instance.as_str().to_owned()),
         client_id: membership.client.id.clone(),
         client_address: membership.client.address.clone(),
+        client_rack: membership.client.rack.clone(),
         topics: membership
             .subscription
             .topics()
@@ -150,6 +157,14 @@ pub(crate) fn decode(key: &str, body: Body) -> Result<(GroupKey, Change), WireEr
             Change::Member(id, read_member(*message)?)
         }
         Body::MemberRemoved(id) => Change::MemberRemoved(MemberId::new(&id).map_err(invalid_key)?),
+        Body::TopicOffsets(pb::TopicOffsets {
+            id,
+            abandoned_since_ms: Some(since_ms),
+            ..
+        }) => Change::TopicAbandoned {
+            topic: topic_id(&id)?,
+            since_ms,
+        },
         Body::TopicOffsets(message) => Change::Topic {
             topic: topic_id(&message.id)?,
             initial_partitions: message.initial_partitions,
@@ -200,6 +215,7 @@ fn read_member(message: pb::Member) -> Result<Membership, WireError> {
         client: Client {
             id: message.client_id,
             address: message.client_address,
+            rack: message.client_rack,
         },
         subscription: Subscription::allowing_empty(topics, pattern)
             .map_err(|error| WireError::Malformed(error.to_string()))?,

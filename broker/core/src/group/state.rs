@@ -59,12 +59,21 @@ pub struct Client {
     pub id: String,
     /// The peer address of the connection.
     pub address: String,
+    /// A Kafka consumer's `client.rack`.
+    pub rack: Option<String>,
 }
 
 impl Client {
-    /// Truncates both strings to the limit. They are only displayed.
+    pub(super) fn bytes(&self) -> usize {
+        self.id.len() + self.address.len() + self.rack.as_ref().map_or(0, String::len)
+    }
+
+    /// Truncates the strings to the limit. They are only displayed.
     pub(super) fn truncated(mut self) -> Client {
-        for text in [&mut self.id, &mut self.address] {
+        for text in [&mut self.id, &mut self.address]
+            .into_iter()
+            .chain(&mut self.rack)
+        {
             text.truncate(text.floor_char_boundary(CLIENT_BYTES_MAX));
         }
         self
@@ -152,7 +161,7 @@ impl Membership {
             MemberProtocol::Classic(name) => name.len(),
             MemberProtocol::Grpc | MemberProtocol::Consumer { .. } => 0,
         };
-        let strings = protocol + instance + self.client.id.len() + self.client.address.len();
+        let strings = protocol + instance + self.client.bytes();
         MEMBER_BYTES + strings + self.subscription.bytes() + self.owned.len() * OWNERSHIP_BYTES
     }
 }
@@ -177,6 +186,9 @@ pub(super) struct GroupTopic {
     /// consumed from their first record.
     pub(super) initial_partitions: u32,
     pub(super) offsets: BTreeMap<PartitionIdx, CommittedOffset>,
+    /// Wall-clock time at which a check found that no member uses the topic. A commit or an
+    /// assignment clears it.
+    pub(super) abandoned_since_ms: Option<i64>,
 }
 
 impl GroupTopic {
@@ -219,6 +231,8 @@ pub(super) struct Group {
     pub(super) next_owners: BTreeMap<PartitionKey, MemberId>,
     /// Monotonic time at which the group's timer fires.
     pub(super) timer_deadline_ms: Option<u64>,
+    /// Monotonic time of the next check for abandoned topics.
+    pub(super) topic_check_ms: u64,
 }
 
 /// One change to a group. It holds complete values, never deltas, so the last change to an item
@@ -239,6 +253,10 @@ pub(crate) enum Change {
         topic: TopicId,
         initial_partitions: u32,
         offsets: Vec<(PartitionIdx, Option<CommittedOffset>)>,
+    },
+    TopicAbandoned {
+        topic: TopicId,
+        since_ms: i64,
     },
     TopicRemoved(TopicId),
 }
@@ -291,6 +309,7 @@ impl Group {
             assigned_topology_version: None,
             next_owners: BTreeMap::new(),
             timer_deadline_ms: None,
+            topic_check_ms: 0,
         }
     }
 
@@ -319,6 +338,8 @@ impl Group {
                 .collect();
             changes.push(Change::topic(topic, state.initial_partitions));
             changes.extend(Change::offsets(topic, state.initial_partitions, &offsets));
+            let since_ms = state.abandoned_since_ms;
+            changes.extend(since_ms.map(|since_ms| Change::TopicAbandoned { topic, since_ms }));
         }
         let members = self.members.iter();
         changes.extend(
@@ -348,6 +369,7 @@ impl Group {
                 self.kind = GroupKind::Classic;
                 self.epoch = self.epoch.max(generation.epoch);
                 self.empty_since_ms = None;
+                self.resume_topics(generation.partitions());
                 let bytes = generation.bytes();
                 let before = self.generation.replace(generation);
                 (bytes, before.map_or(0, |before| before.bytes()))
@@ -355,6 +377,7 @@ impl Group {
             Change::Member(id, membership) => {
                 self.epoch = self.epoch.max(membership.epoch).max(membership.join_epoch);
                 self.empty_since_ms = None;
+                self.resume_topics(membership.owned.keys());
                 let bytes = membership.bytes();
                 match self.members.get_mut(&id) {
                     Some(member) => {
@@ -386,6 +409,7 @@ impl Group {
                 let (mut added, mut freed) = (if is_new { TOPIC_BYTES } else { 0 }, 0);
                 let topic = self.topics.entry(topic).or_default();
                 topic.initial_partitions = initial_partitions;
+                topic.abandoned_since_ms = None;
                 for (partition, offset) in offsets {
                     added += offset.as_ref().map_or(0, offset_bytes);
                     let before = match offset {
@@ -395,6 +419,12 @@ impl Group {
                     freed += before.as_ref().map_or(0, offset_bytes);
                 }
                 (added, freed)
+            }
+            Change::TopicAbandoned { topic, since_ms } => {
+                if let Some(topic) = self.topics.get_mut(&topic) {
+                    topic.abandoned_since_ms = Some(since_ms);
+                }
+                (0, 0)
             }
             Change::TopicRemoved(topic) => {
                 let topic = self.topics.remove(&topic);

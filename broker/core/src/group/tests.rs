@@ -1,3 +1,4 @@
+mod abandoned;
 mod classic;
 mod consumer;
 mod members;

@@ -22,6 +22,7 @@ impl GroupCoordinator<'_> {
             && due_ms <= now_ms
         {
             self.on_timer(&key);
+            self.check_abandoned_topics(&key);
             self.schedule_timer(&key);
         }
     }
@@ -34,14 +35,13 @@ impl GroupCoordinator<'_> {
             .classic
             .get(key)
             .map(|group| group.next_deadline_ms(self.state.sessions_start_ms));
-        let Some(due_ms) = self
-            .state
-            .groups
-            .get(key)
-            .map(|group| classic.unwrap_or_else(|| self.next_deadline_ms(group)))
-        else {
+        let Some(group) = self.state.groups.get(key) else {
             return;
         };
+        let mut due_ms = classic.unwrap_or_else(|| self.next_deadline_ms(group));
+        if group.empty_since_ms.is_none() {
+            due_ms = due_ms.min(group.topic_check_ms);
+        }
         self.state.timers.insert((due_ms, key.clone()));
         if let Some(group) = self.state.groups.get_mut(key) {
             group.timer_deadline_ms = Some(due_ms);

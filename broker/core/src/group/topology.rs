@@ -1,10 +1,10 @@
-//! The topics that groups can consume.
+//! The topics that groups can consume, and the other metadata that coordinators need.
 
 use headwater_log::PartitionKey;
 
 use crate::ids::{PartitionIdx, TopicId};
-use crate::metadata::Image;
-use crate::names::TopicName;
+use crate::metadata::{GroupSettings, Image, RECOVERY_LEVEL};
+use crate::names::{GroupKey, TopicName};
 use crate::shared_map::SharedMap;
 
 /// A topic's id and partition count.
@@ -21,6 +21,9 @@ pub struct Topology {
     names: SharedMap<TopicId, TopicName>,
     /// While set, no offsets expire.
     pub(super) is_cleanup_paused: bool,
+    /// While set, records have neither racks nor times of abandonment.
+    pub(super) is_below_recovery_level: bool,
+    pub(super) group_settings: SharedMap<GroupKey, GroupSettings>,
 }
 
 impl Topology {
@@ -32,7 +35,7 @@ impl Topology {
         Topology {
             topics,
             names,
-            is_cleanup_paused: false,
+            ..Topology::default()
         }
     }
 
@@ -44,6 +47,8 @@ impl Topology {
     pub fn updated(&self, before: &Image, after: &Image) -> Topology {
         let mut topology = self.clone();
         topology.is_cleanup_paused = after.is_cleanup_paused();
+        topology.is_below_recovery_level = after.feature_level() < RECOVERY_LEVEL;
+        topology.group_settings.clone_from(&after.group_settings);
         let is_user_topic = |id| {
             ![before, after]
                 .iter()

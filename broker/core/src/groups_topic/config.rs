@@ -13,6 +13,8 @@ pub struct GroupConfig {
     /// An empty group and its offsets are deleted this long after its last member left or its last
     /// commit.
     pub offsets_retention_ms: u64,
+    /// A group with members loses its offsets in a topic that it has not used for this long.
+    pub abandoned_retention_ms: u64,
     /// Memory limit for the groups of all coordinators on this broker. Only requests that would
     /// increase memory use are rejected at the limit.
     pub state_bytes_max: usize,
@@ -29,6 +31,7 @@ impl Default for GroupConfig {
     fn default() -> GroupConfig {
         GroupConfig {
             offsets_retention_ms: OFFSETS_RETENTION_MS_DEFAULT,
+            abandoned_retention_ms: OFFSETS_RETENTION_MS_DEFAULT,
             state_bytes_max: STATE_BYTES_MAX_DEFAULT,
             rewrite_threshold_bytes: REWRITE_THRESHOLD_BYTES_DEFAULT,
             first_rebalance_delay_ms: FIRST_REBALANCE_DELAY_MS_DEFAULT,
@@ -41,6 +44,7 @@ impl GroupConfig {
     pub(super) fn for_groups(&self) -> group::Config {
         group::Config {
             offsets_retention_ms: self.offsets_retention_ms,
+            abandoned_retention_ms: self.abandoned_retention_ms,
             state_bytes_max: self.state_bytes_max,
             first_rebalance_delay_ms: self.first_rebalance_delay_ms,
         }

@@ -86,6 +86,7 @@ pub enum Applied {
     SecurityChanged,
     /// The pause of cleanup has an end time now, or has ended.
     CleanupPauseChanged,
+    GroupSettingsChanged,
 }
 
 /// The result of a broker's registration.

@@ -19,6 +19,7 @@ use super::feature_level::{
 };
 use super::impairment::Impairment;
 use super::in_sync::AlterIsr;
+use super::kafka_config::AlterGroupSettings;
 use super::log_ends::ReportLogEnds;
 use super::moves::MoveReplicas;
 use super::repair::ReportReplicas;
@@ -164,6 +165,8 @@ pub enum Command {
     },
     /// Ends a [`super::CleanupPause`]. Idempotent.
     ResumeCleanup,
+    /// Changes the named settings of a group, which need not exist. Idempotent.
+    AlterGroupSettings(AlterGroupSettings),
 }
 
 impl Command {
@@ -222,7 +225,9 @@ impl Command {
             | Command::ReturnDisruptionToken { .. } => OPERATOR_LEVEL,
             Command::ReportReplicas(_) => REPAIR_LEVEL,
             Command::ChangeSecurity(change) => change.feature_level(),
-            Command::ScheduleCleanup { .. } | Command::ResumeCleanup => RECOVERY_LEVEL,
+            Command::ScheduleCleanup { .. }
+            | Command::ResumeCleanup
+            | Command::AlterGroupSettings(_) => RECOVERY_LEVEL,
             Command::SetImpairment { .. } | Command::ReclaimLeadership(_) => SAFETY_LEVEL,
             Command::FormCluster(_)
             | Command::RegisterBroker(_)

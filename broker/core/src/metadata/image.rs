@@ -8,6 +8,7 @@ mod compaction;
 mod diff;
 mod disruption;
 mod elections;
+mod group_settings;
 mod groups;
 mod in_sync;
 mod last_copies;
@@ -41,12 +42,13 @@ use super::entities::{
     Broker, Cluster, DeletedTopic, DisruptionToken, NamedProducer, Partition, Topic, TopicDefaults,
 };
 use super::feature_level::{FEATURE_LEVEL, KAFKA_LEVEL};
+use super::kafka_config::GroupSettings;
 use super::rejected::Rejected;
 use super::tier::RestoredFrom;
 use super::topic_config::EffectiveConfig;
 use super::wire::Digest;
 use crate::ids::{BrokerId, ProducerId, Revision, StorageId, TopicId};
-use crate::names::{ProducerName, TopicName};
+use crate::names::{GroupKey, ProducerName, TopicName};
 use crate::security::Security;
 use crate::shared_map::SharedMap;
 
@@ -70,6 +72,7 @@ pub struct Image {
     pub(super) topic_names: SharedMap<TopicId, TopicName>,
     pub(super) deleted_topics: SharedMap<TopicId, Arc<DeletedTopic>>,
     pub(super) named_producers: SharedMap<ProducerName, NamedProducer>,
+    pub(crate) group_settings: SharedMap<GroupKey, GroupSettings>,
     pub(super) next_broker_id: BrokerId,
     pub(super) next_producer_id: ProducerId,
     /// The initial leader epoch of new partitions. It exceeds the epochs of deleted topics, because
@@ -102,6 +105,7 @@ impl Default for Image {
             topic_names: SharedMap::default(),
             deleted_topics: SharedMap::default(),
             named_producers: SharedMap::default(),
+            group_settings: SharedMap::default(),
             next_broker_id: BrokerId(1),
             next_producer_id: ProducerId(1),
             first_leader_epoch: LeaderEpoch(0),
@@ -175,6 +179,7 @@ impl Image {
             Command::ChangeSecurity(change) => self.change_security(change)?,
             Command::ScheduleCleanup { time_ms } => self.schedule_cleanup(*time_ms),
             Command::ResumeCleanup => self.resume_cleanup(),
+            Command::AlterGroupSettings(alter) => self.alter_group_settings(alter)?,
         };
         if applied.changes_image() {
             self.revision = self.next_revision();

@@ -8,6 +8,7 @@
 //! A setting of [`COMPACTION_LEVEL`] that is given below that level is *deferred*: it is stored only
 //! as a Kafka value, which older brokers keep without effect.
 
+mod group;
 mod keys;
 mod syntax;
 #[cfg(test)]
@@ -19,9 +20,11 @@ use std::sync::Arc;
 
 use headwater_settings::{Form, MESSAGE_BYTES_MAX, Setting, TOPIC_SETTINGS};
 
-pub use self::keys::{KAFKA_KEYS, KafkaKey};
+pub use self::group::{AlterGroupSettings, GroupSettings};
+use self::keys::RECOVERY_LEVEL_KEYS;
+pub use self::keys::{GROUP_KEYS, KAFKA_KEYS, KafkaKey};
 pub use self::syntax::Syntax;
-use super::feature_level::COMPACTION_LEVEL;
+use super::feature_level::{COMPACTION_LEVEL, KAFKA_LEVEL, RECOVERY_LEVEL};
 use super::topic_config::{
     CleanupPolicy, Durability, EffectiveConfig, TimestampType, TopicConfig, Value as _,
     allowed_range, compaction_level_settings,
@@ -60,6 +63,18 @@ impl KafkaConfigError {
     }
 }
 
+impl KafkaKey {
+    fn normalize(&self, text: &str) -> Result<String, KafkaConfigError> {
+        self.syntax.normalize(text).ok_or_else(|| {
+            let quoted: String = text.chars().take(KAFKA_VALUE_BYTES_SHORT).collect();
+            KafkaConfigError::new(
+                self.name,
+                format!("is {quoted:?}; give {}", self.syntax.allowed()),
+            )
+        })
+    }
+}
+
 /// Normalized values of Kafka keys that the native settings do not hold.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct KafkaValues(BTreeMap<&'static str, Arc<str>>);
@@ -83,8 +98,32 @@ impl KafkaValues {
         self.0.iter().map(|(name, value)| (*name, &**value))
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+    /// Returns the lowest feature level that can store the values.
+    pub(super) fn feature_level(&self) -> u32 {
+        let level = |name| {
+            if RECOVERY_LEVEL_KEYS.contains(name) {
+                RECOVERY_LEVEL
+            } else {
+                KAFKA_LEVEL
+            }
+        };
+        self.0.keys().map(level).max().unwrap_or(1)
+    }
+
+    /// Drops the keys of [`RECOVERY_LEVEL`] that have their default, so that a tool can write back
+    /// what it has read without raising the feature level.
+    pub fn drop_recent_defaults(&mut self) {
+        self.0.retain(|name, value| {
+            !RECOVERY_LEVEL_KEYS.contains(name)
+                || KafkaKey::find(name).is_some_and(|key| key.default != Some(value))
+        });
+    }
+
+    /// The maximum decompressed size of a record in a compressed batch.
+    pub fn decompressed_record_bytes_max(&self) -> Option<usize> {
+        self.number("max.decompressed.message.bytes")?
+            .try_into()
+            .ok()
     }
 
     /// Returns the total size of the long values, which count against the cluster-wide limit.
@@ -182,10 +221,7 @@ impl TopicConfig {
             let problem = format!("has {size} bytes; give at most {KAFKA_VALUE_BYTES_MAX}");
             return Err(rejected(problem));
         }
-        let value = key.syntax.normalize(text).ok_or_else(|| {
-            let quoted: String = text.chars().take(KAFKA_VALUE_BYTES_SHORT).collect();
-            rejected(format!("is {quoted:?}; give {}", key.syntax.allowed()))
-        })?;
+        let value = key.normalize(text)?;
         let mut unsupported = UNSUPPORTED_VALUES.iter();
         if let Some((.., reason)) = unsupported.find(|it| (it.0, it.1) == (name, &value)) {
             return Err(rejected(format!("cannot be {value}: {reason}")));

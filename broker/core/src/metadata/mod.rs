@@ -56,7 +56,10 @@ pub use identity::{Identity, StartupState};
 pub use image::{CleanupPause, Image, TopicChange};
 pub use impairment::Impairment;
 pub use in_sync::{AlterIsr, IsrChange, IsrChangeRejected, IsrChangeResults};
-pub use kafka_config::{KAFKA_KEYS, KafkaConfigError, KafkaKey, KafkaValues, Syntax};
+pub use kafka_config::{
+    AlterGroupSettings, GROUP_KEYS, GroupSettings, KAFKA_KEYS, KafkaConfigError, KafkaKey,
+    KafkaValues, Syntax,
+};
 pub use local::LocalBackend;
 pub(crate) use log::{
     Contents, Entry, EntryLog, MarkFile, MarkState, damaged, unreadable, unsupported_version,

@@ -178,3 +178,20 @@ pub(crate) fn update(image: &Image, topic: &str, change: impl FnOnce(&mut Update
     change(&mut update);
     Command::UpdateTopic(update)
 }
+
+/// Replaces the timing of a group in the default namespace, or in the one that `group` names.
+pub(crate) fn group_settings(group: &str, values: &[(&str, &str)]) -> Command {
+    let (namespace, name) = group.split_once('/').unwrap_or(("default", group));
+    Command::AlterGroupSettings(super::AlterGroupSettings {
+        group: crate::names::GroupKey::new(namespace, name).unwrap(),
+        default_namespace: "default".into(),
+        values: values
+            .iter()
+            .map(|&(key, value)| (key.into(), value.into()))
+            .collect(),
+        deleted_keys: vec![
+            "consumer.heartbeat.interval.ms".into(),
+            "consumer.session.timeout.ms".into(),
+        ],
+    })
+}

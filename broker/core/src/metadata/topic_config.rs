@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use headwater_record::Compression;
 use headwater_settings::{Setting, TOPIC_SETTINGS, topic_settings};
 
-use super::feature_level::{COMPACTION_LEVEL, KAFKA_LEVEL};
+use super::feature_level::COMPACTION_LEVEL;
 use super::kafka_config::KafkaValues;
 use crate::limits::REPLICATION_FACTOR_MAX;
 
@@ -376,16 +376,11 @@ impl TopicConfig {
 
     /// The feature level that these settings need.
     pub(super) fn feature_level(&self) -> u32 {
-        let kafka_level = if self.kafka.is_empty() {
-            1
-        } else {
-            KAFKA_LEVEL
-        };
         TOPIC_SETTINGS
             .iter()
             .filter(|setting| self.get(setting).is_some())
             .map(|setting| setting.level)
-            .fold(kafka_level, u32::max)
+            .fold(self.kafka.feature_level(), u32::max)
     }
 }
 

@@ -40,7 +40,7 @@ use crate::ids::{
     BrokerEpoch, BrokerId, ClusterId, IncarnationId, PartitionIdx, Peer, ProducerId, Revision,
     StorageId, TopicId,
 };
-use crate::names::{ProducerName, TopicName};
+use crate::names::{GroupKey, ProducerName, TopicName};
 use crate::pb::metadata as pb;
 
 /// Persisted bytes with a valid checksum that cannot be decoded.
@@ -111,6 +111,7 @@ values! {
     IncarnationId => Vec<u8>: |id| id.0.into(),
         |bytes| id("incarnation id", &bytes, IncarnationId::from_slice);
     TopicName => String: ToString::to_string, |text| parsed(TopicName::parse(&text, ""));
+    GroupKey => String: |key| key.as_str().to_owned(), |text| parsed(GroupKey::parse(&text));
     ProducerName => String: ToString::to_string, |text| parsed(ProducerName::parse(&text, ""));
     PartitionKey => (Vec<u8>, u32): |key| (key.topic.into(), key.index),
         |(topic, index)| Ok(TopicId::from_proto(topic)?.partition(PartitionIdx(index)));

@@ -27,7 +27,8 @@ pub struct Changes {
     pub(super) deleted_topics: Vec<(TopicId, u32)>,
     /// Topics with a replica here that were both created and deleted between the two images.
     pub(super) transient_topics: Vec<TopicId>,
-    /// Whether topics, leaders or brokers have changed, which clients must learn.
+    /// Whether topics, leaders or brokers have changed, which clients must learn. Also set if
+    /// another part of the coordinators' [`Topology`](crate::group::Topology) has changed.
     pub has_topology_changed: bool,
 }
 
@@ -104,7 +105,9 @@ impl Changes {
             };
             registered.map(client_view).collect()
         };
-        changes.has_topology_changed |= brokers(before) != brokers(after);
+        changes.has_topology_changed |= brokers(before) != brokers(after)
+            || before.group_settings != after.group_settings
+            || before.feature_level() != after.feature_level();
         changes
     }
 

@@ -39,6 +39,7 @@ pub(super) enum Source {
     Cluster = 3,
     Broker = 4,
     Default = 5,
+    Group = 8,
 }
 
 impl Source {

@@ -5,6 +5,7 @@ mod consumer;
 mod offsets;
 mod poll;
 mod reset;
+mod settings;
 mod start;
 mod view;
 

@@ -31,18 +31,27 @@ impl Default for ValidationPermits {
 }
 
 impl Broker {
-    /// Checks the records of a client's batch and corrects its header. Only a compacted topic's
-    /// records are checked if `produce.validate_batches` is off.
+    /// Checks the records of a client's batch and corrects its header. If `produce.validate_batches`
+    /// is off, they are checked only where the topic requires keys or limits their size.
     pub async fn validate(&self, partition: &Route, batch: Batch) -> Result<Batch, BrokerError> {
         // The topic decides the timestamp type, not the producer.
         let batch = batch.with_create_time();
-        let requires_keys = self.requires_keys(TopicId(partition.key().topic));
-        if !self.settings.validate_batches && !requires_keys {
+        let topic = TopicId(partition.key().topic);
+        let requires_keys = self.requires_keys(topic);
+        let record_bytes_max = match batch.header().compression() {
+            Compression::None => None,
+            _ => self
+                .image()
+                .topic_by_id(topic)
+                .and_then(|it| it.config.kafka.decompressed_record_bytes_max()),
+        };
+        if !self.settings.validate_batches && !requires_keys && record_bytes_max.is_none() {
             return Ok(batch);
         }
         let job = Job {
             batch,
             keyless_max: if requires_keys { RECORD_ERRORS_MAX } else { 0 },
+            record_bytes_max,
         };
         let (validated, keyless) = self.run_validation(&job).await?;
         match keyless.split_first() {
@@ -119,6 +128,7 @@ struct Job {
     batch: Batch,
     /// Maximum number of records without a key to report.
     keyless_max: usize,
+    record_bytes_max: Option<usize>,
 }
 
 impl Job {
@@ -129,6 +139,12 @@ impl Job {
                 keyless.push(index);
             }
         })?;
+        if let Some(bytes_max) = self
+            .record_bytes_max
+            .filter(|it| validated.decoded_bytes > *it)
+        {
+            self.batch.check_record_sizes(decoding, bytes_max)?;
+        }
         Ok((validated, keyless))
     }
 }

@@ -150,6 +150,7 @@ impl LogsOpen {
         let parts = group::CoordinatorParts {
             config: GroupConfig {
                 offsets_retention_ms: base.settings.offsets_retention.as_millis() as u64,
+                abandoned_retention_ms: base.settings.offsets_retention.as_millis() as u64,
                 first_rebalance_delay_ms: base.settings.first_rebalance_delay.as_millis() as u64,
                 transaction_timeout_ms_max: base
                     .settings

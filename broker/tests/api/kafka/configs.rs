@@ -163,7 +163,7 @@ async fn a_topic_is_described_with_kafkas_sources_types_and_synonyms() {
     let configs = [("retention.ms", "5"), ("min.cleanable.dirty.ratio", "0.5")];
     assert_eq!(create(&mut kafka, "t", &configs).await.0, 0);
     let described = describe(&mut kafka, TOPIC, "t").await;
-    assert_eq!(described.configs.len(), 33);
+    assert_eq!(described.configs.len(), 37);
     for (key, expected) in [
         ("retention.ms", "5 source 1 type 5, retention.ms=5 source 1"),
         (

@@ -54,9 +54,11 @@ enum Form {
     Named,
     /// Creates a topic on first use.
     FirstUse,
+    /// Concerns a group's settings.
+    OfGroup,
 }
 
-use Form::{FirstUse, Listing, Named, Plain, Quotas, Settings};
+use Form::{FirstUse, Listing, Named, OfGroup, Plain, Quotas, Settings};
 
 type Forms = &'static [(Form, &'static [Need])];
 
@@ -127,7 +129,12 @@ fn kafka_needs(api: ApiKey) -> Forms {
     match api {
         // These precede the login, and every other row uses them.
         SaslHandshake | SaslAuthenticate => &[],
-        ApiVersions | DescribeCluster => &[(Plain, &[])],
+        ApiVersions
+        | DescribeCluster
+        | CreateDelegationToken
+        | RenewDelegationToken
+        | ExpireDelegationToken
+        | DescribeDelegationToken => &[(Plain, &[])],
         Produce => &[
             (Plain, &[(Write, Topic)]),
             (Named, &[(Write, Topic), (Write, Producer)]),
@@ -160,10 +167,12 @@ fn kafka_needs(api: ApiKey) -> Forms {
         DescribeConfigs => &[
             (Plain, &[(Action::DescribeConfigs, Topic)]),
             (Named, &[(Action::DescribeConfigs, Cluster)]),
+            (OfGroup, &[(Action::DescribeConfigs, Group)]),
         ],
         AlterConfigs | IncrementalAlterConfigs => &[
             (Plain, &[(Action::AlterConfigs, Topic)]),
             (Named, &[(Action::AlterConfigs, Cluster)]),
+            (OfGroup, &[(Action::AlterConfigs, Group)]),
         ],
         CreateTopics => &[(Plain, &[(Create, Topic)])],
         CreatePartitions => &[(Plain, &[(Alter, Topic)])],
@@ -177,10 +186,13 @@ fn kafka_needs(api: ApiKey) -> Forms {
         | DescribeUserScramCredentials => &[(Plain, &[(Describe, Cluster)])],
         ElectLeaders
         | AlterPartitionReassignments
+        | AlterReplicaLogDirs
         | CreateAcls
         | DeleteAcls
         | AlterUserScramCredentials => &[(Plain, &[(Alter, Cluster)])],
-        DescribeClientQuotas => &[(Plain, &[(Action::DescribeConfigs, Cluster)])],
+        DescribeClientQuotas | ListConfigResources => {
+            &[(Plain, &[(Action::DescribeConfigs, Cluster)])]
+        }
         AlterClientQuotas => &[(Plain, &[(Action::AlterConfigs, Cluster)])],
     }
 }
@@ -240,6 +252,8 @@ impl Row {
     fn allowed_errors(&self) -> &'static [&'static str] {
         const UNKNOWN_MEMBER_ID: &str = "25";
         const INVALID_PRODUCER_ID_MAPPING: &str = "49";
+        const LOG_DIR_NOT_FOUND: &str = "57";
+        const DELEGATION_TOKEN_AUTH_DISABLED: &str = "61";
         const GROUP_ID_NOT_FOUND: &str = "69";
         const MEMBER_ID_REQUIRED: &str = "79";
         const ELECTION_NOT_NEEDED: &str = "84";
@@ -261,6 +275,14 @@ impl Row {
                 _,
             )
             | Call::Kafka(ApiKey::Produce, Named) => &[INVALID_PRODUCER_ID_MAPPING],
+            Call::Kafka(ApiKey::AlterReplicaLogDirs, _) => &[LOG_DIR_NOT_FOUND],
+            Call::Kafka(
+                ApiKey::CreateDelegationToken
+                | ApiKey::RenewDelegationToken
+                | ApiKey::ExpireDelegationToken
+                | ApiKey::DescribeDelegationToken,
+                _,
+            ) => &[DELEGATION_TOKEN_AUTH_DISABLED],
             Call::Kafka(ApiKey::ElectLeaders, _) => &[ELECTION_NOT_NEEDED],
             Call::Grpc(method, form) => match &**method {
                 "Produce" if *form == Named => &["TRANSACTIONAL_BATCH"],

@@ -6,7 +6,7 @@ use bytes_utils::Str;
 use crate::error::CodecError;
 use crate::wire::{Field, Wire};
 
-/// `DescribeGroupsRequest`, versions 0 to 5.
+/// `DescribeGroupsRequest`, versions 0 to 6.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct DescribeGroupsRequest {
     /// The names of the groups to describe.
@@ -29,7 +29,7 @@ impl Field for DescribeGroupsRequest {
     }
 }
 
-/// `DescribeGroupsResponse`, versions 0 to 5.
+/// `DescribeGroupsResponse`, versions 0 to 6.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub struct DescribeGroupsResponse {
     /// The duration in milliseconds for which the request was throttled due to a quota
@@ -55,6 +55,8 @@ impl Field for DescribeGroupsResponse {
 pub struct DescribedGroup {
     /// The describe error, or 0 if there was no error.
     pub error_code: i16,
+    /// The describe error message, or null if there was no error. From version 6 on.
+    pub error_message: Option<Str>,
     /// The group ID string.
     pub group_id: Str,
     /// The group state string, or the empty string.
@@ -73,6 +75,7 @@ impl Default for DescribedGroup {
     fn default() -> Self {
         Self {
             error_code: Default::default(),
+            error_message: Default::default(),
             group_id: Default::default(),
             group_state: Default::default(),
             protocol_type: Default::default(),
@@ -87,6 +90,9 @@ impl Field for DescribedGroup {
     fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("error_code", &mut self.error_code)?;
+        if version >= 6 {
+            wire.field("error_message", &mut self.error_message)?;
+        }
         wire.field("group_id", &mut self.group_id)?;
         wire.field("group_state", &mut self.group_state)?;
         wire.field("protocol_type", &mut self.protocol_type)?;

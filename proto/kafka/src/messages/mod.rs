@@ -5,6 +5,7 @@ pub mod add_partitions_to_txn;
 pub mod alter_client_quotas;
 pub mod alter_configs;
 pub mod alter_partition_reassignments;
+pub mod alter_replica_log_dirs;
 pub mod alter_user_scram_credentials;
 pub mod api_versions;
 pub mod consumer_group_describe;
@@ -12,6 +13,7 @@ pub mod consumer_group_heartbeat;
 pub mod consumer_protocol_assignment;
 pub mod consumer_protocol_subscription;
 pub mod create_acls;
+pub mod create_delegation_token;
 pub mod create_partitions;
 pub mod create_topics;
 pub mod delete_acls;
@@ -22,6 +24,7 @@ pub mod describe_acls;
 pub mod describe_client_quotas;
 pub mod describe_cluster;
 pub mod describe_configs;
+pub mod describe_delegation_token;
 pub mod describe_groups;
 pub mod describe_log_dirs;
 pub mod describe_producers;
@@ -30,6 +33,7 @@ pub mod describe_transactions;
 pub mod describe_user_scram_credentials;
 pub mod elect_leaders;
 pub mod end_txn;
+pub mod expire_delegation_token;
 pub mod fetch;
 pub mod find_coordinator;
 pub mod heartbeat;
@@ -37,6 +41,7 @@ pub mod incremental_alter_configs;
 pub mod init_producer_id;
 pub mod join_group;
 pub mod leave_group;
+pub mod list_config_resources;
 pub mod list_groups;
 pub mod list_offsets;
 pub mod list_partition_reassignments;
@@ -47,6 +52,7 @@ pub mod offset_delete;
 pub mod offset_fetch;
 pub mod offset_for_leader_epoch;
 pub mod produce;
+pub mod renew_delegation_token;
 pub mod sasl_authenticate;
 pub mod sasl_handshake;
 pub mod sync_group;
@@ -61,6 +67,7 @@ pub use alter_configs::{AlterConfigsRequest, AlterConfigsResponse};
 pub use alter_partition_reassignments::{
     AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse,
 };
+pub use alter_replica_log_dirs::{AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse};
 pub use alter_user_scram_credentials::{
     AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
 };
@@ -68,6 +75,7 @@ pub use api_versions::{ApiVersionsRequest, ApiVersionsResponse};
 pub use consumer_group_describe::{ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse};
 pub use consumer_group_heartbeat::{ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse};
 pub use create_acls::{CreateAclsRequest, CreateAclsResponse};
+pub use create_delegation_token::{CreateDelegationTokenRequest, CreateDelegationTokenResponse};
 pub use create_partitions::{CreatePartitionsRequest, CreatePartitionsResponse};
 pub use create_topics::{CreateTopicsRequest, CreateTopicsResponse};
 pub use delete_acls::{DeleteAclsRequest, DeleteAclsResponse};
@@ -78,6 +86,9 @@ pub use describe_acls::{DescribeAclsRequest, DescribeAclsResponse};
 pub use describe_client_quotas::{DescribeClientQuotasRequest, DescribeClientQuotasResponse};
 pub use describe_cluster::{DescribeClusterRequest, DescribeClusterResponse};
 pub use describe_configs::{DescribeConfigsRequest, DescribeConfigsResponse};
+pub use describe_delegation_token::{
+    DescribeDelegationTokenRequest, DescribeDelegationTokenResponse,
+};
 pub use describe_groups::{DescribeGroupsRequest, DescribeGroupsResponse};
 pub use describe_log_dirs::{DescribeLogDirsRequest, DescribeLogDirsResponse};
 pub use describe_producers::{DescribeProducersRequest, DescribeProducersResponse};
@@ -88,6 +99,7 @@ pub use describe_user_scram_credentials::{
 };
 pub use elect_leaders::{ElectLeadersRequest, ElectLeadersResponse};
 pub use end_txn::{EndTxnRequest, EndTxnResponse};
+pub use expire_delegation_token::{ExpireDelegationTokenRequest, ExpireDelegationTokenResponse};
 pub use fetch::{FetchRequest, FetchResponse};
 pub use find_coordinator::{FindCoordinatorRequest, FindCoordinatorResponse};
 pub use heartbeat::{HeartbeatRequest, HeartbeatResponse};
@@ -97,6 +109,7 @@ pub use incremental_alter_configs::{
 pub use init_producer_id::{InitProducerIdRequest, InitProducerIdResponse};
 pub use join_group::{JoinGroupRequest, JoinGroupResponse};
 pub use leave_group::{LeaveGroupRequest, LeaveGroupResponse};
+pub use list_config_resources::{ListConfigResourcesRequest, ListConfigResourcesResponse};
 pub use list_groups::{ListGroupsRequest, ListGroupsResponse};
 pub use list_offsets::{ListOffsetsRequest, ListOffsetsResponse};
 pub use list_partition_reassignments::{
@@ -109,6 +122,7 @@ pub use offset_delete::{OffsetDeleteRequest, OffsetDeleteResponse};
 pub use offset_fetch::{OffsetFetchRequest, OffsetFetchResponse};
 pub use offset_for_leader_epoch::{OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse};
 pub use produce::{ProduceRequest, ProduceResponse};
+pub use renew_delegation_token::{RenewDelegationTokenRequest, RenewDelegationTokenResponse};
 pub use sasl_authenticate::{SaslAuthenticateRequest, SaslAuthenticateResponse};
 pub use sasl_handshake::{SaslHandshakeRequest, SaslHandshakeResponse};
 pub use sync_group::{SyncGroupRequest, SyncGroupResponse};
@@ -150,9 +164,14 @@ pub enum ApiKey {
     DeleteAcls = 31,
     DescribeConfigs = 32,
     AlterConfigs = 33,
+    AlterReplicaLogDirs = 34,
     DescribeLogDirs = 35,
     SaslAuthenticate = 36,
     CreatePartitions = 37,
+    CreateDelegationToken = 38,
+    RenewDelegationToken = 39,
+    ExpireDelegationToken = 40,
+    DescribeDelegationToken = 41,
     DeleteGroups = 42,
     ElectLeaders = 43,
     IncrementalAlterConfigs = 44,
@@ -170,11 +189,12 @@ pub enum ApiKey {
     ListTransactions = 66,
     ConsumerGroupHeartbeat = 68,
     ConsumerGroupDescribe = 69,
+    ListConfigResources = 74,
 }
 
 impl ApiKey {
     /// All supported APIs.
-    pub const ALL: [ApiKey; 49] = [
+    pub const ALL: [ApiKey; 55] = [
         ApiKey::Produce,
         ApiKey::Fetch,
         ApiKey::ListOffsets,
@@ -204,9 +224,14 @@ impl ApiKey {
         ApiKey::DeleteAcls,
         ApiKey::DescribeConfigs,
         ApiKey::AlterConfigs,
+        ApiKey::AlterReplicaLogDirs,
         ApiKey::DescribeLogDirs,
         ApiKey::SaslAuthenticate,
         ApiKey::CreatePartitions,
+        ApiKey::CreateDelegationToken,
+        ApiKey::RenewDelegationToken,
+        ApiKey::ExpireDelegationToken,
+        ApiKey::DescribeDelegationToken,
         ApiKey::DeleteGroups,
         ApiKey::ElectLeaders,
         ApiKey::IncrementalAlterConfigs,
@@ -224,6 +249,7 @@ impl ApiKey {
         ApiKey::ListTransactions,
         ApiKey::ConsumerGroupHeartbeat,
         ApiKey::ConsumerGroupDescribe,
+        ApiKey::ListConfigResources,
     ];
 
     /// Returns the supported versions.
@@ -240,7 +266,7 @@ impl ApiKey {
             ApiKey::Heartbeat => 0..=4,
             ApiKey::LeaveGroup => 0..=5,
             ApiKey::SyncGroup => 0..=5,
-            ApiKey::DescribeGroups => 0..=5,
+            ApiKey::DescribeGroups => 0..=6,
             ApiKey::ListGroups => 0..=5,
             ApiKey::SaslHandshake => 0..=1,
             ApiKey::ApiVersions => 0..=4,
@@ -258,9 +284,14 @@ impl ApiKey {
             ApiKey::DeleteAcls => 1..=3,
             ApiKey::DescribeConfigs => 1..=4,
             ApiKey::AlterConfigs => 0..=2,
+            ApiKey::AlterReplicaLogDirs => 1..=2,
             ApiKey::DescribeLogDirs => 1..=4,
             ApiKey::SaslAuthenticate => 0..=2,
             ApiKey::CreatePartitions => 0..=3,
+            ApiKey::CreateDelegationToken => 1..=3,
+            ApiKey::RenewDelegationToken => 1..=2,
+            ApiKey::ExpireDelegationToken => 1..=2,
+            ApiKey::DescribeDelegationToken => 1..=3,
             ApiKey::DeleteGroups => 0..=2,
             ApiKey::ElectLeaders => 0..=2,
             ApiKey::IncrementalAlterConfigs => 0..=1,
@@ -278,6 +309,7 @@ impl ApiKey {
             ApiKey::ListTransactions => 0..=2,
             ApiKey::ConsumerGroupHeartbeat => 0..=1,
             ApiKey::ConsumerGroupDescribe => 0..=1,
+            ApiKey::ListConfigResources => 0..=1,
         }
     }
 
@@ -313,9 +345,14 @@ impl ApiKey {
             ApiKey::DeleteAcls => version >= 2,
             ApiKey::DescribeConfigs => version >= 4,
             ApiKey::AlterConfigs => version >= 2,
+            ApiKey::AlterReplicaLogDirs => version >= 2,
             ApiKey::DescribeLogDirs => version >= 2,
             ApiKey::SaslAuthenticate => version >= 2,
             ApiKey::CreatePartitions => version >= 2,
+            ApiKey::CreateDelegationToken => version >= 2,
+            ApiKey::RenewDelegationToken => version >= 2,
+            ApiKey::ExpireDelegationToken => version >= 2,
+            ApiKey::DescribeDelegationToken => version >= 2,
             ApiKey::DeleteGroups => version >= 2,
             ApiKey::ElectLeaders => version >= 2,
             ApiKey::IncrementalAlterConfigs => version >= 1,
@@ -333,6 +370,7 @@ impl ApiKey {
             ApiKey::ListTransactions => version >= 0,
             ApiKey::ConsumerGroupHeartbeat => version >= 0,
             ApiKey::ConsumerGroupDescribe => version >= 0,
+            ApiKey::ListConfigResources => version >= 0,
         }
     }
 }
@@ -369,9 +407,14 @@ pub enum Request {
     DeleteAcls(DeleteAclsRequest),
     DescribeConfigs(DescribeConfigsRequest),
     AlterConfigs(AlterConfigsRequest),
+    AlterReplicaLogDirs(AlterReplicaLogDirsRequest),
     DescribeLogDirs(DescribeLogDirsRequest),
     SaslAuthenticate(SaslAuthenticateRequest),
     CreatePartitions(CreatePartitionsRequest),
+    CreateDelegationToken(CreateDelegationTokenRequest),
+    RenewDelegationToken(RenewDelegationTokenRequest),
+    ExpireDelegationToken(ExpireDelegationTokenRequest),
+    DescribeDelegationToken(DescribeDelegationTokenRequest),
     DeleteGroups(DeleteGroupsRequest),
     ElectLeaders(ElectLeadersRequest),
     IncrementalAlterConfigs(IncrementalAlterConfigsRequest),
@@ -389,6 +432,7 @@ pub enum Request {
     ListTransactions(ListTransactionsRequest),
     ConsumerGroupHeartbeat(ConsumerGroupHeartbeatRequest),
     ConsumerGroupDescribe(ConsumerGroupDescribeRequest),
+    ListConfigResources(ListConfigResourcesRequest),
 }
 
 /// The body of a response.
@@ -423,9 +467,14 @@ pub enum Response {
     DeleteAcls(DeleteAclsResponse),
     DescribeConfigs(DescribeConfigsResponse),
     AlterConfigs(AlterConfigsResponse),
+    AlterReplicaLogDirs(AlterReplicaLogDirsResponse),
     DescribeLogDirs(DescribeLogDirsResponse),
     SaslAuthenticate(SaslAuthenticateResponse),
     CreatePartitions(CreatePartitionsResponse),
+    CreateDelegationToken(CreateDelegationTokenResponse),
+    RenewDelegationToken(RenewDelegationTokenResponse),
+    ExpireDelegationToken(ExpireDelegationTokenResponse),
+    DescribeDelegationToken(DescribeDelegationTokenResponse),
     DeleteGroups(DeleteGroupsResponse),
     ElectLeaders(ElectLeadersResponse),
     IncrementalAlterConfigs(IncrementalAlterConfigsResponse),
@@ -443,6 +492,7 @@ pub enum Response {
     ListTransactions(ListTransactionsResponse),
     ConsumerGroupHeartbeat(ConsumerGroupHeartbeatResponse),
     ConsumerGroupDescribe(ConsumerGroupDescribeResponse),
+    ListConfigResources(ListConfigResourcesResponse),
 }
 
 impl Request {
@@ -478,9 +528,14 @@ impl Request {
             ApiKey::DeleteAcls => Request::DeleteAcls(read(wire)?),
             ApiKey::DescribeConfigs => Request::DescribeConfigs(read(wire)?),
             ApiKey::AlterConfigs => Request::AlterConfigs(read(wire)?),
+            ApiKey::AlterReplicaLogDirs => Request::AlterReplicaLogDirs(read(wire)?),
             ApiKey::DescribeLogDirs => Request::DescribeLogDirs(read(wire)?),
             ApiKey::SaslAuthenticate => Request::SaslAuthenticate(read(wire)?),
             ApiKey::CreatePartitions => Request::CreatePartitions(read(wire)?),
+            ApiKey::CreateDelegationToken => Request::CreateDelegationToken(read(wire)?),
+            ApiKey::RenewDelegationToken => Request::RenewDelegationToken(read(wire)?),
+            ApiKey::ExpireDelegationToken => Request::ExpireDelegationToken(read(wire)?),
+            ApiKey::DescribeDelegationToken => Request::DescribeDelegationToken(read(wire)?),
             ApiKey::DeleteGroups => Request::DeleteGroups(read(wire)?),
             ApiKey::ElectLeaders => Request::ElectLeaders(read(wire)?),
             ApiKey::IncrementalAlterConfigs => Request::IncrementalAlterConfigs(read(wire)?),
@@ -502,6 +557,7 @@ impl Request {
             ApiKey::ListTransactions => Request::ListTransactions(read(wire)?),
             ApiKey::ConsumerGroupHeartbeat => Request::ConsumerGroupHeartbeat(read(wire)?),
             ApiKey::ConsumerGroupDescribe => Request::ConsumerGroupDescribe(read(wire)?),
+            ApiKey::ListConfigResources => Request::ListConfigResources(read(wire)?),
         })
     }
 }
@@ -539,9 +595,14 @@ impl Response {
             Response::DeleteAcls(body) => (ApiKey::DeleteAcls, body),
             Response::DescribeConfigs(body) => (ApiKey::DescribeConfigs, body),
             Response::AlterConfigs(body) => (ApiKey::AlterConfigs, body),
+            Response::AlterReplicaLogDirs(body) => (ApiKey::AlterReplicaLogDirs, body),
             Response::DescribeLogDirs(body) => (ApiKey::DescribeLogDirs, body),
             Response::SaslAuthenticate(body) => (ApiKey::SaslAuthenticate, body),
             Response::CreatePartitions(body) => (ApiKey::CreatePartitions, body),
+            Response::CreateDelegationToken(body) => (ApiKey::CreateDelegationToken, body),
+            Response::RenewDelegationToken(body) => (ApiKey::RenewDelegationToken, body),
+            Response::ExpireDelegationToken(body) => (ApiKey::ExpireDelegationToken, body),
+            Response::DescribeDelegationToken(body) => (ApiKey::DescribeDelegationToken, body),
             Response::DeleteGroups(body) => (ApiKey::DeleteGroups, body),
             Response::ElectLeaders(body) => (ApiKey::ElectLeaders, body),
             Response::IncrementalAlterConfigs(body) => (ApiKey::IncrementalAlterConfigs, body),
@@ -565,6 +626,7 @@ impl Response {
             Response::ListTransactions(body) => (ApiKey::ListTransactions, body),
             Response::ConsumerGroupHeartbeat(body) => (ApiKey::ConsumerGroupHeartbeat, body),
             Response::ConsumerGroupDescribe(body) => (ApiKey::ConsumerGroupDescribe, body),
+            Response::ListConfigResources(body) => (ApiKey::ListConfigResources, body),
         }
     }
 
@@ -599,8 +661,13 @@ impl Response {
             Response::DeleteAcls(body) => body.throttle_time_ms = ms,
             Response::DescribeConfigs(body) => body.throttle_time_ms = ms,
             Response::AlterConfigs(body) => body.throttle_time_ms = ms,
+            Response::AlterReplicaLogDirs(body) => body.throttle_time_ms = ms,
             Response::DescribeLogDirs(body) => body.throttle_time_ms = ms,
             Response::CreatePartitions(body) => body.throttle_time_ms = ms,
+            Response::CreateDelegationToken(body) => body.throttle_time_ms = ms,
+            Response::RenewDelegationToken(body) => body.throttle_time_ms = ms,
+            Response::ExpireDelegationToken(body) => body.throttle_time_ms = ms,
+            Response::DescribeDelegationToken(body) => body.throttle_time_ms = ms,
             Response::DeleteGroups(body) => body.throttle_time_ms = ms,
             Response::ElectLeaders(body) => body.throttle_time_ms = ms,
             Response::IncrementalAlterConfigs(body) => body.throttle_time_ms = ms,
@@ -617,6 +684,7 @@ impl Response {
             Response::ListTransactions(body) => body.throttle_time_ms = ms,
             Response::ConsumerGroupHeartbeat(body) => body.throttle_time_ms = ms,
             Response::ConsumerGroupDescribe(body) => body.throttle_time_ms = ms,
+            Response::ListConfigResources(body) => body.throttle_time_ms = ms,
             _ => {}
         }
     }

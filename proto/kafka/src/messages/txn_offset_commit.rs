@@ -16,8 +16,9 @@ pub struct TxnOffsetCommitRequest {
     pub producer_id: i64,
     /// The current epoch associated with the producer ID.
     pub producer_epoch: i16,
-    /// The generation of the consumer. From version 3 on.
-    pub generation_id: i32,
+    /// The generation of the group if using the classic group protocol or the member epoch if
+    /// using the consumer protocol. From version 3 on.
+    pub generation_id_or_member_epoch: i32,
     /// The member ID assigned by the group coordinator. From version 3 on.
     pub member_id: Str,
     /// The unique identifier of the consumer instance provided by end user. From version 3 on.
@@ -33,7 +34,7 @@ impl Default for TxnOffsetCommitRequest {
             group_id: Default::default(),
             producer_id: Default::default(),
             producer_epoch: Default::default(),
-            generation_id: -1,
+            generation_id_or_member_epoch: -1,
             member_id: Default::default(),
             group_instance_id: Default::default(),
             topics: Default::default(),
@@ -49,7 +50,10 @@ impl Field for TxnOffsetCommitRequest {
         wire.field("producer_id", &mut self.producer_id)?;
         wire.field("producer_epoch", &mut self.producer_epoch)?;
         if version >= 3 {
-            wire.field("generation_id", &mut self.generation_id)?;
+            wire.field(
+                "generation_id_or_member_epoch",
+                &mut self.generation_id_or_member_epoch,
+            )?;
             wire.field("member_id", &mut self.member_id)?;
             wire.field("group_instance_id", &mut self.group_instance_id)?;
         }

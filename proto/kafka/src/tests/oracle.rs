@@ -67,6 +67,9 @@ fn assert_same_fields(ours: &impl Debug, reference: &impl Debug) {
     // Some of our request structs have a `Requested` prefix, only to distinguish them from response
     // structs of the same name. The reference types do not.
     let ours = ours.replace("Requested", "");
+    // Kafka 4.4 has renamed this field of TxnOffsetCommit.
+    let [ours, reference] =
+        [ours, reference].map(|it| it.replace("generation_id_or_member_epoch", "generation_id"));
     let mut rest = reference.lines();
     for line in ours.lines().filter(|line| !line.ends_with(": None,")) {
         assert!(
@@ -148,6 +151,12 @@ messages! {
     AlterClientQuotas: AlterClientQuotasRequest, AlterClientQuotasResponse;
     DescribeUserScramCredentials: DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse;
     AlterUserScramCredentials: AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse;
+    AlterReplicaLogDirs: AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse;
+    ListConfigResources: ListConfigResourcesRequest, ListConfigResourcesResponse;
+    CreateDelegationToken: CreateDelegationTokenRequest, CreateDelegationTokenResponse;
+    RenewDelegationToken: RenewDelegationTokenRequest, RenewDelegationTokenResponse;
+    ExpireDelegationToken: ExpireDelegationTokenRequest, ExpireDelegationTokenResponse;
+    DescribeDelegationToken: DescribeDelegationTokenRequest, DescribeDelegationTokenResponse;
 }
 
 proptest! {

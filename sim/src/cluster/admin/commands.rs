@@ -29,7 +29,7 @@ macro_rules! command_kinds {
                 }
             }
 
-            /// Whether only brokers and remedies propose the command. A long run fails if none has.
+            /// Whether only brokers, remedies and workloads propose the command. A long run fails if none has.
             pub(super) fn is_internal(self) -> bool {
                 matches!(self, $(CommandKind::$internal)|*)
             }
@@ -48,7 +48,8 @@ command_kinds! {
         ReassignPartitions ElectLeaders ChangeSecurity;
     internal: RegisterBroker ConfirmIncarnation ConfirmTopicDeleted CommitTierHeads
         ConfirmTierDeleted FenceBroker UnfenceBroker AlterIsr ReportLogEnds SetImpairment
-        ReclaimLeadership ReportReplicas RetireBroker ScheduleCleanup ResumeCleanup;
+        ReclaimLeadership ReportReplicas RetireBroker ScheduleCleanup ResumeCleanup
+        AlterGroupSettings;
 }
 
 impl Simulation {

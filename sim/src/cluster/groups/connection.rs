@@ -210,7 +210,7 @@ impl Simulation {
             group
                 .check
                 .on_description(description, call.arrived, topology, available_ms);
-            group.summary = Some(description.summary.clone());
+            group.last_description = Some(description.clone());
         }
         let Query::Group(request) = call.query else {
             return;

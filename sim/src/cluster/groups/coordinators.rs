@@ -56,6 +56,7 @@ impl Coordinators {
         let config = GroupConfig {
             rewrite_threshold_bytes: 0,
             first_rebalance_delay_ms: 1_000,
+            abandoned_retention_ms: 4_000,
             ..GroupConfig::default()
         };
         let memory = GroupMemory::new(config.state_bytes_max as u64);

@@ -87,7 +87,10 @@ impl Simulation {
     pub(super) fn inject_group_outage(&mut self, partition: PartitionIdx) {
         for index in 0..self.groups.groups.len() {
             let group = &self.groups.groups[index];
-            let has_members = group.summary.as_ref().is_some_and(|it| it.member_count > 0);
+            let has_members = group
+                .last_description
+                .as_ref()
+                .is_some_and(|it| it.summary.member_count > 0);
             if has_members
                 && group.partition() == partition
                 && self.has_group_fault(GroupFault::GroupOutage, 150)

@@ -10,7 +10,8 @@
 //! - a silent member expires while its coordinator is available, whatever else has failed;
 //! - offsets can be committed while enough replicas of their log are connected.
 //!
-//! Once faults have stopped, each group must become stable, and read and commit all records.
+//! Once faults have stopped, each group must become stable, and read and commit all records. Its members must
+//! have adopted its settings, and its offsets in other topics must have expired.
 
 mod check;
 mod connection;
@@ -22,11 +23,12 @@ mod liveness;
 mod member;
 mod recovery;
 mod requests;
+mod settings;
 
 use std::sync::Arc;
 
 use clap::ValueEnum as _;
-use headwater_core::group::{Assignor, GroupSummary, InstanceId, Topology};
+use headwater_core::group::{Assignor, GroupDescription, InstanceId, Topology};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::names::{GroupKey, TopicName};
@@ -66,6 +68,7 @@ pub(super) enum GroupEvent {
     Request,
     Fault,
     Probe,
+    AlterSettings,
     Crash(MachineId),
 }
 
@@ -85,8 +88,7 @@ struct Group {
     allows_edits: bool,
     /// Until this time no member runs, and the operator only lists the group.
     outage_until_ms: u64,
-    /// From the last description.
-    summary: Option<GroupSummary>,
+    last_description: Option<GroupDescription>,
     check: GroupCheck,
 }
 
@@ -113,6 +115,8 @@ pub(super) struct Groups {
     enabled_faults: Vec<GroupFault>,
     is_calm: bool,
     probe: Probe,
+    /// Whether the operator changes settings, and commits offsets in topics that no member reads.
+    is_reconfigured: bool,
 }
 
 impl Groups {
@@ -150,6 +154,7 @@ impl Simulation {
             GroupEvent::Deliver(member, delivery) => self.deliver_to_member(member, delivery),
             GroupEvent::Request => self.send_random_group_request(),
             GroupEvent::Probe => self.probe_groups(),
+            GroupEvent::AlterSettings => self.alter_group_settings(),
             GroupEvent::Crash(id) => self.exit(id, Exit::Process),
             GroupEvent::Fault => self.inject_member_fault(),
         }
@@ -194,6 +199,9 @@ impl Simulation {
         self.after_group_event(0, GroupEvent::Probe);
         self.after_group_event(0, GroupEvent::Request);
         self.after_group_event(3_000, GroupEvent::Fault);
+        if self.groups.is_reconfigured {
+            self.after_group_event(0, GroupEvent::AlterSettings);
+        }
     }
 
     fn create_group(&mut self, protocol: Protocol, members_min: u64, members_max: u64) {
@@ -233,7 +241,7 @@ impl Simulation {
             allows_edits: consumers.is_empty() || self.rng.per_mille(250),
             consumers,
             outage_until_ms: 0,
-            summary: None,
+            last_description: None,
             check: GroupCheck::default(),
         });
         for member in self.groups.members(number) {

@@ -18,7 +18,10 @@ impl Simulation {
         if group.consumers.is_empty() {
             return Ok(());
         }
-        let (key, summary) = (&group.key, &group.summary);
+        let (key, summary) = (
+            &group.key,
+            group.last_description.as_ref().map(|it| &it.summary),
+        );
         let members = || {
             group
                 .consumers
@@ -26,7 +29,7 @@ impl Simulation {
                 .filter_map(|it| it.process.as_deref())
         };
         let running = members().count();
-        let state = summary.as_ref().map(|it| (it.state, it.member_count));
+        let state = summary.map(|it| (it.state, it.member_count));
         if state != Some((GroupState::Stable, running)) {
             return Err(format!(
                 "{key} has {running} running members, but is {summary:?}"
@@ -45,6 +48,6 @@ impl Simulation {
                 ));
             }
         }
-        Ok(())
+        self.check_group_reconfigured(group)
     }
 }

@@ -148,7 +148,12 @@ impl Simulation {
     fn offset_reset(&mut self, group: usize) -> Request {
         let number = self.groups.groups[group].check.next_sequence();
         let mut offsets = Vec::new();
-        for partition in self.some_partitions(group) {
+        let mut partitions = self.some_partitions(group);
+        partitions.extend(
+            self.groups
+                .unsubscribed_partitions(&self.groups.groups[group]),
+        );
+        for partition in partitions {
             let offset = self
                 .rng
                 .within(0, self.check.committed_end(partition).get());

@@ -57,7 +57,7 @@ impl MemberInfo {
     pub(super) fn bytes(&self) -> usize {
         let instance = self.instance.as_ref();
         let instance = instance.map_or(0, |instance| instance.as_str().len());
-        let strings = instance + self.client.id.len() + self.client.address.len();
+        let strings = instance + self.client.bytes();
         MEMBER_BYTES + strings + self.subscription.bytes()
     }
 }

@@ -138,7 +138,7 @@ impl Member {
 fn member_info(join: &JoinRequest) -> MemberInfo {
     MemberInfo {
         instance: join.instance.clone(),
-        client: join.client.clone().truncated(),
+        client: join.client.clone(),
         session_timeout_ms: join.session_timeout_ms,
         rebalance_timeout_ms: join.rebalance_timeout_ms,
         subscription: join.subscription.clone(),

@@ -45,6 +45,7 @@ fn member_message((id, member_state): (&MemberId, &GenerationMember)) -> pb::Cla
         instance_id: profile.instance.as_ref().map(ToString::to_string),
         client_id: profile.client.id.clone(),
         client_address: profile.client.address.clone(),
+        client_rack: profile.client.rack.clone(),
         topics: topics.map(|name| name.as_str().to_owned()).collect(),
         session_timeout_ms: profile.session_timeout_ms,
         rebalance_timeout_ms: profile.rebalance_timeout_ms,
@@ -86,6 +87,7 @@ fn read_member(message: pb::ClassicMember) -> Result<(MemberId, GenerationMember
         client: Client {
             id: message.client_id,
             address: message.client_address,
+            rack: message.client_rack,
         },
         session_timeout_ms: message.session_timeout_ms,
         rebalance_timeout_ms: message.rebalance_timeout_ms,

@@ -14,8 +14,11 @@ impl GroupCoordinator<'_> {
         &mut self,
         ticket: Ticket,
         key: &GroupKey,
-        request: Request,
+        mut request: Request,
     ) -> Result<Option<messages::Response>, Rejection> {
+        if let Request::Join { join, .. } = &mut request {
+            join.client = self.storable_client(std::mem::take(&mut join.client));
+        }
         if self.hosts_classic_members(key) {
             let response = self.handle_in_shared_group(key, request)?;
             return Ok(Some(messages::Response::Classic(response)));

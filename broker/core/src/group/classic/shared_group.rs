@@ -147,7 +147,7 @@ impl GroupCoordinator<'_> {
         let membership = Membership {
             protocol: MemberProtocol::Classic(protocol.clone()),
             instance,
-            client: join.client.truncated(),
+            client: join.client,
             subscription: join.subscription,
             assignor: None,
             session_timeout_ms: join.session_timeout_ms,

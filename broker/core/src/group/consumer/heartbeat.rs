@@ -13,6 +13,7 @@ use crate::group::limits::{
 use crate::group::messages::Rejection;
 use crate::group::state::{Change, GroupKind, MemberProtocol, Membership};
 use crate::group::subscription::{Subscription, TopicPattern};
+use crate::metadata::GroupSettings;
 use crate::names::{GroupKey, TopicName};
 
 const ACTIVE: MemberProtocol = MemberProtocol::Consumer { is_away: false };
@@ -22,9 +23,14 @@ impl GroupCoordinator<'_> {
     pub(in crate::group) fn consumer_heartbeat(
         &mut self,
         key: &GroupKey,
-        heartbeat: Heartbeat,
+        mut heartbeat: Heartbeat,
     ) -> Result<HeartbeatResponse, Rejection> {
         let id = heartbeat.member.clone();
+        let settings = self.state.topology.group_settings.get(key);
+        if let Some(timeout_ms) = settings.and_then(GroupSettings::session_timeout_ms) {
+            heartbeat.session_timeout_ms = timeout_ms;
+        }
+        heartbeat.client = self.storable_client(heartbeat.client);
         if heartbeat.epoch == MemberEpoch::JOIN {
             self.join_consumer(key, heartbeat)?;
             return Ok(self.heartbeat_response(key, &id, None));
@@ -34,6 +40,7 @@ impl GroupCoordinator<'_> {
             return Err(Rejection::unknown_member(key, &id));
         }
         if matches!(heartbeat.epoch, MemberEpoch::LEAVE | MemberEpoch::AWAY) {
+            self.update_session(key, &heartbeat);
             return self.leave_consumer(key, &id, heartbeat.epoch);
         }
         let epoch = heartbeat.epoch.unfold(&member.membership);
@@ -45,6 +52,7 @@ impl GroupCoordinator<'_> {
         self.renew(key, &id);
         self.rebalance_if_topology_changed(key);
         if !is_overtaken {
+            self.update_session(key, &heartbeat);
             self.check_report(key, &heartbeat)?;
             self.update_consumer(key, &heartbeat)?;
             self.release_reported(key, &heartbeat, epoch);
@@ -73,7 +81,7 @@ impl GroupCoordinator<'_> {
         let membership = Membership {
             protocol: ACTIVE,
             instance: heartbeat.instance,
-            client: heartbeat.client.truncated(),
+            client: heartbeat.client,
             subscription: subscription(topics, heartbeat.pattern)?,
             assignor: heartbeat.assignor,
             session_timeout_ms: heartbeat.session_timeout_ms,
@@ -134,6 +142,29 @@ impl GroupCoordinator<'_> {
             return Err(Rejection::NotCoordinator);
         }
         self.check_storage()
+    }
+
+    /// Stores a changed session timeout or rack. Neither affects the assignment.
+    fn update_session(&mut self, key: &GroupKey, heartbeat: &Heartbeat) {
+        if self.context.storage_full {
+            return;
+        }
+        let current = &self.existing_member(key, &heartbeat.member).membership;
+        let rack = heartbeat
+            .client
+            .rack
+            .as_ref()
+            .or(current.client.rack.as_ref());
+        if current.session_timeout_ms == heartbeat.session_timeout_ms
+            && current.client.rack.as_ref() == rack
+        {
+            return;
+        }
+        let mut updated = current.clone();
+        updated.client.rack = rack.cloned();
+        updated.session_timeout_ms = heartbeat.session_timeout_ms;
+        self.write(key, Change::Member(heartbeat.member.clone(), updated));
+        self.schedule_timer(key);
     }
 
     /// Applies the settings that a heartbeat changes.
@@ -206,15 +237,19 @@ impl GroupCoordinator<'_> {
         let group = self.state.groups.get(key).expect("the group has a member");
         let membership = &group.members.get(id).expect("the member exists").membership;
         let revoking: Vec<_> = membership.revoking().collect();
+        let settings = self.state.topology.group_settings.get(key);
+        let stable_ms = settings
+            .and_then(GroupSettings::heartbeat_interval_ms)
+            .unwrap_or(HEARTBEAT_INTERVAL_MS.min(membership.session_timeout_ms / 3));
         // Only a heartbeat can deliver an assignment.
         let interval_ms = if revoking.is_empty() && group.next_owners.is_empty() {
-            HEARTBEAT_INTERVAL_MS
+            stable_ms
         } else {
-            HEARTBEAT_INTERVAL_RECONCILING_MS
+            stable_ms.min(HEARTBEAT_INTERVAL_RECONCILING_MS)
         };
         HeartbeatResponse {
             epoch: membership.epoch.into(),
-            interval_ms: interval_ms.min(membership.session_timeout_ms / 3),
+            interval_ms,
             assignment: (known != Some(membership.epoch)).then(|| membership.assigned().collect()),
             revoking,
         }

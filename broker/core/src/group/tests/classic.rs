@@ -1,5 +1,6 @@
 //! Classic groups, whose members assign partitions on the client side.
 
+mod abandoned;
 mod commits;
 mod generations;
 mod kinds;
@@ -30,6 +31,7 @@ pub(super) fn join(client: &str) -> JoinRequest {
         client: Client {
             id: client.to_owned(),
             address: "10.0.0.7".to_owned(),
+            rack: None,
         },
         session_timeout_ms: 10_000,
         rebalance_timeout_ms: 30_000,

@@ -6,6 +6,7 @@ use crate::group::consumer::{Heartbeat, HeartbeatResponse, MemberEpoch};
 use crate::group::testing::{Consumer, join, name, offset, partition, settle};
 use crate::group::*;
 use crate::groups_topic::testing::Harness;
+use crate::metadata::testing::{cluster, group_settings};
 
 const GROUP: &str = "billing";
 
@@ -135,4 +136,35 @@ fn each_planted_bug_is_found() {
         Bug::ConsumerEpochReleases,
         a_partition_moves_only_after_its_kafka_owner_has_reported_the_release,
     );
+}
+
+#[test]
+fn running_members_adopt_the_timing_of_their_group() {
+    let long = [
+        ("consumer.session.timeout.ms", "60000"),
+        ("consumer.heartbeat.interval.ms", "25000"),
+    ];
+    let short = [("consumer.session.timeout.ms", "6000")];
+    for (before, after, interval_ms, timeout_s) in [
+        (&[][..], &long[..], 25_000, 60),
+        (&long[..], &short[..], 2_000, 6),
+        (&long[..], &[][..], 5_000, 45),
+    ] {
+        let mut harness = Harness::new(&[("orders", 1)]);
+        let configure = |harness: &mut Harness, values| {
+            let mut image = cluster(1);
+            image.apply(&group_settings(GROUP, values)).unwrap();
+            harness.set_topology(harness.topology.updated(&image, &image));
+        };
+        configure(&mut harness, before);
+        let epoch = send(&mut harness, joining("a", None)).unwrap().epoch;
+        configure(&mut harness, after);
+        let response = send(&mut harness, heartbeat("a", epoch)).unwrap();
+        assert_eq!((response.epoch, response.interval_ms), (epoch, interval_ms));
+        let expired_s = (1..100).find(|_| {
+            harness.advance(1_000);
+            harness.request(GROUP, Request::Delete).is_ok()
+        });
+        assert_eq!(expired_s, Some(timeout_s));
+    }
 }

@@ -38,6 +38,7 @@ fn membership() -> impl Strategy<Value = Membership> {
                 client: Client {
                     id: "billing".to_owned(),
                     address: String::new(),
+                    rack: None,
                 },
                 subscription: Subscription::new(vec![name("orders"), name("a/b")], pattern)
                     .unwrap(),
@@ -66,6 +67,7 @@ fn generation(epoch: u64, bytes: Vec<u8>, partitions: BTreeSet<(u128, u32)>) -> 
             client: Client {
                 id: "billing".to_owned(),
                 address: String::new(),
+                rack: None,
             },
             session_timeout_ms: 300,
             rebalance_timeout_ms: 7,

@@ -79,10 +79,9 @@ impl Image {
             _ => return Ok(command.feature_level()),
         };
         let has_new_setting = config.feature_level() >= COMPACTION_LEVEL;
-        if (has_new_setting || config.has_compacting_policy())
-            && self.may_raise_implicitly(COMPACTION_LEVEL)
-        {
-            return Ok(COMPACTION_LEVEL);
+        let level = config.feature_level().max(COMPACTION_LEVEL);
+        if (has_new_setting || config.has_compacting_policy()) && self.may_raise_implicitly(level) {
+            return Ok(level);
         }
         if has_new_setting {
             // Deferred values are not validated again.

@@ -69,6 +69,7 @@ impl Image {
             first_leader_epoch: snapshot.first_leader_epoch,
             restored_from,
             security: snapshot.security,
+            group_settings: snapshot.group_settings,
             ..Image::default()
         };
         for topic in image.all_topics_mut() {

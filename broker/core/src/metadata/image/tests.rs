@@ -6,6 +6,7 @@ mod compaction;
 mod defaults;
 mod disruption;
 mod elections;
+mod group_settings;
 mod groups;
 mod kafka_values;
 mod leadership;

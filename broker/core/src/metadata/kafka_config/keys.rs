@@ -1,10 +1,11 @@
-//! The topic settings of Kafka 4.3.
+//! The topic and group settings of Kafka 4.4.
 
 use headwater_settings::{Setting, TOPIC_SETTINGS};
 
 use super::syntax::Syntax::{self, Boolean, GzipLevel, Int, Long, Policies, Ratio, Replicas, Word};
+use crate::group::limits::SESSION_TIMEOUT_MS;
 
-/// A topic setting under Kafka's name.
+/// A setting under Kafka's name.
 #[derive(Debug)]
 pub struct KafkaKey {
     /// Its name, such as `retention.ms`.
@@ -19,6 +20,7 @@ pub struct KafkaKey {
 }
 
 impl KafkaKey {
+    /// Looks up a topic setting.
     pub fn find(name: &str) -> Option<&'static KafkaKey> {
         KAFKA_KEYS.iter().find(|key| key.name == name)
     }
@@ -35,9 +37,9 @@ const CODECS: &[&str] = &["producer", "uncompressed", "gzip", "snappy", "lz4", "
 const TIMESTAMP_TYPES: &[&str] = &["CreateTime", "LogAppendTime"];
 
 macro_rules! keys {
-    ($($name:literal: $syntax:expr, $default:expr, $broker_key:expr;)*) => {
-        /// All keys, sorted by name.
-        pub static KAFKA_KEYS: &[KafkaKey] = &[$(KafkaKey {
+    ($table:ident: $($name:literal: $syntax:expr, $default:expr, $broker_key:expr;)*) => {
+        /// Sorted by name.
+        pub static $table: &[KafkaKey] = &[$(KafkaKey {
             name: $name,
             syntax: $syntax,
             default: $default,
@@ -47,12 +49,14 @@ macro_rules! keys {
 }
 
 keys! {
+    KAFKA_KEYS:
     "cleanup.policy": Policies, Some("delete"), Some("log.cleanup.policy");
     "compression.gzip.level": GzipLevel, Some("-1"), Some("compression.gzip.level");
     "compression.lz4.level": Int(1, 17), Some("9"), Some("compression.lz4.level");
     "compression.type": Word(CODECS), Some("producer"), Some("compression.type");
     "compression.zstd.level": Int(-131_072, 22), Some("3"), Some("compression.zstd.level");
     "delete.retention.ms": Long(0), Some("86400000"), Some("log.cleaner.delete.retention.ms");
+    "errors.deadletterqueue.group.enable": Boolean, Some("false"), None;
     "file.delete.delay.ms": Long(0), Some("60000"), Some("log.segment.delete.delay.ms");
     "flush.messages": Long(1), NO_LIMIT, Some("log.flush.interval.messages");
     "flush.ms": Long(0), NO_LIMIT, Some("log.flush.interval.ms");
@@ -63,6 +67,7 @@ keys! {
     "local.retention.bytes": Long(-2), Some("-2"), Some("log.local.retention.bytes");
     "local.retention.ms": Long(-2), Some("-2"), Some("log.local.retention.ms");
     "max.compaction.lag.ms": Long(1), NO_LIMIT, Some("log.cleaner.max.compaction.lag.ms");
+    "max.decompressed.message.bytes": Int(1, INT_MAX - 8), Some("2147483639"), Some("max.decompressed.message.bytes");
     "max.message.bytes": Int(0, INT_MAX), Some("1048588"), Some("message.max.bytes");
     "message.timestamp.after.max.ms": Long(0), Some("3600000"), Some("log.message.timestamp.after.max.ms");
     "message.timestamp.before.max.ms": Long(0), NO_LIMIT, Some("log.message.timestamp.before.max.ms");
@@ -71,6 +76,8 @@ keys! {
     "min.compaction.lag.ms": Long(0), Some("0"), Some("log.cleaner.min.compaction.lag.ms");
     "min.insync.replicas": Int(1, INT_MAX), Some("1"), Some("min.insync.replicas");
     "preallocate": Boolean, Some("false"), Some("log.preallocate");
+    "remote.copy.lag.bytes": Long(-1), Some("-1"), Some("log.remote.copy.lag.bytes");
+    "remote.copy.lag.ms": Long(-1), Some("0"), Some("log.remote.copy.lag.ms");
     "remote.log.copy.disable": Boolean, Some("false"), None;
     "remote.log.delete.on.disable": Boolean, Some("false"), None;
     "remote.storage.enable": Boolean, Some("false"), None;
@@ -82,4 +89,25 @@ keys! {
     "segment.jitter.ms": Long(0), Some("0"), Some("log.roll.jitter.ms");
     "segment.ms": Long(1), Some("604800000"), Some("log.roll.ms");
     "unclean.leader.election.enable": Boolean, Some("false"), Some("unclean.leader.election.enable");
+}
+
+/// Brokers below feature level 13 cannot read a topic that has one of these.
+pub(super) const RECOVERY_LEVEL_KEYS: [&str; 4] = [
+    "errors.deadletterqueue.group.enable",
+    "max.decompressed.message.bytes",
+    "remote.copy.lag.bytes",
+    "remote.copy.lag.ms",
+];
+
+const SESSION_TIMEOUT: Syntax = Int(
+    *SESSION_TIMEOUT_MS.start() as i32,
+    *SESSION_TIMEOUT_MS.end() as i32,
+);
+
+// In Kafka, broker settings determine these ranges.
+keys! {
+    GROUP_KEYS:
+    "consumer.assignment.interval.ms": Int(0, 15_000), Some("0"), Some("group.consumer.assignment.interval.ms");
+    "consumer.heartbeat.interval.ms": Int(500, 60_000), Some("5000"), Some("group.consumer.heartbeat.interval.ms");
+    "consumer.session.timeout.ms": SESSION_TIMEOUT, Some("45000"), Some("group.consumer.session.timeout.ms");
 }

@@ -37,7 +37,7 @@ results! {
     effects: NoChange ClusterFormed IncarnationConfirmed TierAdopted TopicDefaultsSet BrokerFenced
         BrokerUnfenced AdminStateChanged BrokerRetired ReplicasReassigned UncleanLeaderElected
         LogEndsReported ReplicasReported ImpairmentSet LeadershipReclaimed LeadersElected RackSet
-        DisruptionTokenChanged SecurityChanged CleanupPauseChanged;
+        DisruptionTokenChanged SecurityChanged CleanupPauseChanged GroupSettingsChanged;
     details:
     Err(rejected) => Kind::Rejection(rejected.into()),
     Ok(Applied::BrokerRegistered(registration)) => Kind::BrokerRegistered(registration.to_proto()),

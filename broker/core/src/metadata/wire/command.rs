@@ -6,10 +6,10 @@ use prost::Message as _;
 use super::{Proto, WireError, check_feature_level, malformed};
 use crate::ids::BrokerId;
 use crate::metadata::{
-    AllocateProducerIds, AlterIsr, Command, CommitTierHeads, ConfirmIncarnation, CreateGroupsTopic,
-    CreateTopic, DeleteTopic, ElectLeaders, ElectionKind, FormCluster, InitNamedProducer,
-    IsrChange, LogEnd, LostWrites, MoveReplicas, RegisterBroker, ReplicaHealth, ReplicaMove,
-    ReportLogEnds, ReportReplicas, TierHeadCommit, UpdateTopic,
+    AllocateProducerIds, AlterGroupSettings, AlterIsr, Command, CommitTierHeads,
+    ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic, ElectLeaders, ElectionKind,
+    FormCluster, InitNamedProducer, IsrChange, LogEnd, LostWrites, MoveReplicas, RegisterBroker,
+    ReplicaHealth, ReplicaMove, ReportLogEnds, ReportReplicas, TierHeadCommit, UpdateTopic,
 };
 use crate::names::is_namespace;
 use crate::pb::metadata as pb;
@@ -72,6 +72,7 @@ oneof!(Command => Body {
     ChangeSecurity(change) => ChangeSecurity(change),
     ScheduleCleanup { time_ms } => ScheduleCleanup(pb::ScheduleCleanup { time_ms }),
     ResumeCleanup => ResumeCleanup(pb::ResumeCleanup {}),
+    AlterGroupSettings(alter) => AlterGroupSettings(alter),
 });
 
 message!(FormCluster => FormCluster { cluster => cluster, first_storage => first_storage });
@@ -154,6 +155,13 @@ enumeration!(ReplicaHealth => ReplicaHealth, "condition of a replica" {
 message!(ElectLeaders => ElectLeaders { kind => unclean, partitions => partitions });
 
 message!(ChangeSecurity => ChangeSecurity { owner => owner, replace => replace, time_ms => time_ms, changes => changes });
+
+message!(AlterGroupSettings => AlterGroupSettings {
+    group => group,
+    default_namespace => default_namespace,
+    values => values,
+    deleted_keys => deleted_keys,
+});
 
 values! {
     Vec<BrokerId> => pb::Assignment: |replicas| pb::Assignment { replicas: replicas.to_proto() },

@@ -51,6 +51,10 @@ impl pb::Delta {
                 None => delta.removed_producers.push(name.to_string()),
             }
         }
+        for (group, ..) in after.group_settings.changes_since(&before.group_settings) {
+            let settings = after.group_settings(group);
+            upserts.group_settings.push((group, &settings).into());
+        }
         let (old, new) = (&before.security, &after.security);
         for (name, _, account) in new.accounts.changes_since(&old.accounts) {
             match account {

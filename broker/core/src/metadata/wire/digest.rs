@@ -33,6 +33,7 @@ enum Kind {
     NamedProducer = 6,
     Account = 7,
     Issuer = 8,
+    GroupSettings = 9,
 }
 
 impl Image {
@@ -69,6 +70,10 @@ impl Digest {
         for (name, old, new) in after.named_producers.changes_since(&before.named_producers) {
             let messages = [old, new].map(|it| Some(pb::NamedProducer::from((name, it?))));
             self.replace(Kind::NamedProducer, &[], messages);
+        }
+        for (group, old, new) in after.group_settings.changes_since(&before.group_settings) {
+            let messages = [old, new].map(|it| Some(pb::GroupSettings::from((group, it?))));
+            self.replace(Kind::GroupSettings, &[], messages);
         }
         let (before, after) = (&before.security, &after.security);
         for (name, old, new) in after.accounts.changes_since(&before.accounts) {

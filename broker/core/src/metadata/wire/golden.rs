@@ -1,6 +1,7 @@
 //! Commands and images with every field set keep their bytes.
 
 mod cleanup;
+mod group_settings;
 mod outcomes;
 mod security;
 

@@ -8,13 +8,14 @@ use headwater_record::LeaderEpoch;
 use prost::Message as _;
 
 use super::topic::count_replicas;
-use super::{Proto, WireError, check_feature_level, malformed};
+use super::{Proto, WireError, check_feature_level, malformed, parsed};
 use crate::ids::{BrokerId, ProducerId, Revision, StorageId};
 use crate::limits::COUNTER_MAX;
 use crate::metadata::entities::{Broker, Cluster, DisruptionToken, NamedProducer, Topic};
 use crate::metadata::image::{CleanupPause, Image};
+use crate::metadata::kafka_config::GroupSettings;
 use crate::metadata::tier::RestoredFrom;
-use crate::names::{ProducerName, TopicName};
+use crate::names::{GroupKey, ProducerName, TopicName};
 use crate::pb::metadata as pb;
 use crate::security::Issuer;
 
@@ -41,6 +42,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         named_producers: image.named_producers.iter().map(Into::into).collect(),
         accounts: image.security.accounts().map(Into::into).collect(),
         issuers: image.security.issuers().map(Issuer::to_proto).collect(),
+        group_settings: image.group_settings.iter().map(Into::into).collect(),
         ..scalars(image)
     };
     message.encode_to_vec()
@@ -111,6 +113,15 @@ impl From<(&ProducerName, &NamedProducer)> for pb::NamedProducer {
     }
 }
 
+impl From<(&GroupKey, &GroupSettings)> for pb::GroupSettings {
+    fn from((group, settings): (&GroupKey, &GroupSettings)) -> pb::GroupSettings {
+        pb::GroupSettings {
+            group: group.to_proto(),
+            values: settings.0.clone(),
+        }
+    }
+}
+
 pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
     let message = pb::Image::decode(bytes)?;
     check_feature_level(message.feature_level)?;
@@ -159,6 +170,12 @@ pub(super) fn merge(image: &mut Image, mut message: pb::Image) -> Result<(), Wir
         image
             .named_producers
             .insert(name, Proto::from_proto(named)?);
+    }
+    for pb::GroupSettings { group, values } in message.group_settings {
+        image.set_group_settings(
+            Proto::from_proto(group)?,
+            parsed(GroupSettings::new(values))?,
+        );
     }
     for mut account in message.accounts {
         let name = take(&mut account.principal);

@@ -42,6 +42,7 @@ pub(super) async fn call(
     let (resource_type, resource_name) = match form {
         // The empty name stands for the defaults of all brokers.
         Form::Named => (4_i8, StrBytes::new()),
+        Form::OfGroup => (32, group.0.clone()),
         _ => (2, topic.0.clone()),
     };
     let (transactional_id, producer_id) = (
@@ -305,7 +306,11 @@ pub(super) async fn call(
                 new!(DescribeConfigsRequest {
                     resources: [resource.with_configuration_keys(None)]
                 }),
-                if form == Form::Named { "" } else { "retention" }
+                match form {
+                    Form::Named => "",
+                    Form::OfGroup => "session",
+                    _ => "retention",
+                }
             )
         }
         AlterConfigs => {
@@ -331,6 +336,19 @@ pub(super) async fn call(
                     resources: [resource]
                 })
             )
+        }
+        ListConfigResources => send!(1, ListConfigResourcesRequest::default()),
+        CreateDelegationToken => send!(1, CreateDelegationTokenRequest::default()),
+        RenewDelegationToken => send!(1, RenewDelegationTokenRequest::default()),
+        ExpireDelegationToken => send!(1, ExpireDelegationTokenRequest::default()),
+        DescribeDelegationToken => send!(1, DescribeDelegationTokenRequest::default()),
+        AlterReplicaLogDirs => {
+            let topic = new!(alter_replica_log_dirs_request::AlterReplicaLogDirTopic {
+                name: topic,
+                partitions: [0]
+            });
+            let dir = new!(alter_replica_log_dirs_request::AlterReplicaLogDir { topics: [topic] });
+            send!(2, new!(AlterReplicaLogDirsRequest { dirs: [dir] }))
         }
         DescribeLogDirs => send!(4, DescribeLogDirsRequest::default()),
         DescribeQuorum => {

@@ -85,3 +85,18 @@ fn long_values_are_bounded_over_all_topics() {
     let grow = update(&image, "t0", |update| update.partition_count = Some(2));
     image.apply(&grow).unwrap();
 }
+
+#[test]
+fn the_keys_of_kafka_4_4_need_level_13_unless_they_have_their_default() {
+    let mut image = cluster(1);
+    for (value, level) in [("0", 1), ("5", 13)] {
+        let mut create = create_with_setting("t", 9, "remote.copy.lag.ms", value);
+        create.config.kafka.drop_recent_defaults();
+        let mut command = Command::CreateTopic(create);
+        for current in [10, 12] {
+            image.feature_level = current;
+            assert_eq!(image.adapt_topic_command(&mut command), Ok(level));
+            assert_eq!(image.clone().apply(&command).is_ok(), level == 1);
+        }
+    }
+}

@@ -206,7 +206,12 @@ object!(CommittedOffset {
     "sentinel" => sentinel: Option<i64>,
 });
 
-object!(Client { "id" => id: String, "address" => address: String });
+object!(Client {
+    "id" => id: String,
+    "address" => address: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    "rack" => rack: Option<String>,
+});
 
 tagged!(Assignor { "Sticky" => Sticky, "Range" => Range, "RoundRobin" => RoundRobin });
 

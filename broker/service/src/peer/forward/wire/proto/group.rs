@@ -83,7 +83,7 @@ oneof!(Progress => GroupProgress in group_progress {
     Pending => Pending(Empty {}),
 });
 
-message!(group::Client => GroupClient { id => id, address => address });
+message!(group::Client => GroupClient { id => id, address => address, rack => rack });
 
 enumeration!(group::Assignor => GroupAssignor { Sticky => Sticky, Range => Range, RoundRobin => RoundRobin });
 

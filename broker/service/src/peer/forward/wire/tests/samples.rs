@@ -453,6 +453,7 @@ fn client() -> Client {
     Client {
         id: "client".into(),
         address: "192.0.2.1".into(),
+        rack: None,
     }
 }
 

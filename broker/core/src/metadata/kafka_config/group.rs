@@ -1,0 +1,80 @@
+//! A group's settings, which apply to members with Kafka's consumer protocol.
+
+use std::collections::BTreeMap;
+
+use super::{GROUP_KEYS, KafkaConfigError};
+use crate::group::limits::{CONSUMER_SESSION_TIMEOUT_MS, HEARTBEAT_INTERVAL_MS};
+use crate::names::GroupKey;
+
+const HEARTBEAT_INTERVAL: &str = "consumer.heartbeat.interval.ms";
+const SESSION_TIMEOUT: &str = "consumer.session.timeout.ms";
+
+/// See [`Command::AlterGroupSettings`](crate::metadata::Command::AlterGroupSettings).
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct AlterGroupSettings {
+    pub group: GroupKey,
+    /// Determines the group's tenant.
+    pub default_namespace: String,
+    pub values: BTreeMap<String, String>,
+    /// These revert to their defaults, unless `values` has them.
+    pub deleted_keys: Vec<String>,
+}
+
+/// The normalized values of the [`GROUP_KEYS`] that a group overrides.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct GroupSettings(pub(in crate::metadata) BTreeMap<String, String>);
+
+impl GroupSettings {
+    pub(in crate::metadata) fn new(
+        mut values: BTreeMap<String, String>,
+    ) -> Result<GroupSettings, KafkaConfigError> {
+        for (name, value) in &mut values {
+            let Some(key) = GROUP_KEYS.iter().find(|key| key.name == name) else {
+                let names: Vec<_> = GROUP_KEYS.iter().map(|key| key.name).collect();
+                let problem = format!(
+                    "is not a setting of consumer groups; give one of {}",
+                    names.join(", ")
+                );
+                return Err(KafkaConfigError::new(name, problem));
+            };
+            *value = key.normalize(value)?;
+        }
+        let settings = GroupSettings(values);
+        let interval_ms = settings
+            .heartbeat_interval_ms()
+            .unwrap_or(HEARTBEAT_INTERVAL_MS);
+        let timeout_ms = settings
+            .session_timeout_ms()
+            .unwrap_or(CONSUMER_SESSION_TIMEOUT_MS);
+        if interval_ms >= timeout_ms {
+            let problem = format!(
+                "is {interval_ms}; give less than {SESSION_TIMEOUT}, which is {timeout_ms}"
+            );
+            return Err(KafkaConfigError::new(HEARTBEAT_INTERVAL, problem));
+        }
+        Ok(settings)
+    }
+
+    /// # Errors
+    /// If a key is unknown, a value is out of range, or the resulting values conflict.
+    pub fn altered(
+        mut self,
+        alter: &AlterGroupSettings,
+    ) -> Result<GroupSettings, KafkaConfigError> {
+        self.0.retain(|name, _| !alter.deleted_keys.contains(name));
+        self.0.extend(alter.values.clone());
+        GroupSettings::new(self.0)
+    }
+
+    pub fn get(&self, name: &str) -> Option<&str> {
+        self.0.get(name).map(String::as_str)
+    }
+
+    pub fn heartbeat_interval_ms(&self) -> Option<u32> {
+        self.get(HEARTBEAT_INTERVAL)?.parse().ok()
+    }
+
+    pub fn session_timeout_ms(&self) -> Option<u32> {
+        self.get(SESSION_TIMEOUT)?.parse().ok()
+    }
+}

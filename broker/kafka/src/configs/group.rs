@@ -1,0 +1,38 @@
+//! The settings of a group.
+
+use headwater_broker_service::runtime::auth::{Action, Resource};
+use headwater_broker_service::runtime::error::BrokerError;
+use headwater_core::metadata::GROUP_KEYS;
+use headwater_kafka::messages::describe_configs::DescribeConfigsResourceResult;
+
+use super::entry::{Source, entry};
+use crate::Caller;
+
+/// The group need not exist.
+pub(super) fn group_configs(
+    caller: &Caller,
+    name: &str,
+) -> Result<Vec<DescribeConfigsResourceResult>, BrokerError> {
+    let (broker, group) = (&caller.broker, caller.non_empty_group(name)?);
+    broker.authorize(
+        &caller.principal,
+        Action::DescribeConfigs,
+        Resource::Group(&group),
+    )?;
+    let settings = broker.image().group_settings(&group);
+    let entries = GROUP_KEYS.iter().map(|key| {
+        let own = settings
+            .get(key.name)
+            .map(|value| Source::Group.synonym(key.name, value.to_owned()));
+        let default = key
+            .broker_key
+            .zip(key.default)
+            .map(|(name, value)| Source::Default.synonym(name, value.to_owned()));
+        entry(
+            key.name,
+            key.syntax.into(),
+            own.into_iter().chain(default).collect(),
+        )
+    });
+    Ok(entries.collect())
+}

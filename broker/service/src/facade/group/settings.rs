@@ -1,0 +1,45 @@
+//! Changes of a group's settings.
+
+use headwater_core::metadata::{AlterGroupSettings, Applied, Command, Image};
+
+use crate::facade::Broker;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+
+impl Broker {
+    /// Members adopt the settings with their next heartbeat. With `validate_only`, nothing is changed.
+    pub async fn alter_group_settings(
+        &self,
+        principal: &Principal,
+        alter: AlterGroupSettings,
+        validate_only: bool,
+    ) -> Result<(), BrokerError> {
+        self.authorize(
+            principal,
+            Action::AlterConfigs,
+            Resource::Group(&alter.group),
+        )?;
+        let image = self.image();
+        let before = image.group_settings(&alter.group);
+        let has_effect = before.clone().altered(&alter)? != before;
+        let description = format!("AlterGroupSettings {}", alter.group);
+        let command = Command::AlterGroupSettings(alter);
+        let level = command.feature_level();
+        // A command without effect must not raise the feature level.
+        if !has_effect && image.feature_level() < level {
+            return Ok(());
+        }
+        image.check_implicit_raise(level)?;
+        if validate_only {
+            let mut preview = Image::clone(&image);
+            preview.apply(&Command::RaiseFeatureLevel { level })?;
+            preview.apply(&command)?;
+            return Ok(());
+        }
+        self.metadata.raise_feature_level(level).await?;
+        if self.metadata.propose_idempotent(command).await? != Applied::NoChange {
+            self.audit_change(principal, &description);
+        }
+        Ok(())
+    }
+}
