@@ -244,10 +244,15 @@ pub(super) async fn commit_offsets(
         authorized.as_ref().err().copied(),
     );
     let instance = request.group_instance_id.as_deref();
-    let is_member =
-        request.generation_id >= 0 || !request.member_id.is_empty() || instance.is_some();
+    let is_member = request.generation_id_or_member_epoch >= 0
+        || !request.member_id.is_empty()
+        || instance.is_some();
     let member = is_member.then(|| {
-        TransactionMember::Kafka(member(&request.member_id, instance, request.generation_id))
+        TransactionMember::Kafka(member(
+            &request.member_id,
+            instance,
+            request.generation_id_or_member_epoch,
+        ))
     });
     let committed = async {
         let (transaction, group) = authorized?;
