@@ -64,7 +64,6 @@
       <groupId>com.google.re2j</groupId>
       <artifactId>re2j</artifactId>
       <version>1.8</version>
-      <scope>runtime</scope>
     </dependency>
   </dependencies>
   <build>
