@@ -13,19 +13,35 @@ import uuid
 
 import faust
 from aiokafka import AIOKafkaProducer
+from aiokafka.admin import AIOKafkaAdminClient, NewTopic
+from faust.transport.drivers.aiokafka import AIOKafkaConsumerThread
+
+# With `exactly_once`, Faust takes the end offsets from a fetch that may not have happened, and then
+# recovers nothing, also from Kafka. This requests them, as Faust does otherwise.
+AIOKafkaConsumerThread._highwaters = lambda self, tps: self._ensure_consumer().end_offsets(tps)
+
+
+async def create_source(bootstrap: str, source: str, changelog: str) -> None:
+    """Waits for the topic's metadata, without which Faust would recover an empty assignment."""
+    async with AIOKafkaProducer(bootstrap_servers=bootstrap) as producer:
+        partition_count = len(await producer.partitions_for(changelog))
+        admin = AIOKafkaAdminClient(bootstrap_servers=bootstrap)
+        await admin.start()
+        await admin.create_topics([NewTopic(source, partition_count, 1)])
+        await admin.close()
+        await producer.partitions_for(source)
 
 
 async def recover(bootstrap: str, topic: str, count: int, directory: str) -> None:
-    async with AIOKafkaProducer(bootstrap_servers=bootstrap) as producer:
-        partition_count = len(await producer.partitions_for(topic))
+    name = f"faust-{uuid.uuid4()}"
+    await create_source(bootstrap, name, topic)
     reads_committed = os.environ.get("ISOLATION_LEVEL") == "read_committed"
     app = faust.App(
-        f"faust-{uuid.uuid4()}",
+        name,
         broker=[f"kafka://{address}" for address in bootstrap.split(",")],
         datadir=directory,
         processing_guarantee="exactly_once" if reads_committed else "at_least_once",
         topic_disable_leader=True,
-        topic_partitions=partition_count,
         web_enabled=False,
     )
     # The command `faust worker` sets this. Only workers use transactions.
@@ -49,7 +65,7 @@ async def recover(bootstrap: str, topic: str, count: int, directory: str) -> Non
     app.Table("table", changelog_topic=changelog, on_changelog_event=on_event)
 
     # A worker recovers the partitions that it is assigned in a source topic.
-    @app.agent(app.topic(f"{app.conf.id}-source", internal=True), name="idle")
+    @app.agent(app.topic(name), name="idle")
     async def idle(stream: faust.StreamT) -> None:
         async for _ in stream:
             pass
