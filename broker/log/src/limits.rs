@@ -52,7 +52,7 @@ pub(crate) const RECENT_MARKER_MS_MIN: i64 = 1000;
 /// Maximum recent markers per partition (2 KiB). They date a short lag to the second.
 pub(crate) const RECENT_MARKERS_MAX: usize = 128;
 
-/// Maximum append time markers per partition (32 KiB). At the limit, old ones are thinned out,
+/// Maximum append time markers per partition (32 KiB). At the limit, old ones are downsampled,
 /// which can delay retention but never makes it early.
 pub(crate) const APPEND_MARKERS_MAX: usize = 2048;
 
