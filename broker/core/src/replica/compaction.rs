@@ -105,7 +105,7 @@ impl LocalLog {
     /// value from the disk and then misses its tombstone in the tier. Also drops those whose marker
     /// is lost, because an abort here must not hide records that the tier has as committed.
     pub(super) fn drop_superseded_copies(&mut self, outputs: &mut Vec<Output>) {
-        let to = self.tier_first_dirty_offset.max(self.tier_outcomes_end);
+        let to = self.tier_first_dirty_offset.max(self.tier_outcomes.end);
         if self.failed
             || self.conflicts_with_tier
             || to <= self.log.local_start()

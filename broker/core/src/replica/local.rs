@@ -39,8 +39,8 @@ pub(super) struct LocalLog {
     pub(super) tier_range: Range<Offset>,
     /// The tier is compacted below this offset.
     pub(super) tier_first_dirty_offset: Offset,
-    /// Below this offset, only the tier knows the outcome of a transaction whose marker is lost.
-    pub(super) tier_outcomes_end: Offset,
+    /// Only the tier knows the outcomes of these offsets, because a marker for them is lost.
+    pub(super) tier_outcomes: Range<Offset>,
     /// See [`headwater_log::compact::Progress::local_tombstone_removal_offset`]. 0 unless this disk
     /// is compacted.
     pub(super) local_tombstone_removal_offset: Offset,
@@ -76,7 +76,7 @@ impl LocalLog {
             unsynced_since_ms: None,
             tier_range: Offset::ZERO..Offset::ZERO,
             tier_first_dirty_offset: Offset::ZERO,
-            tier_outcomes_end: Offset::ZERO,
+            tier_outcomes: Offset::ZERO..Offset::ZERO,
             local_tombstone_removal_offset: Offset::ZERO,
             references_lost_records: false,
             conflicts_with_tier: false,
@@ -99,7 +99,13 @@ impl LocalLog {
     }
 
     pub(super) fn last_stable_offset(&self) -> Offset {
-        self.log.last_stable_offset(self.high_watermark)
+        let offset = self.log.last_stable_offset(self.high_watermark);
+        // Local copies are dropped only once they are synced, and must not be read until then.
+        if self.log.local_start() < self.tier_outcomes.end {
+            offset.min(self.tier_outcomes.start.max(self.log.log_start()))
+        } else {
+            offset
+        }
     }
 
     pub(super) fn persist_committed(&mut self, context: &StepContext, outputs: &mut Vec<Output>) {

@@ -135,8 +135,8 @@ impl LocalLog {
             self.log.last_epoch() < Some(election.tier_epoch) && committed.is_some_and(may_differ);
         // Uploads wait for the markers, so a transaction that is open here has ended in the tier.
         let oldest_open = self.log.transactions().oldest_first().next();
-        if oldest_open.is_some_and(|open| open.first_offset < tier_end) {
-            self.tier_outcomes_end = tier_end;
+        if let Some(open) = oldest_open.filter(|open| open.first_offset < tier_end) {
+            self.add_tier_outcomes(open.first_offset..tier_end);
         }
     }
 
@@ -148,8 +148,17 @@ impl LocalLog {
             && first < tier_end
             && self.log.epoch_at(first).unwrap_or_default() < loss_epoch.min(header.leader_epoch)
         {
-            self.tier_outcomes_end = self.tier_outcomes_end.max(tier_end.min(header.base_offset));
+            self.add_tier_outcomes(first..tier_end.min(header.base_offset));
         }
+    }
+
+    fn add_tier_outcomes(&mut self, offsets: Range<Offset>) {
+        let Range { start, end } = self.tier_outcomes;
+        self.tier_outcomes = if self.log.local_start() < end {
+            start.min(offsets.start)..end.max(offsets.end)
+        } else {
+            offsets
+        };
     }
 
     /// Resets the log to the end of the tier. Blocking.

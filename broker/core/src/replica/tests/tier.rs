@@ -537,8 +537,8 @@ fn segments_left_by_a_stop_are_reclaimed_at_the_next_start() {
     );
 }
 
-#[test]
-fn a_follower_drops_tiered_batches_whose_marker_may_replace_a_lost_one() {
+/// Returns a follower that has copied three records of epoch 1, and their abort marker of epoch 2.
+fn follower_with_abort(config: ReplicaConfig, loss_epoch: u32, tier_end: u64) -> Harness {
     let producer = ProducerIdentity {
         id: 7,
         epoch: 0,
@@ -553,31 +553,51 @@ fn a_follower_drops_tiered_batches_whose_marker_may_replace_a_lost_one() {
         first_offset: Some(at(0)),
         oldest_open: None,
     };
+    let mut follower = Harness::open(Arc::new(SimDisk::new(8)), config);
+    follower.run(Input::Tiered {
+        start: at(0),
+        end: at(tier_end),
+        first_dirty_offset: at(0),
+        eager_local_deletion: false,
+    });
+    follower.run(follow_after_loss(2, loss_epoch));
+    let batches = [
+        records.stamped(at(0), LeaderEpoch(1)),
+        abort.to_batch(START_MS).stamped(at(3), LeaderEpoch(2)),
+    ];
+    follower.run(Input::Replicate(FetchedRecords {
+        leader_epoch: LeaderEpoch(2),
+        batches: batches.into(),
+        append_time_ms: START_MS,
+        append_markers: Vec::new(),
+        high_watermark: at(4),
+        log_start: at(0),
+        tombstone_removal_offset: at(0),
+    }));
+    follower
+}
+
+#[test]
+fn a_follower_drops_tiered_batches_whose_marker_may_replace_a_lost_one() {
     for (loss_epoch, tier_end, local_start) in [(2, 3, 3), (1, 3, 0), (2, 0, 0)] {
-        let mut follower = Harness::open(Arc::new(SimDisk::new(8)), tiered_config());
-        follower.run(Input::Tiered {
-            start: at(0),
-            end: at(tier_end),
-            first_dirty_offset: at(0),
-            eager_local_deletion: false,
-        });
-        follower.run(follow_after_loss(2, loss_epoch));
-        let batches = [
-            records.stamped(at(0), LeaderEpoch(1)),
-            abort.to_batch(START_MS).stamped(at(3), LeaderEpoch(2)),
-        ];
-        follower.run(Input::Replicate(FetchedRecords {
-            leader_epoch: LeaderEpoch(2),
-            batches: batches.into(),
-            append_time_ms: START_MS,
-            append_markers: Vec::new(),
-            high_watermark: at(4),
-            log_start: at(0),
-            tombstone_removal_offset: at(0),
-        }));
+        let follower = follower_with_abort(tiered_config(), loss_epoch, tier_end);
         let log = follower.replica.log();
         assert_eq!((log.local_start(), log.end()), (at(local_start), at(4)));
     }
+}
+
+#[test]
+fn batches_whose_outcome_is_in_the_tier_are_unstable_until_they_are_dropped() {
+    let config = ReplicaConfig {
+        tiering: true,
+        ..config(Durability::Replicated)
+    };
+    let mut follower = follower_with_abort(config, 2, 3);
+    assert_eq!(follower.replica.log().local_start(), at(0));
+    assert_eq!(follower.replica.last_stable_offset(), at(0));
+    follower.sync();
+    assert_eq!(follower.replica.log().local_start(), at(3));
+    assert_eq!(follower.replica.last_stable_offset(), at(4));
 }
 
 #[cfg(feature = "planted")]
