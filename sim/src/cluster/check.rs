@@ -39,8 +39,8 @@ pub(super) struct Checker {
     pub(super) voters: Voters,
     /// The last time at which the voters changed, or a decommission was requested.
     pub(super) membership_changed_ms: u64,
-    /// The last time at which the network lost a call between brokers, or its result.
-    pub(super) lost_call_ms: u64,
+    /// Until this time, a broker may wait for a call that the network has lost or delayed.
+    pub(super) calls_disturbed_until_ms: u64,
     /// Each broker's voters, and the time since which it has known them.
     known_voters: BTreeMap<BrokerId, (Voters, u64)>,
     /// The machine whose metadata is damaged, until it has rejoined the quorum.

@@ -6,6 +6,7 @@ use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{EncodedCommand, RegisterBroker};
 use headwater_core::node::ForwardOutcome;
 use headwater_core::quorum;
+use headwater_core::transaction::limits::CALL_TIMEOUT_MS;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
@@ -131,14 +132,21 @@ impl Simulation {
                 let is_call = matches!(envelope.message, Message::Rpc(_));
                 if lateness_ms > 0 && is_call && self.rng.below(4) > 0 {
                     self.schedule(delay_ms, Event::Arrive(envelope.clone()));
+                } else if lateness_ms > 0 {
+                    self.note_disturbed_call(&envelope.message, lateness_ms);
                 }
                 delay_ms += lateness_ms;
             }
             self.schedule(delay_ms, arrival);
-        } else if let Event::Arrive(envelope) = arrival
-            && matches!(envelope.message, Message::Rpc(_) | Message::RpcResult(_))
-        {
-            self.check.lost_call_ms = self.now_ms;
+        } else if let Event::Arrive(envelope) = arrival {
+            self.note_disturbed_call(&envelope.message, CALL_TIMEOUT_MS);
+        }
+    }
+
+    fn note_disturbed_call(&mut self, message: &Message, delay_ms: u64) {
+        if matches!(message, Message::Rpc(_) | Message::RpcResult(_)) {
+            let until_ms = &mut self.check.calls_disturbed_until_ms;
+            *until_ms = (self.now_ms + delay_ms.min(CALL_TIMEOUT_MS)).max(*until_ms);
         }
     }
 

@@ -7,7 +7,6 @@ use headwater_core::peer::{
     AppendReceiver, AppendSender, ClosedStream, ForwardRequest, TrafficClass, request_memory_bytes,
 };
 use headwater_core::replica::{Input, OrderStream, Rejection};
-use headwater_core::transaction::limits::CALL_TIMEOUT_MS;
 use headwater_record::Offset;
 
 use super::proxy::ClientStream;
@@ -305,8 +304,8 @@ impl Simulation {
             .count("ticks at which forwarded batches wait for memory");
         let disturbed = self.machines.iter().map(|it| it.faults.disturbed_until_ms);
         let is_excused = since_ms < disturbed.max()? + FAULT_EFFECT_MS;
-        // A transactional batch holds its memory until a lost call to its coordinator times out.
-        let unblocked_ms = since_ms.max(self.check.lost_call_ms + CALL_TIMEOUT_MS);
+        // A transactional batch holds its memory until the call to its coordinator ends.
+        let unblocked_ms = since_ms.max(self.check.calls_disturbed_until_ms);
         assert!(
             is_excused || self.now_ms < unblocked_ms + MEMORY_WAIT_MS_MAX,
             "{id} has read no forwarded batch since {since_ms} ms, although there is no fault"
