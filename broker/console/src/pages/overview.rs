@@ -40,6 +40,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
         }
         nav .buttons aria-label="Rankings" {
             a .button href="/topics?sort=-disk" { "Largest topics" }
+            @if call.broker().tier().is_ok() { a .button href="/topics?sort=-tier" { "Largest in the tier" } }
             a .button href="/topics?sort=-rate" { "Busiest topics" }
             a .button href="/groups?sort=-lag" { "Highest lags" }
         }

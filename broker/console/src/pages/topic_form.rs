@@ -1,7 +1,7 @@
 //! The fields for a topic's settings, which creating and editing share.
 
 use headwater_broker_service::runtime::error::BrokerError;
-use headwater_core::metadata::TopicConfig;
+use headwater_core::metadata::{CleanupPolicy, TopicConfig};
 use headwater_core::names::TopicName;
 use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 use maud::{Markup, html};
@@ -52,6 +52,19 @@ pub(super) fn parse(call: &Call, current: &TopicConfig) -> Result<TopicConfig, B
                 .set(setting, number)
                 .map_err(|_| invalid(setting.form.out_of_range()))?;
         }
+    }
+    let limits = [
+        (config.retention_ms, current.retention_ms),
+        (config.retention_bytes, current.retention_bytes),
+    ];
+    let sets_limit = limits
+        .iter()
+        .any(|(new, old)| new != old && new.is_some_and(|it| it.bound().is_some()));
+    if sets_limit && config.cleanup_policy == Some(CleanupPolicy::Compact) {
+        return Err(BrokerError::invalid(
+            "cleanup_policy",
+            "compact ignores retention; choose compact_and_delete, or leave retention as it was",
+        ));
     }
     Ok(config)
 }
