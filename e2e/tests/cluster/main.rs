@@ -24,6 +24,7 @@ mod home;
 mod isolation;
 mod kafka;
 mod kcat;
+mod lag;
 mod leadership;
 mod load;
 mod lost_disk;

@@ -5,11 +5,11 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use headwater_client::{ProducerConfig, ProducerRecord};
+use headwater_client::{Client, ProducerConfig, ProducerRecord, ResetTo};
 use headwater_e2e::{AuthenticatedCluster, Process, Tool, repository, require, sample_day};
 use headwater_wait::Wait;
 
-use crate::site::{settings, three_brokers, url};
+use crate::site::{report_resources, settings, three_brokers, url};
 
 /// `walk.mjs` expects this text.
 const HOSTILE: &[u8] = b"<img src=x onerror=alert(1)>\"'&amp; 9007199254740993 \xff";
@@ -30,11 +30,40 @@ fn preparation() -> [String; 3] {
     ]
 }
 
-#[tokio::test]
+/// Makes `clicks` the busiest topic, and lets the group `catching-up` work off its lag.
+async fn keep_busy(client: Client) {
+    let (admin, mut ticks) = (
+        client.admin(),
+        tokio::time::interval(Duration::from_secs(1)),
+    );
+    let producer = client.producer(ProducerConfig::new()).unwrap();
+    loop {
+        ticks.tick().await;
+        for _ in 0..100 {
+            drop(
+                producer
+                    .send(ProducerRecord::new("clicks", ""))
+                    .await
+                    .unwrap(),
+            );
+        }
+        // It fails while the walk moves the coordinator.
+        drop(
+            admin
+                .reset_offsets("catching-up", &[], ResetTo::Shift(1), false)
+                .await,
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 #[ignore = "needs chromium, kcat and examples/check"]
 async fn every_screen_works_without_a_login() {
     require(&[Tool::Node, Tool::Kcat]);
-    let (mut brokers, _secret) = three_brokers(&["groups.first_rebalance_delay=0s"]);
+    let (mut brokers, _secret) = three_brokers(&[
+        "groups.first_rebalance_delay=0s",
+        "web.cluster_name=<b>production",
+    ]);
     for line in preparation() {
         brokers[0].run(&line);
     }
@@ -49,6 +78,22 @@ async fn every_screen_works_without_a_login() {
     ] {
         producer.send(record).await.unwrap().await.unwrap();
     }
+    for (topic, group) in [("photos", "catching-up"), ("clicks", "falling-behind")] {
+        brokers[0].run(&format!("topic create {topic} --partitions 1"));
+        brokers[0].run(&format!(
+            "group reset {group} --topic {topic} --to begin --yes"
+        ));
+    }
+    for _ in 0..1_200 {
+        let photo = ProducerRecord::new("photos", rand::random::<[u8; 2_048]>().to_vec());
+        drop(producer.send(photo).await.unwrap());
+    }
+    brokers[0].run("topic create delayed --partitions 2");
+    let record = ProducerRecord::new("delayed", "unread").partition(1);
+    producer.send(record).await.unwrap().await.unwrap();
+    brokers[0].run("group reset partial --topic delayed --partition 0 --to end --yes");
+    report_resources(&brokers[1], &["clicks", "falling-behind"]).await;
+    let load = tokio::spawn(keep_busy(client.clone()));
     let mut kcat = Command::new("kcat");
     kcat.args(["-b", brokers[0].setting("listen.kafka"), "-G"])
         .arg(OsStr::from_bytes(HOSTILE));
@@ -61,8 +106,11 @@ async fn every_screen_works_without_a_login() {
     });
 
     walk(&["anonymous", &url(&brokers[1])]);
+    load.abort();
     brokers[2].kill();
     walk(&["degraded", &url(&brokers[1])]);
+    brokers[0].kill();
+    walk(&["no-quorum", &url(&brokers[1])]);
 }
 
 #[test]

@@ -12,6 +12,14 @@ async fn the_command_of_each_page_runs() {
     brokers[0].run("topic create orders --partitions 1");
     brokers[0].run("group reset it's --topic orders --to begin --yes");
     let (site, home) = (Site::of(&brokers[0]), tempfile::tempdir().unwrap());
+    let revision = site
+        .get("/edit?topic=orders")
+        .await
+        .between("name=\"revision\" value=\"", "\"");
+    let edit = format!(
+        "/edit?revision={}&retention_ms=forever&replication_factor=2&partitions=2&",
+        revision[0]
+    );
     for (path, flags) in [
         ("/?", ""),
         ("/topics?", ""),
@@ -29,6 +37,9 @@ async fn the_command_of_each_page_runs() {
         ("/plan?operation=move&to=3,2,1&", "--dry-run"),
         ("/users?", ""),
         ("/users?action=read&kind=topic&name=orders&", ""),
+        ("/create?", ""),
+        (&edit, "--yes"),
+        ("/delete-group?", "--yes"),
     ] {
         let page = site
             .get(&format!("{path}topic=orders&partition=0&group=it's"))

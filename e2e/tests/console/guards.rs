@@ -61,6 +61,9 @@ async fn a_read_only_console_changes_nothing() {
         SEND,
         "/resend?topic=orders",
         "/reset?group=a",
+        "/create?name=a",
+        "/edit?topic=orders",
+        "/delete-group?group=a",
         "/plan?operation=rebalance",
     ] {
         assert_eq!(site.post(path, "value=1").await.status, 403, "{path}");
@@ -121,6 +124,8 @@ async fn a_session_works_on_every_broker_within_its_permissions_until_the_passwo
         "group",
         "reset",
         "blocking",
+        "edit",
+        "delete-group",
         "brokers",
         "plan",
     ] {
@@ -134,10 +139,13 @@ async fn a_session_works_on_every_broker_within_its_permissions_until_the_passwo
     for path in [
         SEND,
         "/reset?group=payroll&to=end",
+        "/edit?topic=orders",
+        "/delete-group?group=payroll",
         "/plan?operation=drain&broker=1",
     ] {
         assert_eq!(site.post(path, "value=1").await.status, 403, "{path}");
     }
+    assert_eq!(site.post("/create", "name=mine").await.status, 422);
 
     let mut forged = site.clone();
     forged.cookie = site.cookie.replacen('.', "A.", 1);

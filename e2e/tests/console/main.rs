@@ -5,8 +5,10 @@
 )]
 
 mod browser;
+mod changes;
 mod commands;
 mod guards;
+mod lists;
 mod long;
 mod records;
 mod site;

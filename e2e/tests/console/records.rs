@@ -62,7 +62,15 @@ async fn following_the_pages_returns_each_match_once() {
         Site::of(&brokers[0]),
         consume(&brokers[0], "flights", "json"),
     );
-    let cases: [(&str, Condition); 6] = [
+    let cases: [(&str, Condition); 10] = [
+        ("field=.origin%3DJFK", |it| it["value"]["origin"] == "JFK"),
+        ("field=distance_mi%3E%3D1,400", |it| {
+            it["value"]["distance_mi"].as_u64() >= Some(1_400)
+        }),
+        ("at=20", |it| it["offset"].as_u64() >= Some(20)),
+        ("at=3:20", |it| {
+            it["partition"] == 3 && it["offset"].as_u64() >= Some(20)
+        }),
         ("from=end", |_| true),
         ("from=begin", |_| true),
         ("from=offset&at=20", |it| it["offset"].as_u64() >= Some(20)),
@@ -143,6 +151,10 @@ async fn bad_fields_are_named() {
         ("from=offset&at=1e99", "at"),
         ("from=time&at=soon", "at"),
         ("field=a", "field"),
+        ("field=a%3D%3E1", "field"),
+        ("from=end&at=-1h", "at"),
+        ("from=offset&at=-5", "at"),
+        ("partition=0&at=1:5", "at"),
         ("cursor=0-", "cursor"),
     ] {
         let alerts = site

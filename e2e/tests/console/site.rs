@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
+use headwater_proto::internal::v1::resource_service_client::ResourceServiceClient;
+use headwater_proto::internal::v1::{ManagedName, ReportResourcesRequest, Resources};
 use reqwest::{Method, RequestBuilder, redirect};
 use tempfile::TempDir;
 
@@ -32,6 +34,31 @@ pub(crate) fn three_brokers(extra: &[&str]) -> (Vec<Broker>, TempDir) {
 
 pub(crate) fn url(broker: &Broker) -> String {
     format!("http://{}", broker.setting("listen.web"))
+}
+
+/// Does the operator's part for a Topic and a ConsumerGroup of each name.
+pub(crate) async fn report_resources(broker: &Broker, names: &[&str]) {
+    let managed = names.iter().map(|name| ManagedName {
+        name: format!("default/{name}"),
+        resource: format!("streaming/{name}"),
+    });
+    let resources = Resources {
+        cluster: "streaming/demo".to_owned(),
+        topics: managed.clone().collect(),
+        groups: managed.collect(),
+    };
+    let secret = std::fs::read_to_string(broker.setting("internal.secret_file")).unwrap();
+    let address = format!("http://{}", broker.setting("listen.internal"));
+    let mut client = ResourceServiceClient::connect(address).await.unwrap();
+    for (resources, is_current) in [(None, false), (Some(resources), true), (None, true)] {
+        let digest = format!("{names:?}");
+        let mut request = tonic::Request::new(ReportResourcesRequest { digest, resources });
+        let headers = request.metadata_mut();
+        headers.insert("authorization", format!("Bearer {secret}").parse().unwrap());
+        headers.insert("headwater-role", "operator".parse().unwrap());
+        let response = client.report_resources(request).await.unwrap();
+        assert_eq!(response.into_inner().current, is_current);
+    }
 }
 
 #[derive(Clone)]

@@ -1,4 +1,4 @@
-// Walks through the console in Chromium: `walk.mjs anonymous|degraded|login URL`. browser.rs prepares the brokers.
+// Walks through the console in Chromium: `walk.mjs anonymous|degraded|no-quorum|login URL`. browser.rs prepares the brokers.
 // With SCREENSHOTS set to a directory, it saves each screen in light, dark and phone form.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
@@ -26,7 +26,7 @@ context.on("weberror", (error) => violations.push(error.error().message));
 context.on("dialog", (dialog) => violations.push(dialog.message()));
 // Chromium logs each violation of the Content Security Policy as an error.
 context.on("console", (message) => {
-  if (message.type() === "error" && !/status of 40[13]/.test(message.text())) violations.push(message.text());
+  if (message.type() === "error" && !/status of (40[13]|422)/.test(message.text())) violations.push(message.text());
 });
 
 /** @type {(name: string | RegExp) => Promise<void>} */
@@ -100,6 +100,11 @@ async function walkRecords() {
   await follow("Records");
   await see("100 records of 842");
   await checkScreen("records", "headwater consume default/flights");
+  for (const [condition, result] of [[".distance_mi >= 4,983", "1 match in"], ["distance>1", "None of these records has a number"]]) {
+    await fill("JSON field", condition);
+    await press("Search");
+    await see(result);
+  }
   await fill("JSON field", "tailnum=N730MQ");
   await press("Search");
   await see("4 matches");
@@ -142,6 +147,11 @@ async function walkGroups() {
   await page.goBack();
   await follow("Reset offsets…");
   await see("Offsets to read again: 42.");
+  await fill("Time, offset or shift", "-1h");
+  await page.keyboard.press("Enter");
+  await see("Offsets to read again: 0. Offsets to skip: 800.");
+  await see("--to @", "#command");
+  await fill("Time, offset or shift", "");
   await page.getByLabel("Move to").selectOption("end");
   await press("Preview");
   await see("Offsets to skip: 802.");
@@ -221,6 +231,80 @@ async function checkHostileText() {
   await seeEventually(name, "th");
 }
 
+/** @type {() => Promise<void>} */
+async function walkRankings() {
+  const first = "tbody tr:first-child";
+  await follow("Overview");
+  await see("<b>production", "#cluster");
+  await follow("Largest topics");
+  await see("photos", first);
+  await follow("Records/s");
+  await see("Records/s", "th[aria-sort=descending]");
+  await seeEventually("clicks", first);
+  await checkScreen("busiest", "headwater topic list");
+  await follow("Records/s");
+  await see("clicks", "tbody tr:last-child");
+  await follow("Groups");
+  await follow("Trend");
+  await page.waitForURL("/groups?sort=-trend");
+  await seeEventually(/falling-behind.*growing/, first);
+  await seeEventually(/catching-up.*shrinking.*min to go/, "tr");
+  await see(/partial.*unknown/, "tr");
+  await checkScreen("trends", "headwater group list");
+  await follow("default/partial");
+  await see("Lag in recordsunknown", "dl");
+  await see("Up to 1 record may be unread");
+  await checkScreen("unknown-lag", "headwater group describe");
+  await follow("Brokers");
+  await follow("Broker");
+  await see("broker-3", first);
+}
+
+/** @type {() => Promise<void>} */
+async function walkChanges() {
+  await follow("Topics");
+  await follow("Create a topic…");
+  await fill("Name", "orders");
+  await fill("Partitions", "2");
+  await fill("retention_ms", "30");
+  await press("Create");
+  await see(/retention_ms.*is not a time/, "[role=alert]");
+  await checkScreen("create", "headwater topic create");
+  await fill("retention_ms", "30d");
+  await press("Create");
+  await see("Partitions2", "dl");
+  await follow("Settings");
+  await see("retention_ms30d", "tr");
+
+  await page.goto("/settings?topic=photos");
+  await follow("Edit…");
+  await fill("retention_ms", "1d");
+  await press("Preview");
+  await see("This deletes 0 of 1,200 records.");
+  await press("Back");
+  assert.equal(await page.getByLabel("retention_ms", { exact: true }).inputValue(), "1d");
+  await fill("retention_ms", "1s");
+  await press("Preview");
+  await see("This deletes 1,200 of 1,200 records.");
+  await checkScreen("edit", "headwater topic edit default/photos --retention=1s");
+  await press("Apply and delete records");
+  await see("retention_ms1stopic", "tr");
+
+  await page.goto("/group?group=partial");
+  await follow("Delete…");
+  await see("This deletes 1 committed offset");
+  await checkScreen("delete-group", "headwater group delete default/partial");
+  await press("Delete");
+  await see("The group was deleted.");
+  assert.equal(await page.getByRole("link", { name: "default/partial" }).count(), 0);
+
+  for (const path of ["/settings?topic=clicks", "/group?group=falling-behind"]) {
+    await page.goto(path);
+    await see(/resource streaming.* manages this/);
+    assert.equal(await page.getByRole("link", { name: /Edit…|Delete…/ }).count(), 0);
+  }
+}
+
 /** @type {(user: string) => Promise<void>} */
 async function logIn(user) {
   await fill("User", user);
@@ -239,6 +323,13 @@ try {
     await walkAll();
     await ask("anonymous", "write", "Yes");
     await checkHostileText();
+    await walkRankings();
+    await walkChanges();
+  } else if (scenario === "no-quorum") {
+    await page.goto("/groups");
+    await seeEventually(/coordinators do not respond.*offsets are kept.*majority/);
+    assert.doesNotMatch(await page.locator("main").innerText(), /no such group/);
+    await checkScreen("no-quorum", "headwater group list");
   } else if (scenario === "degraded") {
     await page.goto("/");
     await seeEventually("BROKER_FENCED", ".findings li");

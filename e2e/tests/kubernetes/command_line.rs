@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use headwater_crds::Topic;
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, SHARED_CLUSTER, headwater, topic};
 use headwater_e2e::{Process, Program};
+use headwater_wait::{Wait, observe};
 use reqwest::redirect::Policy;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -147,5 +148,18 @@ async fn console_logs_a_browser_in_to_a_secured_cluster() {
         page.contains("The broker is up") && page.contains("viewed-admin"),
         "{page}"
     );
+    let manifest = topic("managed", "{clusterRef: {name: viewed}}");
+    kube.apply(NAMESPACE, &manifest).await.unwrap();
+    let is_reported = async || {
+        let request = browser.get(login.url().join("/edit?topic=managed").unwrap());
+        let response = request.header("cookie", cookie).send().await.unwrap();
+        observe(response.text().await.unwrap(), |it| {
+            it.contains("manages it") && it.contains(&format!(">{NAMESPACE}/viewed<"))
+        })
+    };
+    Wait::seconds(120)
+        .until("the console knows the Cluster and its Topic", is_reported)
+        .await;
+    kube.delete::<Topic>(NAMESPACE, "managed").await;
     kube.discard_cluster("viewed").await;
 }
