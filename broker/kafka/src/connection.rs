@@ -33,9 +33,11 @@ use tokio::sync::{Notify, mpsc};
 use tokio::time::{sleep, timeout};
 
 use super::address::Address;
+use super::drain::Drain;
 use super::login::{Head, log_in};
 use super::reply::{HeldResponse, PendingReply, Reply};
 use super::sasl::Sasl;
+use super::software::Software;
 use super::{Caller, produce, request};
 
 /// Its small buffer lets [`wait_for_close`] read ahead. Larger reads bypass it.
@@ -84,9 +86,14 @@ impl AsRef<[u8]> for LargeFrame {
 }
 
 /// Serves one client until it disconnects or violates the protocol.
-pub(super) async fn serve(broker: Arc<Broker>, settings: Arc<Settings>, connection: Connection) {
+pub(super) async fn serve(
+    broker: Arc<Broker>,
+    settings: Arc<Settings>,
+    drain: Arc<Drain>,
+    connection: Connection,
+) {
     let client = connection.peer_address;
-    match serve_client(broker, settings, connection).await {
+    match serve_client(broker, settings, drain, connection).await {
         Ok(()) | Err(ConnectionError::Connection(_) | ConnectionError::Rejected) => {}
         Err(error) => tracing::warn!(%client, %error, "closed a Kafka client's connection"),
     }
@@ -95,6 +102,7 @@ pub(super) async fn serve(broker: Arc<Broker>, settings: Arc<Settings>, connecti
 async fn serve_client(
     broker: Arc<Broker>,
     settings: Arc<Settings>,
+    drain: Arc<Drain>,
     mut connection: Connection,
 ) -> Result<(), ConnectionError> {
     let (local_address, client) = (connection.local_address, connection.peer_address);
@@ -103,10 +111,10 @@ async fn serve_client(
         protocol: "kafka",
         status: connection.status.clone(),
     });
-    let mut draining = broker.draining();
+    let mut software = Software::Unnamed;
     let head = tokio::select! {
-        head = timeout(KAFKA_IDLE_MAX, log_in(&broker, &mut connection, &mut sasl)) => head.map_err(io::Error::from)??,
-        _ = draining.wait_for(|draining| *draining) => return Ok(()),
+        head = timeout(KAFKA_IDLE_MAX, log_in(&broker, &mut connection, &mut sasl, &mut software)) => head.map_err(io::Error::from)??,
+        () = drain.wait(&broker) => return Ok(()),
     };
     let principal = sasl.principal().expect("the login has succeeded").clone();
     let close_handle = connection.close_handle.clone();
@@ -130,6 +138,9 @@ async fn serve_client(
         redirects: Default::default(),
         last_heartbeat: Default::default(),
         last_added: Default::default(),
+        watched_transaction: Default::default(),
+        software,
+        drain,
         fetch_session: Default::default(),
         filler_runs: Default::default(),
         records_fetched: Notify::new(),
@@ -186,11 +197,12 @@ async fn receive(
     mut read: Reader,
     responses: mpsc::Sender<(RequestHeader, PendingReply)>,
 ) -> Result<(), ConnectionError> {
-    let mut draining = caller.broker.draining();
+    let mut drained = std::pin::pin!(caller.wait_until_drained());
     loop {
         let frame = tokio::select! {
             frame = next_frame(caller, first_head.take(), &mut read) => frame?,
-            _ = draining.wait_for(|draining| *draining) => None,
+            () = &mut drained => None,
+            () = caller.wait_for_stalled_offsets() => None,
         };
         let Some(Arrival {
             frame: Frame { bytes, memory },
@@ -225,6 +237,8 @@ async fn receive(
             return Ok(());
         }
         broker.observe_caller(principal, header.client_id.as_deref().unwrap_or_default());
+        caller.observe_member(&request);
+        caller.watch_offsets(&request);
         let pending: PendingReply = match request {
             Request::Produce(mut request) => {
                 if frame_bytes > KAFKA_UNRESERVED_BYTES {

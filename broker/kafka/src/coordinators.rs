@@ -13,7 +13,7 @@ use super::address::Address;
 use super::error::{Failure, failure};
 
 const KEY_TYPE_GROUP: i8 = 0;
-const KEY_TYPE_TRANSACTION: i8 = 1;
+pub(super) const KEY_TYPE_TRANSACTION: i8 = 1;
 
 /// First version that looks up several keys at once.
 const MULTI_KEY_SINCE: i16 = 4;

@@ -7,6 +7,7 @@ mod acls;
 mod address;
 mod admin;
 mod alter_configs;
+mod alter_log_dirs;
 mod assignments;
 mod commits;
 mod configs;
@@ -14,13 +15,14 @@ mod connection;
 mod consumer_groups;
 mod consumers;
 mod coordinators;
+mod delegation_tokens;
 mod delete_records;
 mod delete_topics;
+mod drain;
 mod elections;
 mod error;
 mod features;
 mod fetch;
-mod fillers;
 mod group_ids;
 mod groups;
 mod leader_hints;
@@ -44,6 +46,8 @@ mod request;
 mod sasl;
 mod security;
 mod settings;
+mod software;
+mod stalled_offsets;
 mod topic_ref;
 mod transaction_reports;
 mod transactions;
@@ -61,6 +65,7 @@ use headwater_broker_service::runtime::auth::Principal;
 use headwater_broker_service::runtime::net::{CloseHandle, Connections};
 use headwater_core::group::MemberId;
 use headwater_core::ids::Revision;
+use headwater_core::names::TransactionalId;
 use headwater_core::nearest::Redirects;
 use headwater_core::transaction::{Producer, Serial};
 use parking_lot::Mutex;
@@ -91,9 +96,14 @@ struct Caller {
     /// The producer and the transaction of this connection's last AddPartitionsToTxn or
     /// AddOffsetsToTxn.
     last_added: Mutex<Option<(Producer, Serial)>>,
+    /// Checked for stalled offsets when the connection is next idle.
+    watched_transaction: Mutex<Option<TransactionalId>>,
+    software: software::Software,
+    drain: Arc<drain::Drain>,
     /// The member of the last consumer heartbeat, and the revision of the rules that filtered its assignment.
     last_heartbeat: Mutex<Option<(MemberId, Revision)>>,
     fetch_session: tokio::sync::Mutex<Option<fetch::FetchSession>>,
+    filler_runs: Mutex<fetch::FillerRuns>,
     /// Notified when a fetch returns records.
     records_fetched: Notify,
 }
@@ -121,14 +131,14 @@ pub fn serve(
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let mut connections = JoinSet::new();
-        let mut draining = broker.draining();
+        let drain = Arc::<drain::Drain>::default();
         loop {
             tokio::select! {
                 Some(Ok(connection)) = incoming.next() => {
-                    connections.spawn(connection::serve(broker.clone(), settings.clone(), connection));
+                    connections.spawn(connection::serve(broker.clone(), settings.clone(), drain.clone(), connection));
                 }
                 Some(_) = connections.join_next() => {}
-                _ = draining.wait_for(|draining| *draining) => break,
+                () = drain.wait(&broker) => break,
             }
         }
         drop(incoming);

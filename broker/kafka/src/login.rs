@@ -11,6 +11,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::connection::ConnectionError;
 use super::sasl::Sasl;
+use super::software::Software;
 
 /// The first bytes of a request.
 pub(super) type Head = [u8; HEAD_BYTES];
@@ -21,6 +22,7 @@ pub(super) async fn log_in(
     broker: &Broker,
     connection: &mut Connection,
     sasl: &mut Sasl,
+    software: &mut Software,
 ) -> Result<Option<Head>, ConnectionError> {
     while sasl.principal().is_none() {
         let mut head: Head = [0; HEAD_BYTES];
@@ -51,6 +53,9 @@ pub(super) async fn log_in(
         frame[..4].copy_from_slice(&head[4..]);
         connection.read_exact(&mut frame[4..]).await?;
         let (header, request) = Request::read(Bytes::from(frame))?;
+        if let Request::ApiVersions(request) = &request {
+            *software = Software::of(request);
+        }
         let Some(reply) = sasl.handle(broker, &request).await else {
             let versions = super::features::api_versions(broker, header.version);
             respond(connection, &header, Response::ApiVersions(versions)).await?;

@@ -1,4 +1,4 @@
-//! An exactly-once job of librdkafka continues after its group's coordinator has stopped.
+//! Clients continue after their group's coordinator has stopped.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -86,11 +86,40 @@ async fn continues_after(stop: fn(&mut Broker)) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the clients that e2e/clients/kafka/install installs"]
 async fn librdkafka_continues_its_transactions_after_sigkill() {
-    continues_after(|broker| drop(broker.kill())).await;
+    continues_after(|broker| assert!(!broker.kill().success())).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the clients that e2e/clients/kafka/install installs"]
 async fn librdkafka_continues_its_transactions_after_sigterm() {
     continues_after(|broker| assert!(broker.stop().success())).await;
+}
+
+/// Apache Kafka 4.4.0 also sends `NOT_COORDINATOR` during its shutdown. Without that response,
+/// KafkaJS crashes and joins as a new member, which waits for the old one's session to expire.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs the clients that e2e/clients/kafka/install installs"]
+async fn kafkajs_keeps_its_membership_after_sigterm() {
+    let mut cluster = Cluster::start().await;
+    let admin = cluster.client.admin();
+    let args = ["follow", TOPIC, SOURCE];
+    let _member = KafkaClient::named("kafkajs").start(&cluster.bootstrap, &args);
+    let members_after_commit = async |offset| {
+        WAIT.until("the member commits", async || {
+            let offsets = admin.group_offsets(SOURCE).await;
+            offsets.is_ok_and(|all| all.iter().any(|it| it.offset == offset))
+        })
+        .await;
+        let members = admin.get_group(SOURCE).await.unwrap().members;
+        members
+            .into_iter()
+            .map(|it| it.member_id)
+            .collect::<Vec<_>>()
+    };
+    cluster.produce(1, 1).await;
+    let before = members_after_commit(1).await;
+    let coordinator = find_coordinator(&cluster.brokers[0]);
+    assert!(cluster.brokers[coordinator as usize - 1].stop().success());
+    cluster.produce(1, 1).await;
+    assert_eq!(members_after_commit(2).await, before);
 }

@@ -1,0 +1,65 @@
+//! Decides when a stopping broker closes its listener and its connections.
+//!
+//! KafkaJS looks for a new coordinator only after `NOT_COORDINATOR`. If the old one refuses
+//! connections, it retries until its consumer crashes. So a broker with such members stays reachable.
+
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use headwater_broker_service::facade::Broker;
+use headwater_kafka::Request;
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep_until};
+
+use super::Caller;
+use super::software::Software;
+
+/// By default, KafkaJS has a heartbeat due every 3 s, and sends it after a fetch of up to 5 s.
+const HEARTBEAT_GAP_MAX: Duration = Duration::from_secs(9);
+
+/// Shared by all connections of a listener.
+#[derive(Default)]
+pub(super) struct Drain {
+    last_member_request: Mutex<Option<Instant>>,
+    deadline: OnceLock<Option<Instant>>,
+}
+
+impl Drain {
+    /// Resolves when the broker is stopping, and each member has had the time for a heartbeat.
+    pub(super) async fn wait(&self, broker: &Broker) {
+        drop(broker.draining().wait_for(|draining| *draining).await);
+        let deadline = *self.deadline.get_or_init(|| {
+            let last = *self.last_member_request.lock();
+            let has_members = last.is_some_and(|it| it.elapsed() < HEARTBEAT_GAP_MAX);
+            let has_peers = broker.image().brokers().count() > 1;
+            (has_members && has_peers).then(|| Instant::now() + HEARTBEAT_GAP_MAX)
+        });
+        if let Some(deadline) = deadline {
+            sleep_until(deadline).await;
+        }
+    }
+}
+
+impl Caller {
+    /// A proxied client finds the new coordinator at the same address.
+    fn may_keep_old_coordinator(&self) -> bool {
+        self.software == Software::Unnamed && !self.is_proxy
+    }
+
+    pub(super) fn observe_member(&self, request: &Request) {
+        if matches!(request, Request::SyncGroup(_) | Request::Heartbeat(_))
+            && self.may_keep_old_coordinator()
+        {
+            *self.drain.last_member_request.lock() = Some(Instant::now());
+        }
+    }
+
+    /// Resolves when the connection should take no further request.
+    pub(super) async fn wait_until_drained(&self) {
+        if self.may_keep_old_coordinator() {
+            self.drain.wait(&self.broker).await;
+        } else {
+            drop(self.broker.draining().wait_for(|draining| *draining).await);
+        }
+    }
+}
