@@ -6,6 +6,7 @@ mod partitions;
 mod reporter;
 mod security;
 mod security_options;
+mod settings;
 mod transactions;
 
 use futures::future::select_all;
@@ -17,6 +18,7 @@ use tonic::{Response, Status};
 pub use groups::ResetTo;
 pub use operations::ResumedCleanup;
 pub use security_options::{ClaimMapping, SecurityOptions};
+pub use settings::{BrokerSettings, EffectiveSetting, RetentionPreview};
 
 use crate::brokers::Brokers;
 use crate::error::Error;

@@ -151,7 +151,10 @@ mod transaction;
 mod transport;
 mod wire;
 
-pub use admin::{Admin, ClaimMapping, ResetTo, ResumedCleanup, SecurityOptions};
+pub use admin::{
+    Admin, BrokerSettings, ClaimMapping, EffectiveSetting, ResetTo, ResumedCleanup,
+    RetentionPreview, SecurityOptions,
+};
 pub use client::Client;
 pub use config::{
     CA_FILE_ENV, ClientConfig, ENDPOINT_DEFAULT, ENDPOINT_ENV, PASSWORD_FILE_ENV, TOKEN_FILE_ENV,

@@ -10,6 +10,7 @@ use headwater_broker_service::peer::fan_out::report_timeout;
 use headwater_broker_service::runtime::auth::{Action, Principal, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::{MESSAGE_BYTES_MAX, REQUEST_PARTITIONS_MAX};
+use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{AdminState, Image, Topic};
 use headwater_core::placement::Operation;
 use headwater_log::PartitionKey;
@@ -66,6 +67,18 @@ impl ClusterService for Service {
             &self.broker.image(),
         );
         Ok(Response::new(v1::ListBrokersResponse { brokers }))
+    }
+
+    async fn get_broker_settings(
+        &self,
+        request: Request<v1::GetBrokerSettingsRequest>,
+    ) -> Result<Response<v1::GetBrokerSettingsResponse>, Status> {
+        let (principal, timeout) = (self.principal(&request), report_timeout(&request));
+        let own_id = self.broker.id().0 as usize;
+        let id = convert::non_negative_or("broker_id", request.get_ref().broker_id, own_id)?;
+        let reports = self.broker.reports();
+        let settings = reports.broker_settings(&principal, BrokerId(id as u32), timeout);
+        Ok(Response::new(settings.await?))
     }
 
     async fn get_metadata(

@@ -12,13 +12,14 @@ use http_body::Frame;
 use tonic::Status;
 use tonic::body::Body;
 
-const LIST_METHODS: [&str; 8] = [
+const LIST_METHODS: [&str; 9] = [
     "/ListGroups",
     "/GetGroup",
     "/FetchOffsets",
     "/ListTransactions",
     "/ListTopics",
     "/ListPartitions",
+    "/PreviewRetention",
     "/ListPrincipals",
     "/GetTierStatus",
 ];

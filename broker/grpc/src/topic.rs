@@ -118,6 +118,16 @@ impl TopicService for Service {
         Ok(Response::new(v1::DeleteTopicResponse {}))
     }
 
+    async fn preview_retention(
+        &self,
+        request: Request<v1::PreviewRetentionRequest>,
+    ) -> Result<Response<v1::PreviewRetentionResponse>, Status> {
+        let (principal, timeout) = (self.principal(&request), report_timeout(&request));
+        let reports = self.broker.reports();
+        let preview = reports.preview_retention(&principal, request.into_inner(), timeout);
+        Ok(Response::new(preview.await?))
+    }
+
     async fn list_partitions(
         &self,
         request: Request<v1::ListPartitionsRequest>,

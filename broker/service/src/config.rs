@@ -25,8 +25,8 @@ pub use parse::Machine;
 pub use print::print;
 pub use raw::{Layers, RawConfig};
 pub use settings::{
-    DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging, OptionalListen,
-    Security, Settings, Storage, Tier, TopicDefaults, Web,
+    DescribedSetting, DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging,
+    OptionalListen, Security, Settings, Storage, Tier, TopicDefaults, Web,
 };
 
 #[cfg(test)]

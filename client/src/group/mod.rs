@@ -147,13 +147,25 @@ impl GroupConsumer {
     /// automatically. Mark them as you process them. From then on,
     /// [`close`](GroupConsumer::close) commits only the marked records of the last batch.
     pub fn mark(&mut self, record: &ConsumerRecord) {
-        self.uses_marks = true;
         let partition = GroupPartition {
             topic: Arc::clone(&record.topic),
             partition: record.partition,
         };
+        self.mark_before(&partition, record.offset + 1);
+    }
+
+    /// Like [`mark`](GroupConsumer::mark), for the records of a partition below `offset`.
+    pub fn mark_before(&mut self, partition: &GroupPartition, offset: u64) {
+        self.uses_marks = true;
         self.shared
-            .update(|member| member.mark_processed(&partition, record.offset + 1));
+            .update(|member| member.mark_processed(partition, offset));
+    }
+
+    /// Returns the next offset to read, or `None` if the partition is not assigned to this member or
+    /// its start is not resolved yet. It also advances over offsets without records.
+    pub fn position(&self, partition: &GroupPartition) -> Option<u64> {
+        self.shared
+            .read(|member| member.partitions.get(partition)?.position())
     }
 
     /// Commits the offsets of all records returned so far, including the last batch, and waits

@@ -48,6 +48,12 @@ impl AssignedPartition {
         }
     }
 
+    /// The read position, once the start is resolved.
+    pub(super) fn position(&self) -> Option<u64> {
+        let is_resolved = self.remote.as_ref().is_none_or(|it| it.start.is_none());
+        is_resolved.then_some(self.cursor.position)
+    }
+
     /// Advances over offsets without records. They count as processed only if all earlier records
     /// do, because the application may still have to mark those.
     pub(super) fn skip_to(&mut self, next_offset: u64) {

@@ -456,6 +456,42 @@ pub struct Broker {
     #[prost(string, tag = "12")]
     pub rack: ::prost::alloc::string::String,
 }
+/// Request for `GetBrokerSettings`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetBrokerSettingsRequest {
+    /// The broker id, or 0 for the responding broker.
+    #[prost(int32, tag = "1")]
+    pub broker_id: i32,
+}
+/// Response for `GetBrokerSettings`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetBrokerSettingsResponse {
+    /// The id of the described broker.
+    #[prost(int32, tag = "1")]
+    pub broker_id: i32,
+    /// All its settings, in the order of the configuration reference.
+    #[prost(message, repeated, tag = "2")]
+    pub settings: ::prost::alloc::vec::Vec<BrokerSetting>,
+    /// Set instead of `settings` if that broker did not respond.
+    #[prost(message, optional, tag = "3")]
+    pub unanswered: ::core::option::Option<UnansweredBroker>,
+}
+/// A setting of a running broker.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BrokerSetting {
+    /// The key, such as `topics.partitions`.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The value, in the syntax of the configuration file.
+    #[prost(string, tag = "2")]
+    pub value: ::prost::alloc::string::String,
+    /// `default`, or the file, variable or flag that sets it.
+    #[prost(string, tag = "3")]
+    pub source: ::prost::alloc::string::String,
+    /// The value that `auto` stands for, if it follows from the machine's name, cores or memory.
+    #[prost(string, optional, tag = "4")]
+    pub resolved_value: ::core::option::Option<::prost::alloc::string::String>,
+}
 /// Request for `GetMetadata`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetMetadataRequest {
@@ -1186,6 +1222,17 @@ pub mod cluster_service_client {
             let path = "/headwater.v1.ClusterService/ListBrokers";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
+        /// Returns the settings with which a broker runs. Credentials in URLs are masked.
+        pub async fn get_broker_settings(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetBrokerSettingsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetBrokerSettingsResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.ClusterService/GetBrokerSettings";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
         /// Returns the brokers, and the leader and replicas of each partition. Broker addresses belong to
         /// the listener on which the request arrived.
         pub async fn get_metadata(
@@ -1396,6 +1443,16 @@ pub mod cluster_service_server {
             tonic::Status,
         > {
             Err(tonic::Status::unimplemented("ListBrokers"))
+        }
+        /// Returns the settings with which a broker runs. Credentials in URLs are masked.
+        async fn get_broker_settings(
+            &self,
+            request: tonic::Request<super::GetBrokerSettingsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetBrokerSettingsResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("GetBrokerSettings"))
         }
         /// Returns the brokers, and the leader and replicas of each partition. Broker addresses belong to
         /// the listener on which the request arrived.
@@ -1652,6 +1709,17 @@ pub mod cluster_service_server {
                     };
                     crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
                         <T as ClusterService>::list_brokers(inner, request)
+                    })
+                }
+                "/headwater.v1.ClusterService/GetBrokerSettings" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as ClusterService>::get_broker_settings(inner, request)
                     })
                 }
                 "/headwater.v1.ClusterService/GetMetadata" => {
@@ -2003,7 +2071,8 @@ pub struct GroupPartition {
     #[prost(int64, tag = "6")]
     pub high_watermark: i64,
     /// The number of offsets from the committed offset to the last record, including those that
-    /// compaction has removed. 0 if no record is unread, and unset if there is no committed offset.
+    /// compaction has removed. 0 if no record is unread. Unset if unknown, which does not mean 0: the
+    /// partition has records but no committed offset, or `error` is set.
     #[prost(int64, optional, tag = "7")]
     pub lag: ::core::option::Option<i64>,
     /// The time since the next unread record was appended, in milliseconds. 0 if there is no such
@@ -2060,8 +2129,8 @@ pub struct GetGroupResponse {
     /// The members, ordered by member id.
     #[prost(message, repeated, tag = "2")]
     pub members: ::prost::alloc::vec::Vec<GroupMember>,
-    /// Every partition that the group reads or has a committed offset in, ordered by topic and
-    /// partition.
+    /// Every partition of the topics that the group reads or has a committed offset in, ordered by
+    /// topic and partition.
     #[prost(message, repeated, tag = "3")]
     pub partitions: ::prost::alloc::vec::Vec<GroupPartition>,
 }
@@ -6462,6 +6531,42 @@ pub struct UpdateTopicResponse {
     #[prost(message, optional, tag = "1")]
     pub topic: ::core::option::Option<Topic>,
 }
+/// Request for `PreviewRetention`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PreviewRetentionRequest {
+    /// The topic, as `name` or `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub topic: ::prost::alloc::string::String,
+    /// As in `TopicConfig`. If unset or negative, there is no limit.
+    #[prost(int64, optional, tag = "2")]
+    pub retention_ms: ::core::option::Option<i64>,
+    /// As in `TopicConfig`. If unset or negative, there is no limit.
+    #[prost(int64, optional, tag = "3")]
+    pub retention_bytes: ::core::option::Option<i64>,
+}
+/// Response for `PreviewRetention`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PreviewRetentionResponse {
+    /// The partitions, ordered by index. Omits those whose leader or tier did not respond.
+    #[prost(message, repeated, tag = "1")]
+    pub partitions: ::prost::alloc::vec::Vec<PartitionRetention>,
+}
+/// The effect of a retention on one partition.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PartitionRetention {
+    /// The partition index.
+    #[prost(int32, tag = "1")]
+    pub partition: i32,
+    /// The oldest readable offset.
+    #[prost(int64, tag = "2")]
+    pub log_start_offset: i64,
+    /// The oldest offset that would remain.
+    #[prost(int64, tag = "3")]
+    pub retained_start_offset: i64,
+    /// The offset after the last committed record.
+    #[prost(int64, tag = "4")]
+    pub high_watermark: i64,
+}
 /// Request for `DeleteTopic`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct DeleteTopicRequest {
@@ -6797,6 +6902,17 @@ pub mod topic_service_client {
             let path = "/headwater.v1.TopicService/UpdateTopic";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
+        /// Counts the records that the given retention would delete now. Changes nothing.
+        pub async fn preview_retention(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PreviewRetentionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PreviewRetentionResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.TopicService/PreviewRetention";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
         /// Deletes a topic and all its records. This cannot be undone.
         pub async fn delete_topic(
             &mut self,
@@ -6896,6 +7012,16 @@ pub mod topic_service_server {
             tonic::Status,
         > {
             Err(tonic::Status::unimplemented("UpdateTopic"))
+        }
+        /// Counts the records that the given retention would delete now. Changes nothing.
+        async fn preview_retention(
+            &self,
+            request: tonic::Request<super::PreviewRetentionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PreviewRetentionResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("PreviewRetention"))
         }
         /// Deletes a topic and all its records. This cannot be undone.
         async fn delete_topic(
@@ -7058,6 +7184,17 @@ pub mod topic_service_server {
                     };
                     crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
                         <T as TopicService>::update_topic(inner, request)
+                    })
+                }
+                "/headwater.v1.TopicService/PreviewRetention" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as TopicService>::preview_retention(inner, request)
                     })
                 }
                 "/headwater.v1.TopicService/DeleteTopic" => {

@@ -12,6 +12,7 @@ use headwater_settings::{BATCH_PREFIX_BYTES, TOPIC_SETTINGS, expand_home, format
 
 use super::error::ConfigError;
 use super::origin::Origin;
+use super::print::describe;
 use super::raw::{Layers, RawConfig};
 use super::settings::{
     DiskGuard, ExternalListen, KafkaBrokers, Limits, Listen, LogFormat, Logging, OptionalListen,
@@ -82,7 +83,7 @@ impl Settings {
             tier_max: tier_size(&reader, TierSize::AUTO_MAX)?,
         };
         let memory = MemorySplit::divide(&limit, &needs)?;
-        let settings = Settings {
+        let mut settings = Settings {
             data_dir: reader.text("data_dir", data_dir)?,
             node_name: reader
                 .unless_auto("node_name", value::plain_name)?
@@ -131,8 +132,10 @@ impl Settings {
             memory,
             limits,
             logging: logging(&reader)?,
+            described: Vec::new(),
         };
         check_security(&reader, &settings)?;
+        settings.described = describe(raw, &settings);
         Ok(settings)
     }
 

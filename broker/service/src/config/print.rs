@@ -6,7 +6,8 @@ use headwater_settings::format_size;
 
 use super::file::plain_text;
 use super::raw::RawConfig;
-use super::settings::Settings;
+use super::settings::{DescribedSetting, Settings};
+use crate::tier::store::redacted;
 
 fn without_password(text: &str) -> String {
     match url::Url::parse(text) {
@@ -29,11 +30,8 @@ pub fn print(raw: &RawConfig, settings: &Settings) -> String {
             previous_section = section;
         }
         let indent = if section.is_empty() { "" } else { "  " };
-        let resolved = if text == "auto" {
-            resolved_auto(key.name, settings)
-        } else {
-            String::new()
-        };
+        let resolved = resolved_auto(key.name, text, settings)
+            .map_or_else(String::new, |it| format!(": {it}"));
         let _ = writeln!(
             out,
             "{indent}{name}: {}  # {}{resolved}",
@@ -54,19 +52,33 @@ pub fn print(raw: &RawConfig, settings: &Settings) -> String {
     out
 }
 
+/// Lists the settings for clients. Only URLs can hold credentials; all other secrets are in files.
+pub(super) fn describe(raw: &RawConfig, settings: &Settings) -> Vec<DescribedSetting> {
+    raw.iter()
+        .map(|(key, text, origin)| DescribedSetting {
+            name: key.name,
+            value: if key.name.ends_with("url") {
+                redacted(text)
+            } else {
+                text.to_owned()
+            },
+            source: origin.to_string(),
+            resolved_value: resolved_auto(key.name, text, settings),
+        })
+        .collect()
+}
+
 /// Formats the value that `auto` resolved to.
-fn resolved_auto(name: &str, settings: &Settings) -> String {
+fn resolved_auto(name: &str, text: &str, settings: &Settings) -> Option<String> {
+    let tier = settings.tier.as_ref().map(|_| settings.memory.tier);
     match name {
-        "node_name" => format!(": {}", settings.node_name),
-        "storage.shards" => format!(": {}", settings.storage.shard_count),
-        "memory.limit_bytes" => format!(": {}", format_size(settings.memory.limit.bytes)),
-        "tier.upload_concurrency" if settings.tier.is_some() => {
-            format!(": {}", settings.memory.tier.uploads)
-        }
-        "tier.cache_bytes" if settings.tier.is_some() => {
-            format!(": {}", format_size(settings.memory.tier.cache_bytes))
-        }
-        _ => String::new(),
+        _ if text != "auto" => None,
+        "node_name" => Some(settings.node_name.clone()),
+        "storage.shards" => Some(settings.storage.shard_count.to_string()),
+        "memory.limit_bytes" => Some(format_size(settings.memory.limit.bytes)),
+        "tier.upload_concurrency" => Some(tier?.uploads.to_string()),
+        "tier.cache_bytes" => Some(format_size(tier?.cache_bytes)),
+        _ => None,
     }
 }
 

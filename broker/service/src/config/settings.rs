@@ -65,6 +65,18 @@ pub struct Settings {
     /// The memory limit and its split among components.
     pub memory: MemorySplit,
     pub logging: Logging,
+    /// The text from which the other fields were parsed.
+    pub described: Vec<DescribedSetting>,
+}
+
+/// A setting as clients may see it, without credentials.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DescribedSetting {
+    pub name: &'static str,
+    pub value: String,
+    pub source: String,
+    /// The value that `auto` stands for.
+    pub resolved_value: Option<String>,
 }
 
 /// Listen and advertised addresses.

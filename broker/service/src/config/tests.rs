@@ -36,8 +36,11 @@ fn layers(yaml: &str, variables: &[(&str, &str)], flags: &[(&str, &str)]) -> Lay
     }
 }
 
+/// Drops the text, so that comparisons are about the parsed values.
 fn load(layers: &Layers) -> Result<Settings, ConfigError> {
-    Settings::parse(&RawConfig::read(layers)?, &machine())
+    let mut settings = Settings::parse(&RawConfig::read(layers)?, &machine())?;
+    settings.described.clear();
+    Ok(settings)
 }
 
 fn from_yaml(yaml: &str) -> Settings {
@@ -450,7 +453,7 @@ fn the_printed_settings_round_trip() {
     ];
     for layers in [example(), layers("", &[], &unusual_values)] {
         let raw = RawConfig::read(&layers).unwrap();
-        let settings = Settings::parse(&raw, &machine()).unwrap();
+        let settings = load(&layers).unwrap();
         let mut printed = from_yaml(&print(&raw, &settings));
         // The printed file also states the keys that were omitted.
         let stated = &settings.topics.explicit_keys;

@@ -7,7 +7,9 @@ mod health;
 mod overview;
 mod partitions;
 mod quorum;
+mod retention;
 mod security;
+mod settings;
 mod tier;
 
 pub use self::quorum::QuorumView;

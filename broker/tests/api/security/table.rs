@@ -86,7 +86,8 @@ fn grpc_needs(method: &str) -> Forms {
             (Plain, &[(Describe, Topic)]),
             (Settings, &[(Describe, Topic), (DescribeConfigs, Topic)]),
         ],
-        "ListPartitions" | "ListOffsets" => &[(Plain, &[(Describe, Topic)])],
+        "GetBrokerSettings" => &[(Plain, &[(DescribeConfigs, Cluster)])],
+        "ListPartitions" | "PreviewRetention" | "ListOffsets" => &[(Plain, &[(Describe, Topic)])],
         "GetMetadata" | "WatchMetadata" | "GetTierStatus" => &[
             (Plain, &[(Describe, Topic)]),
             (Listing, &[(Describe, Topic)]),

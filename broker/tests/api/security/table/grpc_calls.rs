@@ -393,6 +393,20 @@ pub(super) async fn call(
             TopicServiceClient.delete_topic,
             message!(DeleteTopicRequest { name: topic })
         )),
+        "GetBrokerSettings" => {
+            let request = v1::GetBrokerSettingsRequest { broker_id };
+            showing(
+                &send!(ClusterServiceClient.get_broker_settings, request),
+                "topics.partitions",
+            )
+        }
+        "PreviewRetention" => {
+            let request = message!(PreviewRetentionRequest { topic });
+            showing(
+                &send!(TopicServiceClient.preview_retention, request),
+                "retained_start_offset",
+            )
+        }
         "ListPartitions" => {
             let request = message!(ListPartitionsRequest { topic });
             showing(

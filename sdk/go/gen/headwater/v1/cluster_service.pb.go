@@ -602,6 +602,189 @@ func (x *Broker) GetRack() string {
 	return ""
 }
 
+// Request for `GetBrokerSettings`.
+type GetBrokerSettingsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The broker id, or 0 for the responding broker.
+	BrokerId      int32 `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetBrokerSettingsRequest) Reset() {
+	*x = GetBrokerSettingsRequest{}
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetBrokerSettingsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetBrokerSettingsRequest) ProtoMessage() {}
+
+func (x *GetBrokerSettingsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetBrokerSettingsRequest.ProtoReflect.Descriptor instead.
+func (*GetBrokerSettingsRequest) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *GetBrokerSettingsRequest) GetBrokerId() int32 {
+	if x != nil {
+		return x.BrokerId
+	}
+	return 0
+}
+
+// Response for `GetBrokerSettings`.
+type GetBrokerSettingsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The id of the described broker.
+	BrokerId int32 `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
+	// All its settings, in the order of the configuration reference.
+	Settings []*BrokerSetting `protobuf:"bytes,2,rep,name=settings,proto3" json:"settings,omitempty"`
+	// Set instead of `settings` if that broker did not respond.
+	Unanswered    *UnansweredBroker `protobuf:"bytes,3,opt,name=unanswered,proto3" json:"unanswered,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetBrokerSettingsResponse) Reset() {
+	*x = GetBrokerSettingsResponse{}
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetBrokerSettingsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetBrokerSettingsResponse) ProtoMessage() {}
+
+func (x *GetBrokerSettingsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetBrokerSettingsResponse.ProtoReflect.Descriptor instead.
+func (*GetBrokerSettingsResponse) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *GetBrokerSettingsResponse) GetBrokerId() int32 {
+	if x != nil {
+		return x.BrokerId
+	}
+	return 0
+}
+
+func (x *GetBrokerSettingsResponse) GetSettings() []*BrokerSetting {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *GetBrokerSettingsResponse) GetUnanswered() *UnansweredBroker {
+	if x != nil {
+		return x.Unanswered
+	}
+	return nil
+}
+
+// A setting of a running broker.
+type BrokerSetting struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The key, such as `topics.partitions`.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// The value, in the syntax of the configuration file.
+	Value string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	// `default`, or the file, variable or flag that sets it.
+	Source string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	// The value that `auto` stands for, if it follows from the machine's name, cores or memory.
+	ResolvedValue *string `protobuf:"bytes,4,opt,name=resolved_value,json=resolvedValue,proto3,oneof" json:"resolved_value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BrokerSetting) Reset() {
+	*x = BrokerSetting{}
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BrokerSetting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BrokerSetting) ProtoMessage() {}
+
+func (x *BrokerSetting) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BrokerSetting.ProtoReflect.Descriptor instead.
+func (*BrokerSetting) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *BrokerSetting) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *BrokerSetting) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *BrokerSetting) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *BrokerSetting) GetResolvedValue() string {
+	if x != nil && x.ResolvedValue != nil {
+		return *x.ResolvedValue
+	}
+	return ""
+}
+
 // Request for `GetMetadata`.
 type GetMetadataRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -615,7 +798,7 @@ type GetMetadataRequest struct {
 
 func (x *GetMetadataRequest) Reset() {
 	*x = GetMetadataRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[5]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -627,7 +810,7 @@ func (x *GetMetadataRequest) String() string {
 func (*GetMetadataRequest) ProtoMessage() {}
 
 func (x *GetMetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[5]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -640,7 +823,7 @@ func (x *GetMetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMetadataRequest.ProtoReflect.Descriptor instead.
 func (*GetMetadataRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{5}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetMetadataRequest) GetTopics() []string {
@@ -674,7 +857,7 @@ type GetMetadataResponse struct {
 
 func (x *GetMetadataResponse) Reset() {
 	*x = GetMetadataResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[6]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -686,7 +869,7 @@ func (x *GetMetadataResponse) String() string {
 func (*GetMetadataResponse) ProtoMessage() {}
 
 func (x *GetMetadataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[6]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -699,7 +882,7 @@ func (x *GetMetadataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetMetadataResponse.ProtoReflect.Descriptor instead.
 func (*GetMetadataResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{6}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetMetadataResponse) GetMetadata() *Metadata {
@@ -738,7 +921,7 @@ type NearestReplica struct {
 
 func (x *NearestReplica) Reset() {
 	*x = NearestReplica{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -750,7 +933,7 @@ func (x *NearestReplica) String() string {
 func (*NearestReplica) ProtoMessage() {}
 
 func (x *NearestReplica) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -763,7 +946,7 @@ func (x *NearestReplica) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NearestReplica.ProtoReflect.Descriptor instead.
 func (*NearestReplica) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{7}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NearestReplica) GetTopic() string {
@@ -798,7 +981,7 @@ type WatchMetadataRequest struct {
 
 func (x *WatchMetadataRequest) Reset() {
 	*x = WatchMetadataRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -810,7 +993,7 @@ func (x *WatchMetadataRequest) String() string {
 func (*WatchMetadataRequest) ProtoMessage() {}
 
 func (x *WatchMetadataRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -823,7 +1006,7 @@ func (x *WatchMetadataRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchMetadataRequest.ProtoReflect.Descriptor instead.
 func (*WatchMetadataRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{8}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *WatchMetadataRequest) GetTopics() []string {
@@ -844,7 +1027,7 @@ type WatchMetadataResponse struct {
 
 func (x *WatchMetadataResponse) Reset() {
 	*x = WatchMetadataResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -856,7 +1039,7 @@ func (x *WatchMetadataResponse) String() string {
 func (*WatchMetadataResponse) ProtoMessage() {}
 
 func (x *WatchMetadataResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -869,7 +1052,7 @@ func (x *WatchMetadataResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchMetadataResponse.ProtoReflect.Descriptor instead.
 func (*WatchMetadataResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{9}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *WatchMetadataResponse) GetMetadata() *Metadata {
@@ -898,7 +1081,7 @@ type Metadata struct {
 
 func (x *Metadata) Reset() {
 	*x = Metadata{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -910,7 +1093,7 @@ func (x *Metadata) String() string {
 func (*Metadata) ProtoMessage() {}
 
 func (x *Metadata) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -923,7 +1106,7 @@ func (x *Metadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metadata.ProtoReflect.Descriptor instead.
 func (*Metadata) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{10}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Metadata) GetClusterId() string {
@@ -980,7 +1163,7 @@ type TopicMetadata struct {
 
 func (x *TopicMetadata) Reset() {
 	*x = TopicMetadata{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1175,7 @@ func (x *TopicMetadata) String() string {
 func (*TopicMetadata) ProtoMessage() {}
 
 func (x *TopicMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1188,7 @@ func (x *TopicMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicMetadata.ProtoReflect.Descriptor instead.
 func (*TopicMetadata) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{11}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *TopicMetadata) GetName() string {
@@ -1066,7 +1249,7 @@ type PartitionMetadata struct {
 
 func (x *PartitionMetadata) Reset() {
 	*x = PartitionMetadata{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1078,7 +1261,7 @@ func (x *PartitionMetadata) String() string {
 func (*PartitionMetadata) ProtoMessage() {}
 
 func (x *PartitionMetadata) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1091,7 +1274,7 @@ func (x *PartitionMetadata) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionMetadata.ProtoReflect.Descriptor instead.
 func (*PartitionMetadata) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{12}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PartitionMetadata) GetPartition() int32 {
@@ -1145,7 +1328,7 @@ type GetHealthRequest struct {
 
 func (x *GetHealthRequest) Reset() {
 	*x = GetHealthRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1157,7 +1340,7 @@ func (x *GetHealthRequest) String() string {
 func (*GetHealthRequest) ProtoMessage() {}
 
 func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1170,7 +1353,7 @@ func (x *GetHealthRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealthRequest.ProtoReflect.Descriptor instead.
 func (*GetHealthRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{13}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{16}
 }
 
 // Response for `GetHealth`.
@@ -1188,7 +1371,7 @@ type GetHealthResponse struct {
 
 func (x *GetHealthResponse) Reset() {
 	*x = GetHealthResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1200,7 +1383,7 @@ func (x *GetHealthResponse) String() string {
 func (*GetHealthResponse) ProtoMessage() {}
 
 func (x *GetHealthResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1213,7 +1396,7 @@ func (x *GetHealthResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHealthResponse.ProtoReflect.Descriptor instead.
 func (*GetHealthResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{14}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetHealthResponse) GetHealthy() bool {
@@ -1259,7 +1442,7 @@ type Finding struct {
 
 func (x *Finding) Reset() {
 	*x = Finding{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1271,7 +1454,7 @@ func (x *Finding) String() string {
 func (*Finding) ProtoMessage() {}
 
 func (x *Finding) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1284,7 +1467,7 @@ func (x *Finding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finding.ProtoReflect.Descriptor instead.
 func (*Finding) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{15}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Finding) GetSeverity() Severity {
@@ -1338,7 +1521,7 @@ type GetQuorumRequest struct {
 
 func (x *GetQuorumRequest) Reset() {
 	*x = GetQuorumRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1350,7 +1533,7 @@ func (x *GetQuorumRequest) String() string {
 func (*GetQuorumRequest) ProtoMessage() {}
 
 func (x *GetQuorumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1363,7 +1546,7 @@ func (x *GetQuorumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetQuorumRequest.ProtoReflect.Descriptor instead.
 func (*GetQuorumRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{16}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{19}
 }
 
 // Response for `GetQuorum`.
@@ -1393,7 +1576,7 @@ type GetQuorumResponse struct {
 
 func (x *GetQuorumResponse) Reset() {
 	*x = GetQuorumResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1405,7 +1588,7 @@ func (x *GetQuorumResponse) String() string {
 func (*GetQuorumResponse) ProtoMessage() {}
 
 func (x *GetQuorumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1418,7 +1601,7 @@ func (x *GetQuorumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetQuorumResponse.ProtoReflect.Descriptor instead.
 func (*GetQuorumResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{17}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetQuorumResponse) GetLeader() int32 {
@@ -1493,7 +1676,7 @@ type VoterProgress struct {
 
 func (x *VoterProgress) Reset() {
 	*x = VoterProgress{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1505,7 +1688,7 @@ func (x *VoterProgress) String() string {
 func (*VoterProgress) ProtoMessage() {}
 
 func (x *VoterProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1518,7 +1701,7 @@ func (x *VoterProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoterProgress.ProtoReflect.Descriptor instead.
 func (*VoterProgress) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{18}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *VoterProgress) GetBrokerId() int32 {
@@ -1553,7 +1736,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1565,7 +1748,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1578,7 +1761,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{19}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Plan) GetMoves() []*PartitionMove {
@@ -1610,7 +1793,7 @@ type PartitionMove struct {
 
 func (x *PartitionMove) Reset() {
 	*x = PartitionMove{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1622,7 +1805,7 @@ func (x *PartitionMove) String() string {
 func (*PartitionMove) ProtoMessage() {}
 
 func (x *PartitionMove) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1635,7 +1818,7 @@ func (x *PartitionMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionMove.ProtoReflect.Descriptor instead.
 func (*PartitionMove) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{20}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PartitionMove) GetTopic() string {
@@ -1693,7 +1876,7 @@ type DrainBrokerRequest struct {
 
 func (x *DrainBrokerRequest) Reset() {
 	*x = DrainBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1705,7 +1888,7 @@ func (x *DrainBrokerRequest) String() string {
 func (*DrainBrokerRequest) ProtoMessage() {}
 
 func (x *DrainBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1718,7 +1901,7 @@ func (x *DrainBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainBrokerRequest.ProtoReflect.Descriptor instead.
 func (*DrainBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{21}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DrainBrokerRequest) GetBrokerId() int32 {
@@ -1746,7 +1929,7 @@ type DrainBrokerResponse struct {
 
 func (x *DrainBrokerResponse) Reset() {
 	*x = DrainBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1758,7 +1941,7 @@ func (x *DrainBrokerResponse) String() string {
 func (*DrainBrokerResponse) ProtoMessage() {}
 
 func (x *DrainBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1771,7 +1954,7 @@ func (x *DrainBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainBrokerResponse.ProtoReflect.Descriptor instead.
 func (*DrainBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{22}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DrainBrokerResponse) GetPlan() *Plan {
@@ -1794,7 +1977,7 @@ type UndrainBrokerRequest struct {
 
 func (x *UndrainBrokerRequest) Reset() {
 	*x = UndrainBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1806,7 +1989,7 @@ func (x *UndrainBrokerRequest) String() string {
 func (*UndrainBrokerRequest) ProtoMessage() {}
 
 func (x *UndrainBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1819,7 +2002,7 @@ func (x *UndrainBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainBrokerRequest.ProtoReflect.Descriptor instead.
 func (*UndrainBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{23}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UndrainBrokerRequest) GetBrokerId() int32 {
@@ -1847,7 +2030,7 @@ type UndrainBrokerResponse struct {
 
 func (x *UndrainBrokerResponse) Reset() {
 	*x = UndrainBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1859,7 +2042,7 @@ func (x *UndrainBrokerResponse) String() string {
 func (*UndrainBrokerResponse) ProtoMessage() {}
 
 func (x *UndrainBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1872,7 +2055,7 @@ func (x *UndrainBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndrainBrokerResponse.ProtoReflect.Descriptor instead.
 func (*UndrainBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{24}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *UndrainBrokerResponse) GetPlan() *Plan {
@@ -1895,7 +2078,7 @@ type DecommissionBrokerRequest struct {
 
 func (x *DecommissionBrokerRequest) Reset() {
 	*x = DecommissionBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1907,7 +2090,7 @@ func (x *DecommissionBrokerRequest) String() string {
 func (*DecommissionBrokerRequest) ProtoMessage() {}
 
 func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1920,7 +2103,7 @@ func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerRequest.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{25}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DecommissionBrokerRequest) GetBrokerId() int32 {
@@ -1948,7 +2131,7 @@ type DecommissionBrokerResponse struct {
 
 func (x *DecommissionBrokerResponse) Reset() {
 	*x = DecommissionBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1960,7 +2143,7 @@ func (x *DecommissionBrokerResponse) String() string {
 func (*DecommissionBrokerResponse) ProtoMessage() {}
 
 func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[26]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1973,7 +2156,7 @@ func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerResponse.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{26}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DecommissionBrokerResponse) GetPlan() *Plan {
@@ -2002,7 +2185,7 @@ type ReplaceBrokerRequest struct {
 
 func (x *ReplaceBrokerRequest) Reset() {
 	*x = ReplaceBrokerRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2014,7 +2197,7 @@ func (x *ReplaceBrokerRequest) String() string {
 func (*ReplaceBrokerRequest) ProtoMessage() {}
 
 func (x *ReplaceBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[27]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2027,7 +2210,7 @@ func (x *ReplaceBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceBrokerRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{27}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReplaceBrokerRequest) GetBrokerId() int32 {
@@ -2072,7 +2255,7 @@ type ReplaceBrokerResponse struct {
 
 func (x *ReplaceBrokerResponse) Reset() {
 	*x = ReplaceBrokerResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2084,7 +2267,7 @@ func (x *ReplaceBrokerResponse) String() string {
 func (*ReplaceBrokerResponse) ProtoMessage() {}
 
 func (x *ReplaceBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[28]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2097,7 +2280,7 @@ func (x *ReplaceBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceBrokerResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{28}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReplaceBrokerResponse) GetPlan() *Plan {
@@ -2125,7 +2308,7 @@ type RebalancePartitionsRequest struct {
 
 func (x *RebalancePartitionsRequest) Reset() {
 	*x = RebalancePartitionsRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2137,7 +2320,7 @@ func (x *RebalancePartitionsRequest) String() string {
 func (*RebalancePartitionsRequest) ProtoMessage() {}
 
 func (x *RebalancePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[29]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2150,7 +2333,7 @@ func (x *RebalancePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalancePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*RebalancePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{29}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RebalancePartitionsRequest) GetValidateOnly() bool {
@@ -2171,7 +2354,7 @@ type RebalancePartitionsResponse struct {
 
 func (x *RebalancePartitionsResponse) Reset() {
 	*x = RebalancePartitionsResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2183,7 +2366,7 @@ func (x *RebalancePartitionsResponse) String() string {
 func (*RebalancePartitionsResponse) ProtoMessage() {}
 
 func (x *RebalancePartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[30]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2196,7 +2379,7 @@ func (x *RebalancePartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RebalancePartitionsResponse.ProtoReflect.Descriptor instead.
 func (*RebalancePartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{30}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RebalancePartitionsResponse) GetPlan() *Plan {
@@ -2224,7 +2407,7 @@ type MovePartitionRequest struct {
 
 func (x *MovePartitionRequest) Reset() {
 	*x = MovePartitionRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2236,7 +2419,7 @@ func (x *MovePartitionRequest) String() string {
 func (*MovePartitionRequest) ProtoMessage() {}
 
 func (x *MovePartitionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[31]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2249,7 +2432,7 @@ func (x *MovePartitionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovePartitionRequest.ProtoReflect.Descriptor instead.
 func (*MovePartitionRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{31}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *MovePartitionRequest) GetTopic() string {
@@ -2291,7 +2474,7 @@ type MovePartitionResponse struct {
 
 func (x *MovePartitionResponse) Reset() {
 	*x = MovePartitionResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2486,7 @@ func (x *MovePartitionResponse) String() string {
 func (*MovePartitionResponse) ProtoMessage() {}
 
 func (x *MovePartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[32]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2499,7 @@ func (x *MovePartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovePartitionResponse.ProtoReflect.Descriptor instead.
 func (*MovePartitionResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{32}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *MovePartitionResponse) GetPlan() *Plan {
@@ -2345,7 +2528,7 @@ type ElectLeaderRequest struct {
 
 func (x *ElectLeaderRequest) Reset() {
 	*x = ElectLeaderRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2357,7 +2540,7 @@ func (x *ElectLeaderRequest) String() string {
 func (*ElectLeaderRequest) ProtoMessage() {}
 
 func (x *ElectLeaderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[33]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2370,7 +2553,7 @@ func (x *ElectLeaderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeaderRequest.ProtoReflect.Descriptor instead.
 func (*ElectLeaderRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{33}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ElectLeaderRequest) GetTopic() string {
@@ -2419,7 +2602,7 @@ type ElectLeaderResponse struct {
 
 func (x *ElectLeaderResponse) Reset() {
 	*x = ElectLeaderResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2614,7 @@ func (x *ElectLeaderResponse) String() string {
 func (*ElectLeaderResponse) ProtoMessage() {}
 
 func (x *ElectLeaderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[34]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2627,7 @@ func (x *ElectLeaderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeaderResponse.ProtoReflect.Descriptor instead.
 func (*ElectLeaderResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{34}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ElectLeaderResponse) GetPlan() *Plan {
@@ -2465,7 +2648,7 @@ type ResumeCleanupRequest struct {
 
 func (x *ResumeCleanupRequest) Reset() {
 	*x = ResumeCleanupRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2477,7 +2660,7 @@ func (x *ResumeCleanupRequest) String() string {
 func (*ResumeCleanupRequest) ProtoMessage() {}
 
 func (x *ResumeCleanupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[35]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2490,7 +2673,7 @@ func (x *ResumeCleanupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCleanupRequest.ProtoReflect.Descriptor instead.
 func (*ResumeCleanupRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{35}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ResumeCleanupRequest) GetValidateOnly() bool {
@@ -2511,7 +2694,7 @@ type ResumeCleanupResponse struct {
 
 func (x *ResumeCleanupResponse) Reset() {
 	*x = ResumeCleanupResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2523,7 +2706,7 @@ func (x *ResumeCleanupResponse) String() string {
 func (*ResumeCleanupResponse) ProtoMessage() {}
 
 func (x *ResumeCleanupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[36]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2719,7 @@ func (x *ResumeCleanupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCleanupResponse.ProtoReflect.Descriptor instead.
 func (*ResumeCleanupResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{36}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ResumeCleanupResponse) GetWasPaused() bool {
@@ -2560,7 +2743,7 @@ type UpgradeClusterRequest struct {
 
 func (x *UpgradeClusterRequest) Reset() {
 	*x = UpgradeClusterRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2572,7 +2755,7 @@ func (x *UpgradeClusterRequest) String() string {
 func (*UpgradeClusterRequest) ProtoMessage() {}
 
 func (x *UpgradeClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[37]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2585,7 +2768,7 @@ func (x *UpgradeClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClusterRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeClusterRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{37}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UpgradeClusterRequest) GetFeatureLevel() int32 {
@@ -2613,7 +2796,7 @@ type UpgradeClusterResponse struct {
 
 func (x *UpgradeClusterResponse) Reset() {
 	*x = UpgradeClusterResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2625,7 +2808,7 @@ func (x *UpgradeClusterResponse) String() string {
 func (*UpgradeClusterResponse) ProtoMessage() {}
 
 func (x *UpgradeClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[38]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2638,7 +2821,7 @@ func (x *UpgradeClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClusterResponse.ProtoReflect.Descriptor instead.
 func (*UpgradeClusterResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{38}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *UpgradeClusterResponse) GetPlan() *UpgradePlan {
@@ -2665,7 +2848,7 @@ type UpgradePlan struct {
 
 func (x *UpgradePlan) Reset() {
 	*x = UpgradePlan{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2677,7 +2860,7 @@ func (x *UpgradePlan) String() string {
 func (*UpgradePlan) ProtoMessage() {}
 
 func (x *UpgradePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[39]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2690,7 +2873,7 @@ func (x *UpgradePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradePlan.ProtoReflect.Descriptor instead.
 func (*UpgradePlan) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{39}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *UpgradePlan) GetCurrentLevel() int32 {
@@ -2738,7 +2921,7 @@ type OutdatedBroker struct {
 
 func (x *OutdatedBroker) Reset() {
 	*x = OutdatedBroker{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2750,7 +2933,7 @@ func (x *OutdatedBroker) String() string {
 func (*OutdatedBroker) ProtoMessage() {}
 
 func (x *OutdatedBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2763,7 +2946,7 @@ func (x *OutdatedBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutdatedBroker.ProtoReflect.Descriptor instead.
 func (*OutdatedBroker) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{40}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *OutdatedBroker) GetBrokerId() int32 {
@@ -2805,7 +2988,7 @@ type GetOverviewRequest struct {
 
 func (x *GetOverviewRequest) Reset() {
 	*x = GetOverviewRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +3000,7 @@ func (x *GetOverviewRequest) String() string {
 func (*GetOverviewRequest) ProtoMessage() {}
 
 func (x *GetOverviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +3013,7 @@ func (x *GetOverviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOverviewRequest.ProtoReflect.Descriptor instead.
 func (*GetOverviewRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{41}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetOverviewRequest) GetSamplesMax() int32 {
@@ -2859,7 +3042,7 @@ type GetOverviewResponse struct {
 
 func (x *GetOverviewResponse) Reset() {
 	*x = GetOverviewResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2871,7 +3054,7 @@ func (x *GetOverviewResponse) String() string {
 func (*GetOverviewResponse) ProtoMessage() {}
 
 func (x *GetOverviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2884,7 +3067,7 @@ func (x *GetOverviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOverviewResponse.ProtoReflect.Descriptor instead.
 func (*GetOverviewResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{42}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *GetOverviewResponse) GetSummary() string {
@@ -2941,7 +3124,7 @@ type BrokerActivity struct {
 
 func (x *BrokerActivity) Reset() {
 	*x = BrokerActivity{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2953,7 +3136,7 @@ func (x *BrokerActivity) String() string {
 func (*BrokerActivity) ProtoMessage() {}
 
 func (x *BrokerActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2966,7 +3149,7 @@ func (x *BrokerActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerActivity.ProtoReflect.Descriptor instead.
 func (*BrokerActivity) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{43}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *BrokerActivity) GetBrokerId() int32 {
@@ -3023,7 +3206,7 @@ type TrafficSample struct {
 
 func (x *TrafficSample) Reset() {
 	*x = TrafficSample{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3035,7 +3218,7 @@ func (x *TrafficSample) String() string {
 func (*TrafficSample) ProtoMessage() {}
 
 func (x *TrafficSample) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3048,7 +3231,7 @@ func (x *TrafficSample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrafficSample.ProtoReflect.Descriptor instead.
 func (*TrafficSample) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{44}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *TrafficSample) GetEndTimeMs() int64 {
@@ -3130,7 +3313,21 @@ const file_headwater_v1_cluster_service_proto_rawDesc = "" +
 	"\breplicas\x18\v \x01(\x05R\breplicas\x12\x12\n" +
 	"\x04rack\x18\f \x01(\tR\x04rackB\x13\n" +
 	"\x11_disk_total_bytesB\x12\n" +
-	"\x10_disk_free_bytes\"@\n" +
+	"\x10_disk_free_bytes\"7\n" +
+	"\x18GetBrokerSettingsRequest\x12\x1b\n" +
+	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\"\xb1\x01\n" +
+	"\x19GetBrokerSettingsResponse\x12\x1b\n" +
+	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x127\n" +
+	"\bsettings\x18\x02 \x03(\v2\x1b.headwater.v1.BrokerSettingR\bsettings\x12>\n" +
+	"\n" +
+	"unanswered\x18\x03 \x01(\v2\x1e.headwater.v1.UnansweredBrokerR\n" +
+	"unanswered\"\x90\x01\n" +
+	"\rBrokerSetting\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\x12\x16\n" +
+	"\x06source\x18\x03 \x01(\tR\x06source\x12*\n" +
+	"\x0eresolved_value\x18\x04 \x01(\tH\x00R\rresolvedValue\x88\x01\x01B\x11\n" +
+	"\x0f_resolved_value\"@\n" +
 	"\x12GetMetadataRequest\x12\x16\n" +
 	"\x06topics\x18\x01 \x03(\tR\x06topics\x12\x12\n" +
 	"\x04rack\x18\x02 \x01(\tR\x04rack\"\xb3\x01\n" +
@@ -3314,11 +3511,12 @@ const file_headwater_v1_cluster_service_proto_rawDesc = "" +
 	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rSEVERITY_INFO\x10\x01\x12\x14\n" +
 	"\x10SEVERITY_WARNING\x10\x02\x12\x15\n" +
-	"\x11SEVERITY_CRITICAL\x10\x032\x97\v\n" +
+	"\x11SEVERITY_CRITICAL\x10\x032\xfd\v\n" +
 	"\x0eClusterService\x12O\n" +
 	"\n" +
 	"GetCluster\x12\x1f.headwater.v1.GetClusterRequest\x1a .headwater.v1.GetClusterResponse\x12R\n" +
-	"\vListBrokers\x12 .headwater.v1.ListBrokersRequest\x1a!.headwater.v1.ListBrokersResponse\x12R\n" +
+	"\vListBrokers\x12 .headwater.v1.ListBrokersRequest\x1a!.headwater.v1.ListBrokersResponse\x12d\n" +
+	"\x11GetBrokerSettings\x12&.headwater.v1.GetBrokerSettingsRequest\x1a'.headwater.v1.GetBrokerSettingsResponse\x12R\n" +
 	"\vGetMetadata\x12 .headwater.v1.GetMetadataRequest\x1a!.headwater.v1.GetMetadataResponse\x12Z\n" +
 	"\rWatchMetadata\x12\".headwater.v1.WatchMetadataRequest\x1a#.headwater.v1.WatchMetadataResponse0\x01\x12L\n" +
 	"\tGetHealth\x12\x1e.headwater.v1.GetHealthRequest\x1a\x1f.headwater.v1.GetHealthResponse\x12R\n" +
@@ -3347,7 +3545,7 @@ func file_headwater_v1_cluster_service_proto_rawDescGZIP() []byte {
 }
 
 var file_headwater_v1_cluster_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_headwater_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_headwater_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_headwater_v1_cluster_service_proto_goTypes = []any{
 	(BrokerState)(0),                    // 0: headwater.v1.BrokerState
 	(BrokerDuty)(0),                     // 1: headwater.v1.BrokerDuty
@@ -3357,114 +3555,121 @@ var file_headwater_v1_cluster_service_proto_goTypes = []any{
 	(*ListBrokersRequest)(nil),          // 5: headwater.v1.ListBrokersRequest
 	(*ListBrokersResponse)(nil),         // 6: headwater.v1.ListBrokersResponse
 	(*Broker)(nil),                      // 7: headwater.v1.Broker
-	(*GetMetadataRequest)(nil),          // 8: headwater.v1.GetMetadataRequest
-	(*GetMetadataResponse)(nil),         // 9: headwater.v1.GetMetadataResponse
-	(*NearestReplica)(nil),              // 10: headwater.v1.NearestReplica
-	(*WatchMetadataRequest)(nil),        // 11: headwater.v1.WatchMetadataRequest
-	(*WatchMetadataResponse)(nil),       // 12: headwater.v1.WatchMetadataResponse
-	(*Metadata)(nil),                    // 13: headwater.v1.Metadata
-	(*TopicMetadata)(nil),               // 14: headwater.v1.TopicMetadata
-	(*PartitionMetadata)(nil),           // 15: headwater.v1.PartitionMetadata
-	(*GetHealthRequest)(nil),            // 16: headwater.v1.GetHealthRequest
-	(*GetHealthResponse)(nil),           // 17: headwater.v1.GetHealthResponse
-	(*Finding)(nil),                     // 18: headwater.v1.Finding
-	(*GetQuorumRequest)(nil),            // 19: headwater.v1.GetQuorumRequest
-	(*GetQuorumResponse)(nil),           // 20: headwater.v1.GetQuorumResponse
-	(*VoterProgress)(nil),               // 21: headwater.v1.VoterProgress
-	(*Plan)(nil),                        // 22: headwater.v1.Plan
-	(*PartitionMove)(nil),               // 23: headwater.v1.PartitionMove
-	(*DrainBrokerRequest)(nil),          // 24: headwater.v1.DrainBrokerRequest
-	(*DrainBrokerResponse)(nil),         // 25: headwater.v1.DrainBrokerResponse
-	(*UndrainBrokerRequest)(nil),        // 26: headwater.v1.UndrainBrokerRequest
-	(*UndrainBrokerResponse)(nil),       // 27: headwater.v1.UndrainBrokerResponse
-	(*DecommissionBrokerRequest)(nil),   // 28: headwater.v1.DecommissionBrokerRequest
-	(*DecommissionBrokerResponse)(nil),  // 29: headwater.v1.DecommissionBrokerResponse
-	(*ReplaceBrokerRequest)(nil),        // 30: headwater.v1.ReplaceBrokerRequest
-	(*ReplaceBrokerResponse)(nil),       // 31: headwater.v1.ReplaceBrokerResponse
-	(*RebalancePartitionsRequest)(nil),  // 32: headwater.v1.RebalancePartitionsRequest
-	(*RebalancePartitionsResponse)(nil), // 33: headwater.v1.RebalancePartitionsResponse
-	(*MovePartitionRequest)(nil),        // 34: headwater.v1.MovePartitionRequest
-	(*MovePartitionResponse)(nil),       // 35: headwater.v1.MovePartitionResponse
-	(*ElectLeaderRequest)(nil),          // 36: headwater.v1.ElectLeaderRequest
-	(*ElectLeaderResponse)(nil),         // 37: headwater.v1.ElectLeaderResponse
-	(*ResumeCleanupRequest)(nil),        // 38: headwater.v1.ResumeCleanupRequest
-	(*ResumeCleanupResponse)(nil),       // 39: headwater.v1.ResumeCleanupResponse
-	(*UpgradeClusterRequest)(nil),       // 40: headwater.v1.UpgradeClusterRequest
-	(*UpgradeClusterResponse)(nil),      // 41: headwater.v1.UpgradeClusterResponse
-	(*UpgradePlan)(nil),                 // 42: headwater.v1.UpgradePlan
-	(*OutdatedBroker)(nil),              // 43: headwater.v1.OutdatedBroker
-	(*GetOverviewRequest)(nil),          // 44: headwater.v1.GetOverviewRequest
-	(*GetOverviewResponse)(nil),         // 45: headwater.v1.GetOverviewResponse
-	(*BrokerActivity)(nil),              // 46: headwater.v1.BrokerActivity
-	(*TrafficSample)(nil),               // 47: headwater.v1.TrafficSample
-	(*UnansweredBroker)(nil),            // 48: headwater.v1.UnansweredBroker
+	(*GetBrokerSettingsRequest)(nil),    // 8: headwater.v1.GetBrokerSettingsRequest
+	(*GetBrokerSettingsResponse)(nil),   // 9: headwater.v1.GetBrokerSettingsResponse
+	(*BrokerSetting)(nil),               // 10: headwater.v1.BrokerSetting
+	(*GetMetadataRequest)(nil),          // 11: headwater.v1.GetMetadataRequest
+	(*GetMetadataResponse)(nil),         // 12: headwater.v1.GetMetadataResponse
+	(*NearestReplica)(nil),              // 13: headwater.v1.NearestReplica
+	(*WatchMetadataRequest)(nil),        // 14: headwater.v1.WatchMetadataRequest
+	(*WatchMetadataResponse)(nil),       // 15: headwater.v1.WatchMetadataResponse
+	(*Metadata)(nil),                    // 16: headwater.v1.Metadata
+	(*TopicMetadata)(nil),               // 17: headwater.v1.TopicMetadata
+	(*PartitionMetadata)(nil),           // 18: headwater.v1.PartitionMetadata
+	(*GetHealthRequest)(nil),            // 19: headwater.v1.GetHealthRequest
+	(*GetHealthResponse)(nil),           // 20: headwater.v1.GetHealthResponse
+	(*Finding)(nil),                     // 21: headwater.v1.Finding
+	(*GetQuorumRequest)(nil),            // 22: headwater.v1.GetQuorumRequest
+	(*GetQuorumResponse)(nil),           // 23: headwater.v1.GetQuorumResponse
+	(*VoterProgress)(nil),               // 24: headwater.v1.VoterProgress
+	(*Plan)(nil),                        // 25: headwater.v1.Plan
+	(*PartitionMove)(nil),               // 26: headwater.v1.PartitionMove
+	(*DrainBrokerRequest)(nil),          // 27: headwater.v1.DrainBrokerRequest
+	(*DrainBrokerResponse)(nil),         // 28: headwater.v1.DrainBrokerResponse
+	(*UndrainBrokerRequest)(nil),        // 29: headwater.v1.UndrainBrokerRequest
+	(*UndrainBrokerResponse)(nil),       // 30: headwater.v1.UndrainBrokerResponse
+	(*DecommissionBrokerRequest)(nil),   // 31: headwater.v1.DecommissionBrokerRequest
+	(*DecommissionBrokerResponse)(nil),  // 32: headwater.v1.DecommissionBrokerResponse
+	(*ReplaceBrokerRequest)(nil),        // 33: headwater.v1.ReplaceBrokerRequest
+	(*ReplaceBrokerResponse)(nil),       // 34: headwater.v1.ReplaceBrokerResponse
+	(*RebalancePartitionsRequest)(nil),  // 35: headwater.v1.RebalancePartitionsRequest
+	(*RebalancePartitionsResponse)(nil), // 36: headwater.v1.RebalancePartitionsResponse
+	(*MovePartitionRequest)(nil),        // 37: headwater.v1.MovePartitionRequest
+	(*MovePartitionResponse)(nil),       // 38: headwater.v1.MovePartitionResponse
+	(*ElectLeaderRequest)(nil),          // 39: headwater.v1.ElectLeaderRequest
+	(*ElectLeaderResponse)(nil),         // 40: headwater.v1.ElectLeaderResponse
+	(*ResumeCleanupRequest)(nil),        // 41: headwater.v1.ResumeCleanupRequest
+	(*ResumeCleanupResponse)(nil),       // 42: headwater.v1.ResumeCleanupResponse
+	(*UpgradeClusterRequest)(nil),       // 43: headwater.v1.UpgradeClusterRequest
+	(*UpgradeClusterResponse)(nil),      // 44: headwater.v1.UpgradeClusterResponse
+	(*UpgradePlan)(nil),                 // 45: headwater.v1.UpgradePlan
+	(*OutdatedBroker)(nil),              // 46: headwater.v1.OutdatedBroker
+	(*GetOverviewRequest)(nil),          // 47: headwater.v1.GetOverviewRequest
+	(*GetOverviewResponse)(nil),         // 48: headwater.v1.GetOverviewResponse
+	(*BrokerActivity)(nil),              // 49: headwater.v1.BrokerActivity
+	(*TrafficSample)(nil),               // 50: headwater.v1.TrafficSample
+	(*UnansweredBroker)(nil),            // 51: headwater.v1.UnansweredBroker
 }
 var file_headwater_v1_cluster_service_proto_depIdxs = []int32{
 	7,  // 0: headwater.v1.ListBrokersResponse.brokers:type_name -> headwater.v1.Broker
 	0,  // 1: headwater.v1.Broker.state:type_name -> headwater.v1.BrokerState
 	1,  // 2: headwater.v1.Broker.duty:type_name -> headwater.v1.BrokerDuty
-	13, // 3: headwater.v1.GetMetadataResponse.metadata:type_name -> headwater.v1.Metadata
-	10, // 4: headwater.v1.GetMetadataResponse.nearest_replicas:type_name -> headwater.v1.NearestReplica
-	13, // 5: headwater.v1.WatchMetadataResponse.metadata:type_name -> headwater.v1.Metadata
-	7,  // 6: headwater.v1.Metadata.brokers:type_name -> headwater.v1.Broker
-	14, // 7: headwater.v1.Metadata.topics:type_name -> headwater.v1.TopicMetadata
-	15, // 8: headwater.v1.TopicMetadata.partitions:type_name -> headwater.v1.PartitionMetadata
-	18, // 9: headwater.v1.GetHealthResponse.findings:type_name -> headwater.v1.Finding
-	48, // 10: headwater.v1.GetHealthResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
-	2,  // 11: headwater.v1.Finding.severity:type_name -> headwater.v1.Severity
-	21, // 12: headwater.v1.GetQuorumResponse.progress:type_name -> headwater.v1.VoterProgress
-	48, // 13: headwater.v1.GetQuorumResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
-	23, // 14: headwater.v1.Plan.moves:type_name -> headwater.v1.PartitionMove
-	22, // 15: headwater.v1.DrainBrokerResponse.plan:type_name -> headwater.v1.Plan
-	22, // 16: headwater.v1.UndrainBrokerResponse.plan:type_name -> headwater.v1.Plan
-	22, // 17: headwater.v1.DecommissionBrokerResponse.plan:type_name -> headwater.v1.Plan
-	22, // 18: headwater.v1.ReplaceBrokerResponse.plan:type_name -> headwater.v1.Plan
-	22, // 19: headwater.v1.RebalancePartitionsResponse.plan:type_name -> headwater.v1.Plan
-	22, // 20: headwater.v1.MovePartitionResponse.plan:type_name -> headwater.v1.Plan
-	22, // 21: headwater.v1.ElectLeaderResponse.plan:type_name -> headwater.v1.Plan
-	42, // 22: headwater.v1.UpgradeClusterResponse.plan:type_name -> headwater.v1.UpgradePlan
-	43, // 23: headwater.v1.UpgradePlan.outdated_brokers:type_name -> headwater.v1.OutdatedBroker
-	2,  // 24: headwater.v1.GetOverviewResponse.severity:type_name -> headwater.v1.Severity
-	17, // 25: headwater.v1.GetOverviewResponse.health:type_name -> headwater.v1.GetHealthResponse
-	46, // 26: headwater.v1.GetOverviewResponse.brokers:type_name -> headwater.v1.BrokerActivity
-	47, // 27: headwater.v1.BrokerActivity.samples:type_name -> headwater.v1.TrafficSample
-	3,  // 28: headwater.v1.ClusterService.GetCluster:input_type -> headwater.v1.GetClusterRequest
-	5,  // 29: headwater.v1.ClusterService.ListBrokers:input_type -> headwater.v1.ListBrokersRequest
-	8,  // 30: headwater.v1.ClusterService.GetMetadata:input_type -> headwater.v1.GetMetadataRequest
-	11, // 31: headwater.v1.ClusterService.WatchMetadata:input_type -> headwater.v1.WatchMetadataRequest
-	16, // 32: headwater.v1.ClusterService.GetHealth:input_type -> headwater.v1.GetHealthRequest
-	44, // 33: headwater.v1.ClusterService.GetOverview:input_type -> headwater.v1.GetOverviewRequest
-	19, // 34: headwater.v1.ClusterService.GetQuorum:input_type -> headwater.v1.GetQuorumRequest
-	24, // 35: headwater.v1.ClusterService.DrainBroker:input_type -> headwater.v1.DrainBrokerRequest
-	26, // 36: headwater.v1.ClusterService.UndrainBroker:input_type -> headwater.v1.UndrainBrokerRequest
-	28, // 37: headwater.v1.ClusterService.DecommissionBroker:input_type -> headwater.v1.DecommissionBrokerRequest
-	30, // 38: headwater.v1.ClusterService.ReplaceBroker:input_type -> headwater.v1.ReplaceBrokerRequest
-	32, // 39: headwater.v1.ClusterService.RebalancePartitions:input_type -> headwater.v1.RebalancePartitionsRequest
-	34, // 40: headwater.v1.ClusterService.MovePartition:input_type -> headwater.v1.MovePartitionRequest
-	36, // 41: headwater.v1.ClusterService.ElectLeader:input_type -> headwater.v1.ElectLeaderRequest
-	40, // 42: headwater.v1.ClusterService.UpgradeCluster:input_type -> headwater.v1.UpgradeClusterRequest
-	38, // 43: headwater.v1.ClusterService.ResumeCleanup:input_type -> headwater.v1.ResumeCleanupRequest
-	4,  // 44: headwater.v1.ClusterService.GetCluster:output_type -> headwater.v1.GetClusterResponse
-	6,  // 45: headwater.v1.ClusterService.ListBrokers:output_type -> headwater.v1.ListBrokersResponse
-	9,  // 46: headwater.v1.ClusterService.GetMetadata:output_type -> headwater.v1.GetMetadataResponse
-	12, // 47: headwater.v1.ClusterService.WatchMetadata:output_type -> headwater.v1.WatchMetadataResponse
-	17, // 48: headwater.v1.ClusterService.GetHealth:output_type -> headwater.v1.GetHealthResponse
-	45, // 49: headwater.v1.ClusterService.GetOverview:output_type -> headwater.v1.GetOverviewResponse
-	20, // 50: headwater.v1.ClusterService.GetQuorum:output_type -> headwater.v1.GetQuorumResponse
-	25, // 51: headwater.v1.ClusterService.DrainBroker:output_type -> headwater.v1.DrainBrokerResponse
-	27, // 52: headwater.v1.ClusterService.UndrainBroker:output_type -> headwater.v1.UndrainBrokerResponse
-	29, // 53: headwater.v1.ClusterService.DecommissionBroker:output_type -> headwater.v1.DecommissionBrokerResponse
-	31, // 54: headwater.v1.ClusterService.ReplaceBroker:output_type -> headwater.v1.ReplaceBrokerResponse
-	33, // 55: headwater.v1.ClusterService.RebalancePartitions:output_type -> headwater.v1.RebalancePartitionsResponse
-	35, // 56: headwater.v1.ClusterService.MovePartition:output_type -> headwater.v1.MovePartitionResponse
-	37, // 57: headwater.v1.ClusterService.ElectLeader:output_type -> headwater.v1.ElectLeaderResponse
-	41, // 58: headwater.v1.ClusterService.UpgradeCluster:output_type -> headwater.v1.UpgradeClusterResponse
-	39, // 59: headwater.v1.ClusterService.ResumeCleanup:output_type -> headwater.v1.ResumeCleanupResponse
-	44, // [44:60] is the sub-list for method output_type
-	28, // [28:44] is the sub-list for method input_type
-	28, // [28:28] is the sub-list for extension type_name
-	28, // [28:28] is the sub-list for extension extendee
-	0,  // [0:28] is the sub-list for field type_name
+	10, // 3: headwater.v1.GetBrokerSettingsResponse.settings:type_name -> headwater.v1.BrokerSetting
+	51, // 4: headwater.v1.GetBrokerSettingsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	16, // 5: headwater.v1.GetMetadataResponse.metadata:type_name -> headwater.v1.Metadata
+	13, // 6: headwater.v1.GetMetadataResponse.nearest_replicas:type_name -> headwater.v1.NearestReplica
+	16, // 7: headwater.v1.WatchMetadataResponse.metadata:type_name -> headwater.v1.Metadata
+	7,  // 8: headwater.v1.Metadata.brokers:type_name -> headwater.v1.Broker
+	17, // 9: headwater.v1.Metadata.topics:type_name -> headwater.v1.TopicMetadata
+	18, // 10: headwater.v1.TopicMetadata.partitions:type_name -> headwater.v1.PartitionMetadata
+	21, // 11: headwater.v1.GetHealthResponse.findings:type_name -> headwater.v1.Finding
+	51, // 12: headwater.v1.GetHealthResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	2,  // 13: headwater.v1.Finding.severity:type_name -> headwater.v1.Severity
+	24, // 14: headwater.v1.GetQuorumResponse.progress:type_name -> headwater.v1.VoterProgress
+	51, // 15: headwater.v1.GetQuorumResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	26, // 16: headwater.v1.Plan.moves:type_name -> headwater.v1.PartitionMove
+	25, // 17: headwater.v1.DrainBrokerResponse.plan:type_name -> headwater.v1.Plan
+	25, // 18: headwater.v1.UndrainBrokerResponse.plan:type_name -> headwater.v1.Plan
+	25, // 19: headwater.v1.DecommissionBrokerResponse.plan:type_name -> headwater.v1.Plan
+	25, // 20: headwater.v1.ReplaceBrokerResponse.plan:type_name -> headwater.v1.Plan
+	25, // 21: headwater.v1.RebalancePartitionsResponse.plan:type_name -> headwater.v1.Plan
+	25, // 22: headwater.v1.MovePartitionResponse.plan:type_name -> headwater.v1.Plan
+	25, // 23: headwater.v1.ElectLeaderResponse.plan:type_name -> headwater.v1.Plan
+	45, // 24: headwater.v1.UpgradeClusterResponse.plan:type_name -> headwater.v1.UpgradePlan
+	46, // 25: headwater.v1.UpgradePlan.outdated_brokers:type_name -> headwater.v1.OutdatedBroker
+	2,  // 26: headwater.v1.GetOverviewResponse.severity:type_name -> headwater.v1.Severity
+	20, // 27: headwater.v1.GetOverviewResponse.health:type_name -> headwater.v1.GetHealthResponse
+	49, // 28: headwater.v1.GetOverviewResponse.brokers:type_name -> headwater.v1.BrokerActivity
+	50, // 29: headwater.v1.BrokerActivity.samples:type_name -> headwater.v1.TrafficSample
+	3,  // 30: headwater.v1.ClusterService.GetCluster:input_type -> headwater.v1.GetClusterRequest
+	5,  // 31: headwater.v1.ClusterService.ListBrokers:input_type -> headwater.v1.ListBrokersRequest
+	8,  // 32: headwater.v1.ClusterService.GetBrokerSettings:input_type -> headwater.v1.GetBrokerSettingsRequest
+	11, // 33: headwater.v1.ClusterService.GetMetadata:input_type -> headwater.v1.GetMetadataRequest
+	14, // 34: headwater.v1.ClusterService.WatchMetadata:input_type -> headwater.v1.WatchMetadataRequest
+	19, // 35: headwater.v1.ClusterService.GetHealth:input_type -> headwater.v1.GetHealthRequest
+	47, // 36: headwater.v1.ClusterService.GetOverview:input_type -> headwater.v1.GetOverviewRequest
+	22, // 37: headwater.v1.ClusterService.GetQuorum:input_type -> headwater.v1.GetQuorumRequest
+	27, // 38: headwater.v1.ClusterService.DrainBroker:input_type -> headwater.v1.DrainBrokerRequest
+	29, // 39: headwater.v1.ClusterService.UndrainBroker:input_type -> headwater.v1.UndrainBrokerRequest
+	31, // 40: headwater.v1.ClusterService.DecommissionBroker:input_type -> headwater.v1.DecommissionBrokerRequest
+	33, // 41: headwater.v1.ClusterService.ReplaceBroker:input_type -> headwater.v1.ReplaceBrokerRequest
+	35, // 42: headwater.v1.ClusterService.RebalancePartitions:input_type -> headwater.v1.RebalancePartitionsRequest
+	37, // 43: headwater.v1.ClusterService.MovePartition:input_type -> headwater.v1.MovePartitionRequest
+	39, // 44: headwater.v1.ClusterService.ElectLeader:input_type -> headwater.v1.ElectLeaderRequest
+	43, // 45: headwater.v1.ClusterService.UpgradeCluster:input_type -> headwater.v1.UpgradeClusterRequest
+	41, // 46: headwater.v1.ClusterService.ResumeCleanup:input_type -> headwater.v1.ResumeCleanupRequest
+	4,  // 47: headwater.v1.ClusterService.GetCluster:output_type -> headwater.v1.GetClusterResponse
+	6,  // 48: headwater.v1.ClusterService.ListBrokers:output_type -> headwater.v1.ListBrokersResponse
+	9,  // 49: headwater.v1.ClusterService.GetBrokerSettings:output_type -> headwater.v1.GetBrokerSettingsResponse
+	12, // 50: headwater.v1.ClusterService.GetMetadata:output_type -> headwater.v1.GetMetadataResponse
+	15, // 51: headwater.v1.ClusterService.WatchMetadata:output_type -> headwater.v1.WatchMetadataResponse
+	20, // 52: headwater.v1.ClusterService.GetHealth:output_type -> headwater.v1.GetHealthResponse
+	48, // 53: headwater.v1.ClusterService.GetOverview:output_type -> headwater.v1.GetOverviewResponse
+	23, // 54: headwater.v1.ClusterService.GetQuorum:output_type -> headwater.v1.GetQuorumResponse
+	28, // 55: headwater.v1.ClusterService.DrainBroker:output_type -> headwater.v1.DrainBrokerResponse
+	30, // 56: headwater.v1.ClusterService.UndrainBroker:output_type -> headwater.v1.UndrainBrokerResponse
+	32, // 57: headwater.v1.ClusterService.DecommissionBroker:output_type -> headwater.v1.DecommissionBrokerResponse
+	34, // 58: headwater.v1.ClusterService.ReplaceBroker:output_type -> headwater.v1.ReplaceBrokerResponse
+	36, // 59: headwater.v1.ClusterService.RebalancePartitions:output_type -> headwater.v1.RebalancePartitionsResponse
+	38, // 60: headwater.v1.ClusterService.MovePartition:output_type -> headwater.v1.MovePartitionResponse
+	40, // 61: headwater.v1.ClusterService.ElectLeader:output_type -> headwater.v1.ElectLeaderResponse
+	44, // 62: headwater.v1.ClusterService.UpgradeCluster:output_type -> headwater.v1.UpgradeClusterResponse
+	42, // 63: headwater.v1.ClusterService.ResumeCleanup:output_type -> headwater.v1.ResumeCleanupResponse
+	47, // [47:64] is the sub-list for method output_type
+	30, // [30:47] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_headwater_v1_cluster_service_proto_init() }
@@ -3475,15 +3680,16 @@ func file_headwater_v1_cluster_service_proto_init() {
 	file_headwater_v1_types_proto_init()
 	file_headwater_v1_cluster_service_proto_msgTypes[1].OneofWrappers = []any{}
 	file_headwater_v1_cluster_service_proto_msgTypes[4].OneofWrappers = []any{}
-	file_headwater_v1_cluster_service_proto_msgTypes[17].OneofWrappers = []any{}
-	file_headwater_v1_cluster_service_proto_msgTypes[18].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[7].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[20].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[21].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_headwater_v1_cluster_service_proto_rawDesc), len(file_headwater_v1_cluster_service_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   45,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

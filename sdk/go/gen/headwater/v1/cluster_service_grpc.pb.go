@@ -21,6 +21,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	ClusterService_GetCluster_FullMethodName          = "/headwater.v1.ClusterService/GetCluster"
 	ClusterService_ListBrokers_FullMethodName         = "/headwater.v1.ClusterService/ListBrokers"
+	ClusterService_GetBrokerSettings_FullMethodName   = "/headwater.v1.ClusterService/GetBrokerSettings"
 	ClusterService_GetMetadata_FullMethodName         = "/headwater.v1.ClusterService/GetMetadata"
 	ClusterService_WatchMetadata_FullMethodName       = "/headwater.v1.ClusterService/WatchMetadata"
 	ClusterService_GetHealth_FullMethodName           = "/headwater.v1.ClusterService/GetHealth"
@@ -50,6 +51,8 @@ type ClusterServiceClient interface {
 	GetCluster(ctx context.Context, in *GetClusterRequest, opts ...grpc.CallOption) (*GetClusterResponse, error)
 	// Lists the brokers of the cluster.
 	ListBrokers(ctx context.Context, in *ListBrokersRequest, opts ...grpc.CallOption) (*ListBrokersResponse, error)
+	// Returns the settings with which a broker runs. Credentials in URLs are masked.
+	GetBrokerSettings(ctx context.Context, in *GetBrokerSettingsRequest, opts ...grpc.CallOption) (*GetBrokerSettingsResponse, error)
 	// Returns the brokers, and the leader and replicas of each partition. Broker addresses belong to
 	// the listener on which the request arrived.
 	GetMetadata(ctx context.Context, in *GetMetadataRequest, opts ...grpc.CallOption) (*GetMetadataResponse, error)
@@ -110,6 +113,16 @@ func (c *clusterServiceClient) ListBrokers(ctx context.Context, in *ListBrokersR
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ListBrokersResponse)
 	err := c.cc.Invoke(ctx, ClusterService_ListBrokers_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *clusterServiceClient) GetBrokerSettings(ctx context.Context, in *GetBrokerSettingsRequest, opts ...grpc.CallOption) (*GetBrokerSettingsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetBrokerSettingsResponse)
+	err := c.cc.Invoke(ctx, ClusterService_GetBrokerSettings_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -278,6 +291,8 @@ type ClusterServiceServer interface {
 	GetCluster(context.Context, *GetClusterRequest) (*GetClusterResponse, error)
 	// Lists the brokers of the cluster.
 	ListBrokers(context.Context, *ListBrokersRequest) (*ListBrokersResponse, error)
+	// Returns the settings with which a broker runs. Credentials in URLs are masked.
+	GetBrokerSettings(context.Context, *GetBrokerSettingsRequest) (*GetBrokerSettingsResponse, error)
 	// Returns the brokers, and the leader and replicas of each partition. Broker addresses belong to
 	// the listener on which the request arrived.
 	GetMetadata(context.Context, *GetMetadataRequest) (*GetMetadataResponse, error)
@@ -329,6 +344,9 @@ func (UnimplementedClusterServiceServer) GetCluster(context.Context, *GetCluster
 }
 func (UnimplementedClusterServiceServer) ListBrokers(context.Context, *ListBrokersRequest) (*ListBrokersResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListBrokers not implemented")
+}
+func (UnimplementedClusterServiceServer) GetBrokerSettings(context.Context, *GetBrokerSettingsRequest) (*GetBrokerSettingsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetBrokerSettings not implemented")
 }
 func (UnimplementedClusterServiceServer) GetMetadata(context.Context, *GetMetadataRequest) (*GetMetadataResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetMetadata not implemented")
@@ -425,6 +443,24 @@ func _ClusterService_ListBrokers_Handler(srv interface{}, ctx context.Context, d
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(ClusterServiceServer).ListBrokers(ctx, req.(*ListBrokersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _ClusterService_GetBrokerSettings_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetBrokerSettingsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServiceServer).GetBrokerSettings(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ClusterService_GetBrokerSettings_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServiceServer).GetBrokerSettings(ctx, req.(*GetBrokerSettingsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -688,6 +724,10 @@ var ClusterService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListBrokers",
 			Handler:    _ClusterService_ListBrokers_Handler,
+		},
+		{
+			MethodName: "GetBrokerSettings",
+			Handler:    _ClusterService_GetBrokerSettings_Handler,
 		},
 		{
 			MethodName: "GetMetadata",

@@ -598,7 +598,8 @@ type GroupPartition struct {
 	// The offset after the last record that is committed to the log.
 	HighWatermark int64 `protobuf:"varint,6,opt,name=high_watermark,json=highWatermark,proto3" json:"high_watermark,omitempty"`
 	// The number of offsets from the committed offset to the last record, including those that
-	// compaction has removed. 0 if no record is unread, and unset if there is no committed offset.
+	// compaction has removed. 0 if no record is unread. Unset if unknown, which does not mean 0: the
+	// partition has records but no committed offset, or `error` is set.
 	Lag *int64 `protobuf:"varint,7,opt,name=lag,proto3,oneof" json:"lag,omitempty"`
 	// The time since the next unread record was appended, in milliseconds. 0 if there is no such
 	// record, and unset if unknown.
@@ -893,8 +894,8 @@ type GetGroupResponse struct {
 	Group *Group `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
 	// The members, ordered by member id.
 	Members []*GroupMember `protobuf:"bytes,2,rep,name=members,proto3" json:"members,omitempty"`
-	// Every partition that the group reads or has a committed offset in, ordered by topic and
-	// partition.
+	// Every partition of the topics that the group reads or has a committed offset in, ordered by
+	// topic and partition.
 	Partitions    []*GroupPartition `protobuf:"bytes,3,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

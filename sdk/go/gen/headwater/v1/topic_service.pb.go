@@ -767,6 +767,189 @@ func (x *UpdateTopicResponse) GetTopic() *Topic {
 	return nil
 }
 
+// Request for `PreviewRetention`.
+type PreviewRetentionRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The topic, as `name` or `namespace/name`.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// As in `TopicConfig`. If unset or negative, there is no limit.
+	RetentionMs *int64 `protobuf:"varint,2,opt,name=retention_ms,json=retentionMs,proto3,oneof" json:"retention_ms,omitempty"`
+	// As in `TopicConfig`. If unset or negative, there is no limit.
+	RetentionBytes *int64 `protobuf:"varint,3,opt,name=retention_bytes,json=retentionBytes,proto3,oneof" json:"retention_bytes,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *PreviewRetentionRequest) Reset() {
+	*x = PreviewRetentionRequest{}
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewRetentionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewRetentionRequest) ProtoMessage() {}
+
+func (x *PreviewRetentionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewRetentionRequest.ProtoReflect.Descriptor instead.
+func (*PreviewRetentionRequest) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *PreviewRetentionRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *PreviewRetentionRequest) GetRetentionMs() int64 {
+	if x != nil && x.RetentionMs != nil {
+		return *x.RetentionMs
+	}
+	return 0
+}
+
+func (x *PreviewRetentionRequest) GetRetentionBytes() int64 {
+	if x != nil && x.RetentionBytes != nil {
+		return *x.RetentionBytes
+	}
+	return 0
+}
+
+// Response for `PreviewRetention`.
+type PreviewRetentionResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The partitions, ordered by index. Omits those whose leader or tier did not respond.
+	Partitions    []*PartitionRetention `protobuf:"bytes,1,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewRetentionResponse) Reset() {
+	*x = PreviewRetentionResponse{}
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewRetentionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewRetentionResponse) ProtoMessage() {}
+
+func (x *PreviewRetentionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewRetentionResponse.ProtoReflect.Descriptor instead.
+func (*PreviewRetentionResponse) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *PreviewRetentionResponse) GetPartitions() []*PartitionRetention {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+// The effect of a retention on one partition.
+type PartitionRetention struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The partition index.
+	Partition int32 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	// The oldest readable offset.
+	LogStartOffset int64 `protobuf:"varint,2,opt,name=log_start_offset,json=logStartOffset,proto3" json:"log_start_offset,omitempty"`
+	// The oldest offset that would remain.
+	RetainedStartOffset int64 `protobuf:"varint,3,opt,name=retained_start_offset,json=retainedStartOffset,proto3" json:"retained_start_offset,omitempty"`
+	// The offset after the last committed record.
+	HighWatermark int64 `protobuf:"varint,4,opt,name=high_watermark,json=highWatermark,proto3" json:"high_watermark,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartitionRetention) Reset() {
+	*x = PartitionRetention{}
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartitionRetention) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartitionRetention) ProtoMessage() {}
+
+func (x *PartitionRetention) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartitionRetention.ProtoReflect.Descriptor instead.
+func (*PartitionRetention) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *PartitionRetention) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *PartitionRetention) GetLogStartOffset() int64 {
+	if x != nil {
+		return x.LogStartOffset
+	}
+	return 0
+}
+
+func (x *PartitionRetention) GetRetainedStartOffset() int64 {
+	if x != nil {
+		return x.RetainedStartOffset
+	}
+	return 0
+}
+
+func (x *PartitionRetention) GetHighWatermark() int64 {
+	if x != nil {
+		return x.HighWatermark
+	}
+	return 0
+}
+
 // Request for `DeleteTopic`.
 type DeleteTopicRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -780,7 +963,7 @@ type DeleteTopicRequest struct {
 
 func (x *DeleteTopicRequest) Reset() {
 	*x = DeleteTopicRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +975,7 @@ func (x *DeleteTopicRequest) String() string {
 func (*DeleteTopicRequest) ProtoMessage() {}
 
 func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +988,7 @@ func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicRequest.ProtoReflect.Descriptor instead.
 func (*DeleteTopicRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{10}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *DeleteTopicRequest) GetName() string {
@@ -831,7 +1014,7 @@ type DeleteTopicResponse struct {
 
 func (x *DeleteTopicResponse) Reset() {
 	*x = DeleteTopicResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -843,7 +1026,7 @@ func (x *DeleteTopicResponse) String() string {
 func (*DeleteTopicResponse) ProtoMessage() {}
 
 func (x *DeleteTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -856,7 +1039,7 @@ func (x *DeleteTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicResponse.ProtoReflect.Descriptor instead.
 func (*DeleteTopicResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{11}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{14}
 }
 
 // Request for `ListPartitions`.
@@ -870,7 +1053,7 @@ type ListPartitionsRequest struct {
 
 func (x *ListPartitionsRequest) Reset() {
 	*x = ListPartitionsRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -882,7 +1065,7 @@ func (x *ListPartitionsRequest) String() string {
 func (*ListPartitionsRequest) ProtoMessage() {}
 
 func (x *ListPartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -895,7 +1078,7 @@ func (x *ListPartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartitionsRequest.ProtoReflect.Descriptor instead.
 func (*ListPartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{12}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListPartitionsRequest) GetTopic() string {
@@ -918,7 +1101,7 @@ type ListPartitionsResponse struct {
 
 func (x *ListPartitionsResponse) Reset() {
 	*x = ListPartitionsResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -930,7 +1113,7 @@ func (x *ListPartitionsResponse) String() string {
 func (*ListPartitionsResponse) ProtoMessage() {}
 
 func (x *ListPartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -943,7 +1126,7 @@ func (x *ListPartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartitionsResponse.ProtoReflect.Descriptor instead.
 func (*ListPartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{13}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListPartitionsResponse) GetPartitions() []*Partition {
@@ -998,7 +1181,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1010,7 +1193,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1023,7 +1206,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{14}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Partition) GetTopic() string {
@@ -1145,7 +1328,7 @@ type PartitionCompaction struct {
 
 func (x *PartitionCompaction) Reset() {
 	*x = PartitionCompaction{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1157,7 +1340,7 @@ func (x *PartitionCompaction) String() string {
 func (*PartitionCompaction) ProtoMessage() {}
 
 func (x *PartitionCompaction) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1170,7 +1353,7 @@ func (x *PartitionCompaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionCompaction.ProtoReflect.Descriptor instead.
 func (*PartitionCompaction) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{15}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PartitionCompaction) GetCompactedEndOffset() int64 {
@@ -1230,7 +1413,7 @@ type ListOffsetsRequest struct {
 
 func (x *ListOffsetsRequest) Reset() {
 	*x = ListOffsetsRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1242,7 +1425,7 @@ func (x *ListOffsetsRequest) String() string {
 func (*ListOffsetsRequest) ProtoMessage() {}
 
 func (x *ListOffsetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1255,7 +1438,7 @@ func (x *ListOffsetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsRequest.ProtoReflect.Descriptor instead.
 func (*ListOffsetsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{16}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListOffsetsRequest) GetTopic() string {
@@ -1292,7 +1475,7 @@ type ListOffsetsPartition struct {
 
 func (x *ListOffsetsPartition) Reset() {
 	*x = ListOffsetsPartition{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1304,7 +1487,7 @@ func (x *ListOffsetsPartition) String() string {
 func (*ListOffsetsPartition) ProtoMessage() {}
 
 func (x *ListOffsetsPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1317,7 +1500,7 @@ func (x *ListOffsetsPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsPartition.ProtoReflect.Descriptor instead.
 func (*ListOffsetsPartition) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{17}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListOffsetsPartition) GetPartition() int32 {
@@ -1347,7 +1530,7 @@ type ListOffsetsResponse struct {
 
 func (x *ListOffsetsResponse) Reset() {
 	*x = ListOffsetsResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1359,7 +1542,7 @@ func (x *ListOffsetsResponse) String() string {
 func (*ListOffsetsResponse) ProtoMessage() {}
 
 func (x *ListOffsetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1372,7 +1555,7 @@ func (x *ListOffsetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsResponse.ProtoReflect.Descriptor instead.
 func (*ListOffsetsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{18}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListOffsetsResponse) GetOffsets() []*PartitionOffset {
@@ -1413,7 +1596,7 @@ type PartitionOffset struct {
 
 func (x *PartitionOffset) Reset() {
 	*x = PartitionOffset{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +1608,7 @@ func (x *PartitionOffset) String() string {
 func (*PartitionOffset) ProtoMessage() {}
 
 func (x *PartitionOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +1621,7 @@ func (x *PartitionOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionOffset.ProtoReflect.Descriptor instead.
 func (*PartitionOffset) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{19}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PartitionOffset) GetPartition() int32 {
@@ -1503,7 +1686,7 @@ type DeleteRecordsRequest struct {
 
 func (x *DeleteRecordsRequest) Reset() {
 	*x = DeleteRecordsRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1515,7 +1698,7 @@ func (x *DeleteRecordsRequest) String() string {
 func (*DeleteRecordsRequest) ProtoMessage() {}
 
 func (x *DeleteRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1528,7 +1711,7 @@ func (x *DeleteRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{20}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeleteRecordsRequest) GetTopic() string {
@@ -1559,7 +1742,7 @@ type DeleteRecordsPartition struct {
 
 func (x *DeleteRecordsPartition) Reset() {
 	*x = DeleteRecordsPartition{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1754,7 @@ func (x *DeleteRecordsPartition) String() string {
 func (*DeleteRecordsPartition) ProtoMessage() {}
 
 func (x *DeleteRecordsPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1767,7 @@ func (x *DeleteRecordsPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsPartition.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsPartition) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{21}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteRecordsPartition) GetPartition() int32 {
@@ -1612,7 +1795,7 @@ type DeleteRecordsResponse struct {
 
 func (x *DeleteRecordsResponse) Reset() {
 	*x = DeleteRecordsResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1624,7 +1807,7 @@ func (x *DeleteRecordsResponse) String() string {
 func (*DeleteRecordsResponse) ProtoMessage() {}
 
 func (x *DeleteRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1637,7 +1820,7 @@ func (x *DeleteRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{22}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteRecordsResponse) GetPartitions() []*DeletedRecords {
@@ -1662,7 +1845,7 @@ type DeletedRecords struct {
 
 func (x *DeletedRecords) Reset() {
 	*x = DeletedRecords{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1674,7 +1857,7 @@ func (x *DeletedRecords) String() string {
 func (*DeletedRecords) ProtoMessage() {}
 
 func (x *DeletedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1687,7 +1870,7 @@ func (x *DeletedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedRecords.ProtoReflect.Descriptor instead.
 func (*DeletedRecords) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{23}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DeletedRecords) GetPartition() int32 {
@@ -1794,7 +1977,22 @@ const file_headwater_v1_topic_service_proto_rawDesc = "" +
 	"updateMask\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"@\n" +
 	"\x13UpdateTopicResponse\x12)\n" +
-	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\"C\n" +
+	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\"\xaa\x01\n" +
+	"\x17PreviewRetentionRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12&\n" +
+	"\fretention_ms\x18\x02 \x01(\x03H\x00R\vretentionMs\x88\x01\x01\x12,\n" +
+	"\x0fretention_bytes\x18\x03 \x01(\x03H\x01R\x0eretentionBytes\x88\x01\x01B\x0f\n" +
+	"\r_retention_msB\x12\n" +
+	"\x10_retention_bytes\"\\\n" +
+	"\x18PreviewRetentionResponse\x12@\n" +
+	"\n" +
+	"partitions\x18\x01 \x03(\v2 .headwater.v1.PartitionRetentionR\n" +
+	"partitions\"\xb7\x01\n" +
+	"\x12PartitionRetention\x12\x1c\n" +
+	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12(\n" +
+	"\x10log_start_offset\x18\x02 \x01(\x03R\x0elogStartOffset\x122\n" +
+	"\x15retained_start_offset\x18\x03 \x01(\x03R\x13retainedStartOffset\x12%\n" +
+	"\x0ehigh_watermark\x18\x04 \x01(\x03R\rhighWatermark\"C\n" +
 	"\x12DeleteTopicRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\tR\atopicId\"\x15\n" +
@@ -1875,13 +2073,14 @@ const file_headwater_v1_topic_service_proto_rawDesc = "" +
 	"\x0eDeletedRecords\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12(\n" +
 	"\x10log_start_offset\x18\x02 \x01(\x03R\x0elogStartOffset\x12)\n" +
-	"\x05error\x18\x03 \x01(\v2\x13.headwater.v1.ErrorR\x05error2\xb1\x05\n" +
+	"\x05error\x18\x03 \x01(\v2\x13.headwater.v1.ErrorR\x05error2\x94\x06\n" +
 	"\fTopicService\x12R\n" +
 	"\vCreateTopic\x12 .headwater.v1.CreateTopicRequest\x1a!.headwater.v1.CreateTopicResponse\x12I\n" +
 	"\bGetTopic\x12\x1d.headwater.v1.GetTopicRequest\x1a\x1e.headwater.v1.GetTopicResponse\x12O\n" +
 	"\n" +
 	"ListTopics\x12\x1f.headwater.v1.ListTopicsRequest\x1a .headwater.v1.ListTopicsResponse\x12R\n" +
-	"\vUpdateTopic\x12 .headwater.v1.UpdateTopicRequest\x1a!.headwater.v1.UpdateTopicResponse\x12R\n" +
+	"\vUpdateTopic\x12 .headwater.v1.UpdateTopicRequest\x1a!.headwater.v1.UpdateTopicResponse\x12a\n" +
+	"\x10PreviewRetention\x12%.headwater.v1.PreviewRetentionRequest\x1a&.headwater.v1.PreviewRetentionResponse\x12R\n" +
 	"\vDeleteTopic\x12 .headwater.v1.DeleteTopicRequest\x1a!.headwater.v1.DeleteTopicResponse\x12[\n" +
 	"\x0eListPartitions\x12#.headwater.v1.ListPartitionsRequest\x1a$.headwater.v1.ListPartitionsResponse\x12R\n" +
 	"\vListOffsets\x12 .headwater.v1.ListOffsetsRequest\x1a!.headwater.v1.ListOffsetsResponse\x12X\n" +
@@ -1899,88 +2098,94 @@ func file_headwater_v1_topic_service_proto_rawDescGZIP() []byte {
 	return file_headwater_v1_topic_service_proto_rawDescData
 }
 
-var file_headwater_v1_topic_service_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_headwater_v1_topic_service_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_headwater_v1_topic_service_proto_goTypes = []any{
-	(*Topic)(nil),                  // 0: headwater.v1.Topic
-	(*TopicConfig)(nil),            // 1: headwater.v1.TopicConfig
-	(*CreateTopicRequest)(nil),     // 2: headwater.v1.CreateTopicRequest
-	(*CreateTopicResponse)(nil),    // 3: headwater.v1.CreateTopicResponse
-	(*GetTopicRequest)(nil),        // 4: headwater.v1.GetTopicRequest
-	(*GetTopicResponse)(nil),       // 5: headwater.v1.GetTopicResponse
-	(*ListTopicsRequest)(nil),      // 6: headwater.v1.ListTopicsRequest
-	(*ListTopicsResponse)(nil),     // 7: headwater.v1.ListTopicsResponse
-	(*UpdateTopicRequest)(nil),     // 8: headwater.v1.UpdateTopicRequest
-	(*UpdateTopicResponse)(nil),    // 9: headwater.v1.UpdateTopicResponse
-	(*DeleteTopicRequest)(nil),     // 10: headwater.v1.DeleteTopicRequest
-	(*DeleteTopicResponse)(nil),    // 11: headwater.v1.DeleteTopicResponse
-	(*ListPartitionsRequest)(nil),  // 12: headwater.v1.ListPartitionsRequest
-	(*ListPartitionsResponse)(nil), // 13: headwater.v1.ListPartitionsResponse
-	(*Partition)(nil),              // 14: headwater.v1.Partition
-	(*PartitionCompaction)(nil),    // 15: headwater.v1.PartitionCompaction
-	(*ListOffsetsRequest)(nil),     // 16: headwater.v1.ListOffsetsRequest
-	(*ListOffsetsPartition)(nil),   // 17: headwater.v1.ListOffsetsPartition
-	(*ListOffsetsResponse)(nil),    // 18: headwater.v1.ListOffsetsResponse
-	(*PartitionOffset)(nil),        // 19: headwater.v1.PartitionOffset
-	(*DeleteRecordsRequest)(nil),   // 20: headwater.v1.DeleteRecordsRequest
-	(*DeleteRecordsPartition)(nil), // 21: headwater.v1.DeleteRecordsPartition
-	(*DeleteRecordsResponse)(nil),  // 22: headwater.v1.DeleteRecordsResponse
-	(*DeletedRecords)(nil),         // 23: headwater.v1.DeletedRecords
-	(Durability)(0),                // 24: headwater.v1.Durability
-	(Compression)(0),               // 25: headwater.v1.Compression
-	(CleanupPolicy)(0),             // 26: headwater.v1.CleanupPolicy
-	(TimestampType)(0),             // 27: headwater.v1.TimestampType
-	(*fieldmaskpb.FieldMask)(nil),  // 28: google.protobuf.FieldMask
-	(*UnansweredBroker)(nil),       // 29: headwater.v1.UnansweredBroker
-	(Isolation)(0),                 // 30: headwater.v1.Isolation
-	(*Position)(nil),               // 31: headwater.v1.Position
-	(*Error)(nil),                  // 32: headwater.v1.Error
+	(*Topic)(nil),                    // 0: headwater.v1.Topic
+	(*TopicConfig)(nil),              // 1: headwater.v1.TopicConfig
+	(*CreateTopicRequest)(nil),       // 2: headwater.v1.CreateTopicRequest
+	(*CreateTopicResponse)(nil),      // 3: headwater.v1.CreateTopicResponse
+	(*GetTopicRequest)(nil),          // 4: headwater.v1.GetTopicRequest
+	(*GetTopicResponse)(nil),         // 5: headwater.v1.GetTopicResponse
+	(*ListTopicsRequest)(nil),        // 6: headwater.v1.ListTopicsRequest
+	(*ListTopicsResponse)(nil),       // 7: headwater.v1.ListTopicsResponse
+	(*UpdateTopicRequest)(nil),       // 8: headwater.v1.UpdateTopicRequest
+	(*UpdateTopicResponse)(nil),      // 9: headwater.v1.UpdateTopicResponse
+	(*PreviewRetentionRequest)(nil),  // 10: headwater.v1.PreviewRetentionRequest
+	(*PreviewRetentionResponse)(nil), // 11: headwater.v1.PreviewRetentionResponse
+	(*PartitionRetention)(nil),       // 12: headwater.v1.PartitionRetention
+	(*DeleteTopicRequest)(nil),       // 13: headwater.v1.DeleteTopicRequest
+	(*DeleteTopicResponse)(nil),      // 14: headwater.v1.DeleteTopicResponse
+	(*ListPartitionsRequest)(nil),    // 15: headwater.v1.ListPartitionsRequest
+	(*ListPartitionsResponse)(nil),   // 16: headwater.v1.ListPartitionsResponse
+	(*Partition)(nil),                // 17: headwater.v1.Partition
+	(*PartitionCompaction)(nil),      // 18: headwater.v1.PartitionCompaction
+	(*ListOffsetsRequest)(nil),       // 19: headwater.v1.ListOffsetsRequest
+	(*ListOffsetsPartition)(nil),     // 20: headwater.v1.ListOffsetsPartition
+	(*ListOffsetsResponse)(nil),      // 21: headwater.v1.ListOffsetsResponse
+	(*PartitionOffset)(nil),          // 22: headwater.v1.PartitionOffset
+	(*DeleteRecordsRequest)(nil),     // 23: headwater.v1.DeleteRecordsRequest
+	(*DeleteRecordsPartition)(nil),   // 24: headwater.v1.DeleteRecordsPartition
+	(*DeleteRecordsResponse)(nil),    // 25: headwater.v1.DeleteRecordsResponse
+	(*DeletedRecords)(nil),           // 26: headwater.v1.DeletedRecords
+	(Durability)(0),                  // 27: headwater.v1.Durability
+	(Compression)(0),                 // 28: headwater.v1.Compression
+	(CleanupPolicy)(0),               // 29: headwater.v1.CleanupPolicy
+	(TimestampType)(0),               // 30: headwater.v1.TimestampType
+	(*fieldmaskpb.FieldMask)(nil),    // 31: google.protobuf.FieldMask
+	(*UnansweredBroker)(nil),         // 32: headwater.v1.UnansweredBroker
+	(Isolation)(0),                   // 33: headwater.v1.Isolation
+	(*Position)(nil),                 // 34: headwater.v1.Position
+	(*Error)(nil),                    // 35: headwater.v1.Error
 }
 var file_headwater_v1_topic_service_proto_depIdxs = []int32{
 	1,  // 0: headwater.v1.Topic.config:type_name -> headwater.v1.TopicConfig
 	1,  // 1: headwater.v1.Topic.effective_config:type_name -> headwater.v1.TopicConfig
-	24, // 2: headwater.v1.TopicConfig.durability:type_name -> headwater.v1.Durability
-	25, // 3: headwater.v1.TopicConfig.compression:type_name -> headwater.v1.Compression
-	26, // 4: headwater.v1.TopicConfig.cleanup_policy:type_name -> headwater.v1.CleanupPolicy
-	27, // 5: headwater.v1.TopicConfig.timestamp_type:type_name -> headwater.v1.TimestampType
+	27, // 2: headwater.v1.TopicConfig.durability:type_name -> headwater.v1.Durability
+	28, // 3: headwater.v1.TopicConfig.compression:type_name -> headwater.v1.Compression
+	29, // 4: headwater.v1.TopicConfig.cleanup_policy:type_name -> headwater.v1.CleanupPolicy
+	30, // 5: headwater.v1.TopicConfig.timestamp_type:type_name -> headwater.v1.TimestampType
 	0,  // 6: headwater.v1.CreateTopicRequest.topic:type_name -> headwater.v1.Topic
 	0,  // 7: headwater.v1.CreateTopicResponse.topic:type_name -> headwater.v1.Topic
 	0,  // 8: headwater.v1.GetTopicResponse.topic:type_name -> headwater.v1.Topic
 	0,  // 9: headwater.v1.ListTopicsResponse.topics:type_name -> headwater.v1.Topic
 	0,  // 10: headwater.v1.UpdateTopicRequest.topic:type_name -> headwater.v1.Topic
-	28, // 11: headwater.v1.UpdateTopicRequest.update_mask:type_name -> google.protobuf.FieldMask
+	31, // 11: headwater.v1.UpdateTopicRequest.update_mask:type_name -> google.protobuf.FieldMask
 	0,  // 12: headwater.v1.UpdateTopicResponse.topic:type_name -> headwater.v1.Topic
-	14, // 13: headwater.v1.ListPartitionsResponse.partitions:type_name -> headwater.v1.Partition
-	29, // 14: headwater.v1.ListPartitionsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
-	15, // 15: headwater.v1.Partition.compaction:type_name -> headwater.v1.PartitionCompaction
-	17, // 16: headwater.v1.ListOffsetsRequest.partitions:type_name -> headwater.v1.ListOffsetsPartition
-	30, // 17: headwater.v1.ListOffsetsRequest.isolation:type_name -> headwater.v1.Isolation
-	31, // 18: headwater.v1.ListOffsetsPartition.position:type_name -> headwater.v1.Position
-	19, // 19: headwater.v1.ListOffsetsResponse.offsets:type_name -> headwater.v1.PartitionOffset
-	32, // 20: headwater.v1.PartitionOffset.error:type_name -> headwater.v1.Error
-	21, // 21: headwater.v1.DeleteRecordsRequest.partitions:type_name -> headwater.v1.DeleteRecordsPartition
-	23, // 22: headwater.v1.DeleteRecordsResponse.partitions:type_name -> headwater.v1.DeletedRecords
-	32, // 23: headwater.v1.DeletedRecords.error:type_name -> headwater.v1.Error
-	2,  // 24: headwater.v1.TopicService.CreateTopic:input_type -> headwater.v1.CreateTopicRequest
-	4,  // 25: headwater.v1.TopicService.GetTopic:input_type -> headwater.v1.GetTopicRequest
-	6,  // 26: headwater.v1.TopicService.ListTopics:input_type -> headwater.v1.ListTopicsRequest
-	8,  // 27: headwater.v1.TopicService.UpdateTopic:input_type -> headwater.v1.UpdateTopicRequest
-	10, // 28: headwater.v1.TopicService.DeleteTopic:input_type -> headwater.v1.DeleteTopicRequest
-	12, // 29: headwater.v1.TopicService.ListPartitions:input_type -> headwater.v1.ListPartitionsRequest
-	16, // 30: headwater.v1.TopicService.ListOffsets:input_type -> headwater.v1.ListOffsetsRequest
-	20, // 31: headwater.v1.TopicService.DeleteRecords:input_type -> headwater.v1.DeleteRecordsRequest
-	3,  // 32: headwater.v1.TopicService.CreateTopic:output_type -> headwater.v1.CreateTopicResponse
-	5,  // 33: headwater.v1.TopicService.GetTopic:output_type -> headwater.v1.GetTopicResponse
-	7,  // 34: headwater.v1.TopicService.ListTopics:output_type -> headwater.v1.ListTopicsResponse
-	9,  // 35: headwater.v1.TopicService.UpdateTopic:output_type -> headwater.v1.UpdateTopicResponse
-	11, // 36: headwater.v1.TopicService.DeleteTopic:output_type -> headwater.v1.DeleteTopicResponse
-	13, // 37: headwater.v1.TopicService.ListPartitions:output_type -> headwater.v1.ListPartitionsResponse
-	18, // 38: headwater.v1.TopicService.ListOffsets:output_type -> headwater.v1.ListOffsetsResponse
-	22, // 39: headwater.v1.TopicService.DeleteRecords:output_type -> headwater.v1.DeleteRecordsResponse
-	32, // [32:40] is the sub-list for method output_type
-	24, // [24:32] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	12, // 13: headwater.v1.PreviewRetentionResponse.partitions:type_name -> headwater.v1.PartitionRetention
+	17, // 14: headwater.v1.ListPartitionsResponse.partitions:type_name -> headwater.v1.Partition
+	32, // 15: headwater.v1.ListPartitionsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	18, // 16: headwater.v1.Partition.compaction:type_name -> headwater.v1.PartitionCompaction
+	20, // 17: headwater.v1.ListOffsetsRequest.partitions:type_name -> headwater.v1.ListOffsetsPartition
+	33, // 18: headwater.v1.ListOffsetsRequest.isolation:type_name -> headwater.v1.Isolation
+	34, // 19: headwater.v1.ListOffsetsPartition.position:type_name -> headwater.v1.Position
+	22, // 20: headwater.v1.ListOffsetsResponse.offsets:type_name -> headwater.v1.PartitionOffset
+	35, // 21: headwater.v1.PartitionOffset.error:type_name -> headwater.v1.Error
+	24, // 22: headwater.v1.DeleteRecordsRequest.partitions:type_name -> headwater.v1.DeleteRecordsPartition
+	26, // 23: headwater.v1.DeleteRecordsResponse.partitions:type_name -> headwater.v1.DeletedRecords
+	35, // 24: headwater.v1.DeletedRecords.error:type_name -> headwater.v1.Error
+	2,  // 25: headwater.v1.TopicService.CreateTopic:input_type -> headwater.v1.CreateTopicRequest
+	4,  // 26: headwater.v1.TopicService.GetTopic:input_type -> headwater.v1.GetTopicRequest
+	6,  // 27: headwater.v1.TopicService.ListTopics:input_type -> headwater.v1.ListTopicsRequest
+	8,  // 28: headwater.v1.TopicService.UpdateTopic:input_type -> headwater.v1.UpdateTopicRequest
+	10, // 29: headwater.v1.TopicService.PreviewRetention:input_type -> headwater.v1.PreviewRetentionRequest
+	13, // 30: headwater.v1.TopicService.DeleteTopic:input_type -> headwater.v1.DeleteTopicRequest
+	15, // 31: headwater.v1.TopicService.ListPartitions:input_type -> headwater.v1.ListPartitionsRequest
+	19, // 32: headwater.v1.TopicService.ListOffsets:input_type -> headwater.v1.ListOffsetsRequest
+	23, // 33: headwater.v1.TopicService.DeleteRecords:input_type -> headwater.v1.DeleteRecordsRequest
+	3,  // 34: headwater.v1.TopicService.CreateTopic:output_type -> headwater.v1.CreateTopicResponse
+	5,  // 35: headwater.v1.TopicService.GetTopic:output_type -> headwater.v1.GetTopicResponse
+	7,  // 36: headwater.v1.TopicService.ListTopics:output_type -> headwater.v1.ListTopicsResponse
+	9,  // 37: headwater.v1.TopicService.UpdateTopic:output_type -> headwater.v1.UpdateTopicResponse
+	11, // 38: headwater.v1.TopicService.PreviewRetention:output_type -> headwater.v1.PreviewRetentionResponse
+	14, // 39: headwater.v1.TopicService.DeleteTopic:output_type -> headwater.v1.DeleteTopicResponse
+	16, // 40: headwater.v1.TopicService.ListPartitions:output_type -> headwater.v1.ListPartitionsResponse
+	21, // 41: headwater.v1.TopicService.ListOffsets:output_type -> headwater.v1.ListOffsetsResponse
+	25, // 42: headwater.v1.TopicService.DeleteRecords:output_type -> headwater.v1.DeleteRecordsResponse
+	34, // [34:43] is the sub-list for method output_type
+	25, // [25:34] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_headwater_v1_topic_service_proto_init() }
@@ -1990,15 +2195,16 @@ func file_headwater_v1_topic_service_proto_init() {
 	}
 	file_headwater_v1_types_proto_init()
 	file_headwater_v1_topic_service_proto_msgTypes[1].OneofWrappers = []any{}
-	file_headwater_v1_topic_service_proto_msgTypes[15].OneofWrappers = []any{}
-	file_headwater_v1_topic_service_proto_msgTypes[19].OneofWrappers = []any{}
+	file_headwater_v1_topic_service_proto_msgTypes[10].OneofWrappers = []any{}
+	file_headwater_v1_topic_service_proto_msgTypes[18].OneofWrappers = []any{}
+	file_headwater_v1_topic_service_proto_msgTypes[22].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_headwater_v1_topic_service_proto_rawDesc), len(file_headwater_v1_topic_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -19,14 +19,15 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	TopicService_CreateTopic_FullMethodName    = "/headwater.v1.TopicService/CreateTopic"
-	TopicService_GetTopic_FullMethodName       = "/headwater.v1.TopicService/GetTopic"
-	TopicService_ListTopics_FullMethodName     = "/headwater.v1.TopicService/ListTopics"
-	TopicService_UpdateTopic_FullMethodName    = "/headwater.v1.TopicService/UpdateTopic"
-	TopicService_DeleteTopic_FullMethodName    = "/headwater.v1.TopicService/DeleteTopic"
-	TopicService_ListPartitions_FullMethodName = "/headwater.v1.TopicService/ListPartitions"
-	TopicService_ListOffsets_FullMethodName    = "/headwater.v1.TopicService/ListOffsets"
-	TopicService_DeleteRecords_FullMethodName  = "/headwater.v1.TopicService/DeleteRecords"
+	TopicService_CreateTopic_FullMethodName      = "/headwater.v1.TopicService/CreateTopic"
+	TopicService_GetTopic_FullMethodName         = "/headwater.v1.TopicService/GetTopic"
+	TopicService_ListTopics_FullMethodName       = "/headwater.v1.TopicService/ListTopics"
+	TopicService_UpdateTopic_FullMethodName      = "/headwater.v1.TopicService/UpdateTopic"
+	TopicService_PreviewRetention_FullMethodName = "/headwater.v1.TopicService/PreviewRetention"
+	TopicService_DeleteTopic_FullMethodName      = "/headwater.v1.TopicService/DeleteTopic"
+	TopicService_ListPartitions_FullMethodName   = "/headwater.v1.TopicService/ListPartitions"
+	TopicService_ListOffsets_FullMethodName      = "/headwater.v1.TopicService/ListOffsets"
+	TopicService_DeleteRecords_FullMethodName    = "/headwater.v1.TopicService/DeleteRecords"
 )
 
 // TopicServiceClient is the client API for TopicService service.
@@ -43,6 +44,8 @@ type TopicServiceClient interface {
 	ListTopics(ctx context.Context, in *ListTopicsRequest, opts ...grpc.CallOption) (*ListTopicsResponse, error)
 	// Changes a topic's settings or replication factor, or increases its partition count.
 	UpdateTopic(ctx context.Context, in *UpdateTopicRequest, opts ...grpc.CallOption) (*UpdateTopicResponse, error)
+	// Counts the records that the given retention would delete now. Changes nothing.
+	PreviewRetention(ctx context.Context, in *PreviewRetentionRequest, opts ...grpc.CallOption) (*PreviewRetentionResponse, error)
 	// Deletes a topic and all its records. This cannot be undone.
 	DeleteTopic(ctx context.Context, in *DeleteTopicRequest, opts ...grpc.CallOption) (*DeleteTopicResponse, error)
 	// Returns the leader, replicas, offsets and size of each partition of a topic.
@@ -96,6 +99,16 @@ func (c *topicServiceClient) UpdateTopic(ctx context.Context, in *UpdateTopicReq
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(UpdateTopicResponse)
 	err := c.cc.Invoke(ctx, TopicService_UpdateTopic_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *topicServiceClient) PreviewRetention(ctx context.Context, in *PreviewRetentionRequest, opts ...grpc.CallOption) (*PreviewRetentionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PreviewRetentionResponse)
+	err := c.cc.Invoke(ctx, TopicService_PreviewRetention_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -156,6 +169,8 @@ type TopicServiceServer interface {
 	ListTopics(context.Context, *ListTopicsRequest) (*ListTopicsResponse, error)
 	// Changes a topic's settings or replication factor, or increases its partition count.
 	UpdateTopic(context.Context, *UpdateTopicRequest) (*UpdateTopicResponse, error)
+	// Counts the records that the given retention would delete now. Changes nothing.
+	PreviewRetention(context.Context, *PreviewRetentionRequest) (*PreviewRetentionResponse, error)
 	// Deletes a topic and all its records. This cannot be undone.
 	DeleteTopic(context.Context, *DeleteTopicRequest) (*DeleteTopicResponse, error)
 	// Returns the leader, replicas, offsets and size of each partition of a topic.
@@ -186,6 +201,9 @@ func (UnimplementedTopicServiceServer) ListTopics(context.Context, *ListTopicsRe
 }
 func (UnimplementedTopicServiceServer) UpdateTopic(context.Context, *UpdateTopicRequest) (*UpdateTopicResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method UpdateTopic not implemented")
+}
+func (UnimplementedTopicServiceServer) PreviewRetention(context.Context, *PreviewRetentionRequest) (*PreviewRetentionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method PreviewRetention not implemented")
 }
 func (UnimplementedTopicServiceServer) DeleteTopic(context.Context, *DeleteTopicRequest) (*DeleteTopicResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteTopic not implemented")
@@ -292,6 +310,24 @@ func _TopicService_UpdateTopic_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _TopicService_PreviewRetention_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PreviewRetentionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TopicServiceServer).PreviewRetention(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TopicService_PreviewRetention_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TopicServiceServer).PreviewRetention(ctx, req.(*PreviewRetentionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _TopicService_DeleteTopic_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DeleteTopicRequest)
 	if err := dec(in); err != nil {
@@ -386,6 +422,10 @@ var TopicService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "UpdateTopic",
 			Handler:    _TopicService_UpdateTopic_Handler,
+		},
+		{
+			MethodName: "PreviewRetention",
+			Handler:    _TopicService_PreviewRetention_Handler,
 		},
 		{
 			MethodName: "DeleteTopic",

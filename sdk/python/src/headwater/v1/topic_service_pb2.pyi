@@ -128,6 +128,34 @@ class UpdateTopicResponse(_message.Message):
     topic: Topic
     def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ...) -> None: ...
 
+class PreviewRetentionRequest(_message.Message):
+    __slots__ = ("topic", "retention_ms", "retention_bytes")
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    RETENTION_MS_FIELD_NUMBER: _ClassVar[int]
+    RETENTION_BYTES_FIELD_NUMBER: _ClassVar[int]
+    topic: str
+    retention_ms: int
+    retention_bytes: int
+    def __init__(self, topic: _Optional[str] = ..., retention_ms: _Optional[int] = ..., retention_bytes: _Optional[int] = ...) -> None: ...
+
+class PreviewRetentionResponse(_message.Message):
+    __slots__ = ("partitions",)
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    partitions: _containers.RepeatedCompositeFieldContainer[PartitionRetention]
+    def __init__(self, partitions: _Optional[_Iterable[_Union[PartitionRetention, _Mapping]]] = ...) -> None: ...
+
+class PartitionRetention(_message.Message):
+    __slots__ = ("partition", "log_start_offset", "retained_start_offset", "high_watermark")
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    LOG_START_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    RETAINED_START_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    HIGH_WATERMARK_FIELD_NUMBER: _ClassVar[int]
+    partition: int
+    log_start_offset: int
+    retained_start_offset: int
+    high_watermark: int
+    def __init__(self, partition: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., retained_start_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ...) -> None: ...
+
 class DeleteTopicRequest(_message.Message):
     __slots__ = ("name", "topic_id")
     NAME_FIELD_NUMBER: _ClassVar[int]

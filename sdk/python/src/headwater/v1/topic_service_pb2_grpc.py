@@ -55,6 +55,11 @@ class TopicServiceStub:
                 request_serializer=headwater_dot_v1_dot_topic__service__pb2.UpdateTopicRequest.SerializeToString,
                 response_deserializer=headwater_dot_v1_dot_topic__service__pb2.UpdateTopicResponse.FromString,
                 _registered_method=True)
+        self.PreviewRetention = channel.unary_unary(
+                '/headwater.v1.TopicService/PreviewRetention',
+                request_serializer=headwater_dot_v1_dot_topic__service__pb2.PreviewRetentionRequest.SerializeToString,
+                response_deserializer=headwater_dot_v1_dot_topic__service__pb2.PreviewRetentionResponse.FromString,
+                _registered_method=True)
         self.DeleteTopic = channel.unary_unary(
                 '/headwater.v1.TopicService/DeleteTopic',
                 request_serializer=headwater_dot_v1_dot_topic__service__pb2.DeleteTopicRequest.SerializeToString,
@@ -104,6 +109,13 @@ class TopicServiceServicer:
 
     def UpdateTopic(self, request, context):
         """Changes a topic's settings or replication factor, or increases its partition count.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def PreviewRetention(self, request, context):
+        """Counts the records that the given retention would delete now. Changes nothing.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -160,6 +172,11 @@ def add_TopicServiceServicer_to_server(servicer, server):
                     servicer.UpdateTopic,
                     request_deserializer=headwater_dot_v1_dot_topic__service__pb2.UpdateTopicRequest.FromString,
                     response_serializer=headwater_dot_v1_dot_topic__service__pb2.UpdateTopicResponse.SerializeToString,
+            ),
+            'PreviewRetention': grpc.unary_unary_rpc_method_handler(
+                    servicer.PreviewRetention,
+                    request_deserializer=headwater_dot_v1_dot_topic__service__pb2.PreviewRetentionRequest.FromString,
+                    response_serializer=headwater_dot_v1_dot_topic__service__pb2.PreviewRetentionResponse.SerializeToString,
             ),
             'DeleteTopic': grpc.unary_unary_rpc_method_handler(
                     servicer.DeleteTopic,
@@ -291,6 +308,33 @@ class TopicService:
             '/headwater.v1.TopicService/UpdateTopic',
             headwater_dot_v1_dot_topic__service__pb2.UpdateTopicRequest.SerializeToString,
             headwater_dot_v1_dot_topic__service__pb2.UpdateTopicResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def PreviewRetention(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/headwater.v1.TopicService/PreviewRetention',
+            headwater_dot_v1_dot_topic__service__pb2.PreviewRetentionRequest.SerializeToString,
+            headwater_dot_v1_dot_topic__service__pb2.PreviewRetentionResponse.FromString,
             options,
             channel_credentials,
             insecure,

@@ -171,7 +171,8 @@ export interface GroupPartition {
   highWatermark: bigint;
   /**
    * The number of offsets from the committed offset to the last record, including those that
-   * compaction has removed. 0 if no record is unread, and unset if there is no committed offset.
+   * compaction has removed. 0 if no record is unread. Unset if unknown, which does not mean 0: the
+   * partition has records but no committed offset, or `error` is set.
    */
   lag?:
     | bigint
@@ -227,8 +228,8 @@ export interface GetGroupResponse {
   /** The members, ordered by member id. */
   members: GroupMember[];
   /**
-   * Every partition that the group reads or has a committed offset in, ordered by topic and
-   * partition.
+   * Every partition of the topics that the group reads or has a committed offset in, ordered by
+   * topic and partition.
    */
   partitions: GroupPartition[];
 }

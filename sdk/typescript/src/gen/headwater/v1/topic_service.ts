@@ -225,6 +225,36 @@ export interface UpdateTopicResponse {
   topic: Topic | undefined;
 }
 
+/** Request for `PreviewRetention`. */
+export interface PreviewRetentionRequest {
+  /** The topic, as `name` or `namespace/name`. */
+  topic: string;
+  /** As in `TopicConfig`. If unset or negative, there is no limit. */
+  retentionMs?:
+    | bigint
+    | undefined;
+  /** As in `TopicConfig`. If unset or negative, there is no limit. */
+  retentionBytes?: bigint | undefined;
+}
+
+/** Response for `PreviewRetention`. */
+export interface PreviewRetentionResponse {
+  /** The partitions, ordered by index. Omits those whose leader or tier did not respond. */
+  partitions: PartitionRetention[];
+}
+
+/** The effect of a retention on one partition. */
+export interface PartitionRetention {
+  /** The partition index. */
+  partition: number;
+  /** The oldest readable offset. */
+  logStartOffset: bigint;
+  /** The oldest offset that would remain. */
+  retainedStartOffset: bigint;
+  /** The offset after the last committed record. */
+  highWatermark: bigint;
+}
+
 /** Request for `DeleteTopic`. */
 export interface DeleteTopicRequest {
   /** The topic, as `name` or `namespace/name`. */
@@ -1386,6 +1416,256 @@ export const UpdateTopicResponse: MessageFns<UpdateTopicResponse> = {
   fromPartial(object: DeepPartial<UpdateTopicResponse>): UpdateTopicResponse {
     const message = createBaseUpdateTopicResponse();
     message.topic = (object.topic !== undefined && object.topic !== null) ? Topic.fromPartial(object.topic) : undefined;
+    return message;
+  },
+};
+
+function createBasePreviewRetentionRequest(): PreviewRetentionRequest {
+  return { topic: "", retentionMs: undefined, retentionBytes: undefined };
+}
+
+export const PreviewRetentionRequest: MessageFns<PreviewRetentionRequest> = {
+  encode(message: PreviewRetentionRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.topic !== "") {
+      writer.uint32(10).string(message.topic);
+    }
+    if (message.retentionMs !== undefined) {
+      if (BigInt.asIntN(64, message.retentionMs) !== message.retentionMs) {
+        throw new globalThis.Error("value provided for field message.retentionMs of type int64 too large");
+      }
+      writer.uint32(16).int64(message.retentionMs);
+    }
+    if (message.retentionBytes !== undefined) {
+      if (BigInt.asIntN(64, message.retentionBytes) !== message.retentionBytes) {
+        throw new globalThis.Error("value provided for field message.retentionBytes of type int64 too large");
+      }
+      writer.uint32(24).int64(message.retentionBytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PreviewRetentionRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePreviewRetentionRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.topic = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.retentionMs = reader.int64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.retentionBytes = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PreviewRetentionRequest>): PreviewRetentionRequest {
+    return PreviewRetentionRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PreviewRetentionRequest>): PreviewRetentionRequest {
+    const message = createBasePreviewRetentionRequest();
+    message.topic = object.topic ?? "";
+    message.retentionMs = (object.retentionMs !== undefined && object.retentionMs !== null)
+      ? BigInt(object.retentionMs)
+      : undefined;
+    message.retentionBytes = (object.retentionBytes !== undefined && object.retentionBytes !== null)
+      ? BigInt(object.retentionBytes)
+      : undefined;
+    return message;
+  },
+};
+
+function createBasePreviewRetentionResponse(): PreviewRetentionResponse {
+  return { partitions: [] };
+}
+
+export const PreviewRetentionResponse: MessageFns<PreviewRetentionResponse> = {
+  encode(message: PreviewRetentionResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.partitions) {
+      PartitionRetention.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PreviewRetentionResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePreviewRetentionResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.partitions.push(PartitionRetention.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PreviewRetentionResponse>): PreviewRetentionResponse {
+    return PreviewRetentionResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PreviewRetentionResponse>): PreviewRetentionResponse {
+    const message = createBasePreviewRetentionResponse();
+    message.partitions = object.partitions?.map((e) => PartitionRetention.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBasePartitionRetention(): PartitionRetention {
+  return { partition: 0, logStartOffset: 0n, retainedStartOffset: 0n, highWatermark: 0n };
+}
+
+export const PartitionRetention: MessageFns<PartitionRetention> = {
+  encode(message: PartitionRetention, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== 0) {
+      writer.uint32(8).int32(message.partition);
+    }
+    if (message.logStartOffset !== 0n) {
+      if (BigInt.asIntN(64, message.logStartOffset) !== message.logStartOffset) {
+        throw new globalThis.Error("value provided for field message.logStartOffset of type int64 too large");
+      }
+      writer.uint32(16).int64(message.logStartOffset);
+    }
+    if (message.retainedStartOffset !== 0n) {
+      if (BigInt.asIntN(64, message.retainedStartOffset) !== message.retainedStartOffset) {
+        throw new globalThis.Error("value provided for field message.retainedStartOffset of type int64 too large");
+      }
+      writer.uint32(24).int64(message.retainedStartOffset);
+    }
+    if (message.highWatermark !== 0n) {
+      if (BigInt.asIntN(64, message.highWatermark) !== message.highWatermark) {
+        throw new globalThis.Error("value provided for field message.highWatermark of type int64 too large");
+      }
+      writer.uint32(32).int64(message.highWatermark);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PartitionRetention {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePartitionRetention();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partition = reader.int32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.logStartOffset = reader.int64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.retainedStartOffset = reader.int64() as bigint;
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.highWatermark = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PartitionRetention>): PartitionRetention {
+    return PartitionRetention.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PartitionRetention>): PartitionRetention {
+    const message = createBasePartitionRetention();
+    message.partition = object.partition ?? 0;
+    message.logStartOffset = (object.logStartOffset !== undefined && object.logStartOffset !== null)
+      ? BigInt(object.logStartOffset)
+      : 0n;
+    message.retainedStartOffset = (object.retainedStartOffset !== undefined && object.retainedStartOffset !== null)
+      ? BigInt(object.retainedStartOffset)
+      : 0n;
+    message.highWatermark = (object.highWatermark !== undefined && object.highWatermark !== null)
+      ? BigInt(object.highWatermark)
+      : 0n;
     return message;
   },
 };
@@ -2749,6 +3029,18 @@ export const TopicServiceService = {
     responseSerialize: (value: UpdateTopicResponse): Buffer => Buffer.from(UpdateTopicResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): UpdateTopicResponse => UpdateTopicResponse.decode(value),
   },
+  /** Counts the records that the given retention would delete now. Changes nothing. */
+  previewRetention: {
+    path: "/headwater.v1.TopicService/PreviewRetention" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: PreviewRetentionRequest): Buffer =>
+      Buffer.from(PreviewRetentionRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): PreviewRetentionRequest => PreviewRetentionRequest.decode(value),
+    responseSerialize: (value: PreviewRetentionResponse): Buffer =>
+      Buffer.from(PreviewRetentionResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): PreviewRetentionResponse => PreviewRetentionResponse.decode(value),
+  },
   /** Deletes a topic and all its records. This cannot be undone. */
   deleteTopic: {
     path: "/headwater.v1.TopicService/DeleteTopic" as const,
@@ -2806,6 +3098,8 @@ export interface TopicServiceServer extends UntypedServiceImplementation {
   listTopics: handleUnaryCall<ListTopicsRequest, ListTopicsResponse>;
   /** Changes a topic's settings or replication factor, or increases its partition count. */
   updateTopic: handleUnaryCall<UpdateTopicRequest, UpdateTopicResponse>;
+  /** Counts the records that the given retention would delete now. Changes nothing. */
+  previewRetention: handleUnaryCall<PreviewRetentionRequest, PreviewRetentionResponse>;
   /** Deletes a topic and all its records. This cannot be undone. */
   deleteTopic: handleUnaryCall<DeleteTopicRequest, DeleteTopicResponse>;
   /** Returns the leader, replicas, offsets and size of each partition of a topic. */
