@@ -1,5 +1,8 @@
 //! Command-line definition and parsing.
 
+mod hints;
+mod warnings;
+
 use std::any::TypeId;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -11,6 +14,7 @@ use headwater_settings::expand_home;
 use crate::commands;
 use crate::global::Global;
 use crate::login::Login;
+use crate::ui::{ColorChoice, Ui};
 
 const HELP: &str = "\
 Start here:
@@ -61,7 +65,7 @@ pub(crate) enum Command {
     /// Inspect or rebalance a cluster, or start a local one
     #[command(subcommand)]
     Cluster(commands::cluster::Command),
-    /// Drain, decommission or replace brokers
+    /// Show, drain, decommission or replace brokers
     #[command(subcommand)]
     Broker(commands::broker::Command),
     /// Show the metadata quorum
@@ -116,17 +120,27 @@ struct Plugin {
     k8s: commands::k8s::Args,
 }
 
-/// Parses the command line. Exits the process on a usage error.
-pub(crate) fn parse() -> (Global, Command) {
+/// Parses the command line, and returns the warnings about it too. Exits the process on a usage error.
+pub(crate) fn parse() -> (Global, Command, Vec<String>) {
     let name = std::env::args_os().next().unwrap_or_default();
     if is_plugin(&name) {
         let matches = plugin().get_matches();
         let plugin = Plugin::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-        return (plugin.global, Command::K8s(plugin.k8s));
+        return (plugin.global, Command::K8s(plugin.k8s), Vec::new());
     }
-    let matches = command().get_matches();
+    let words = std::env::args_os().skip(1);
+    let words = Vec::from_iter(words.map(|it| it.to_string_lossy().into_owned()));
+    let matches = command().try_get_matches().unwrap_or_else(|error| {
+        let hint = hints::hint(&command(), &words, &error).unwrap_or_else(|| error.exit());
+        Ui::new(ColorChoice::Auto, false).failure(&hint);
+        std::process::exit(hint.exit as i32)
+    });
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    (cli.global, cli.command)
+    (
+        cli.global,
+        cli.command,
+        warnings::warnings(&matches, &words),
+    )
 }
 
 /// Whether the binary was invoked as the kubectl plugin. kubectl finds plugins by file name, where

@@ -34,6 +34,7 @@ mod ui;
 mod units;
 mod zone;
 
+use std::io::IsTerminal as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -81,7 +82,7 @@ fn main() -> ExitCode {
 }
 
 fn run_cli() -> ExitCode {
-    let (global, command) = args::parse();
+    let (global, command, warnings) = args::parse();
     let session = Session::new(global);
     init_logging(session.verbose);
     let runtime = match tokio::runtime::Runtime::new() {
@@ -93,7 +94,14 @@ fn run_cli() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
+    let warn = || warnings.iter().for_each(|it| session.ui.warn(it));
+    warn();
+    let scrolls = matches!(command, Command::Consume(_)) && std::io::stdout().is_terminal();
     let outcome = runtime.block_on(run(command, &session));
+    if scrolls && outcome.is_ok() {
+        // The records may have pushed the warnings off the screen.
+        warn();
+    }
     // Leak the runtime instead of dropping it. Dropping it would wait for threads that are blocked
     // on stdin or on the metadata quorum, and would shut down the timers that those threads still
     // use.

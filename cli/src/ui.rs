@@ -114,6 +114,15 @@ impl Ui {
         }
     }
 
+    /// Prints a warning, unless `--quiet` is set.
+    pub(crate) fn warn(&self, text: impl Display) {
+        self.note(format_args!("{} {text}", self.err.yellow("warning:")));
+    }
+
+    pub(crate) fn can_prompt(&self) -> bool {
+        self.terminal && std::io::stdin().is_terminal()
+    }
+
     /// Prints a failure, even with `--quiet`.
     pub(crate) fn failure(&self, failure: &Failure) {
         let text = failure.to_string();
@@ -151,7 +160,7 @@ impl Ui {
         if yes {
             return Ok(());
         }
-        if !std::io::stdin().is_terminal() || !self.terminal {
+        if !self.can_prompt() {
             return Err(Failure::usage(
                 "this command needs confirmation, and there is no terminal",
             )

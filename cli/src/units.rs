@@ -4,7 +4,7 @@ use std::time::Duration;
 
 pub(crate) use headwater_settings::{format_bytes, format_count};
 
-use headwater_settings::{parse_size, parse_time_ms};
+use headwater_settings::{format_size, format_time, parse_size, parse_time_ms};
 
 /// Parses a size in the syntax of the broker's configuration: `512`, `64KiB`, `10MB`.
 pub(crate) fn parse_bytes(text: &str) -> Result<u64, String> {
@@ -23,6 +23,26 @@ pub(crate) fn parse_count(text: &str) -> Result<u64, String> {
     let is_count = !plain.contains(['b', 'B', 'i', 'I']);
     let count = parse_size(&plain).ok().filter(|_| is_count);
     count.ok_or_else(|| format!("{text:?} is not a count; write 500, 10k or 2M"))
+}
+
+/// Formats a limit so that it parses back to the same value: `1.0 MiB`, but `1048588B`.
+pub(crate) fn format_exact_bytes(bytes: u64) -> String {
+    let rounded = format_bytes(bytes);
+    if parse_size(&rounded) == Ok(bytes) {
+        rounded
+    } else {
+        format_size(bytes)
+    }
+}
+
+/// Like [`format_exact_bytes`], for milliseconds: `1h30m`, but `1250ms`.
+pub(crate) fn format_exact_time(ms: u64) -> String {
+    let rounded = format_duration(Duration::from_millis(ms));
+    if parse_time_ms(&rounded) == Ok(ms) {
+        rounded
+    } else {
+        format_time(ms)
+    }
 }
 
 /// Formats a count with its noun: `1 record`, `336,776 records`. A negative count is shown as 0.

@@ -1,14 +1,30 @@
 //! `headwater broker`.
 
+mod settings;
+
 use headwater_client::{Admin, Error};
 
+use super::cluster::{Query, run_query};
 use super::operation::{OperationArgs, WaitCondition, run_operation};
 use crate::failure::{Failure, Outcome};
+use crate::output::OutputArgs;
 use crate::session::Session;
 
-/// Drain, decommission or replace brokers
+/// Show, drain, decommission or replace brokers
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
+    /// List brokers
+    #[command(visible_alias = "ls")]
+    List(#[command(flatten)] OutputArgs),
+    /// Show the settings of a running broker, and their sources
+    #[command(aliases = ["config", "describe"])]
+    Settings(settings::Args),
+    #[command(flatten)]
+    Change(Change),
+}
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Change {
     /// Move leadership off a broker and stop placing new replicas on it
     Drain(Args),
     /// Undo a drain or cancel a decommission
@@ -22,7 +38,7 @@ pub(crate) enum Command {
 /// Arguments of an operation on one broker.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Broker id, as listed by `headwater cluster brokers`
+    /// Broker id, as listed by `headwater broker list`
     broker: i32,
     #[command(flatten)]
     operation: OperationArgs,
@@ -45,10 +61,18 @@ pub(crate) struct ReplaceArgs {
 }
 
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
+    match command {
+        Command::List(output) => run_query(Query::Brokers(output), session).await,
+        Command::Settings(args) => settings::run(args, session).await,
+        Command::Change(command) => change(command, session).await,
+    }
+}
+
+async fn change(command: Change, session: &Session) -> Outcome {
     let (admin, _) = session.admin("change the brokers").await?;
     let connection = (session, &admin);
     match command {
-        Command::Drain(Args { broker, operation }) => {
+        Change::Drain(Args { broker, operation }) => {
             let (action, until) = (
                 format!("drain broker {broker}"),
                 WaitCondition::Drained(broker),
@@ -56,7 +80,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let drain = async |dry_run| admin.drain_broker(broker, dry_run).await;
             run_operation(&action, &operation, connection, until, drain).await
         }
-        Command::Undrain(Args { broker, operation }) => {
+        Change::Undrain(Args { broker, operation }) => {
             let action = format!("undrain broker {broker}");
             let undrain = async |dry_run| admin.undrain_broker(broker, dry_run).await;
             run_operation(
@@ -68,7 +92,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             )
             .await
         }
-        Command::Decommission(Args { broker, operation }) => {
+        Change::Decommission(Args { broker, operation }) => {
             let action = format!("decommission broker {broker} permanently");
             let decommission = async |dry_run| admin.decommission_broker(broker, dry_run).await;
             run_operation(
@@ -80,7 +104,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             )
             .await
         }
-        Command::Replace(args) => replace(args, connection).await,
+        Change::Replace(args) => replace(args, connection).await,
     }
 }
 

@@ -8,19 +8,24 @@ use std::time::{Duration, Instant};
 use headwater_client::{Client, ConsumerRecord};
 
 use super::group;
-use crate::failure::{Failure, Outcome};
+use crate::failure::{Exit, Failure, Outcome};
 use crate::output::stdout_closed;
 use crate::position::{EndPosition, StartPosition};
+use crate::records::filter::RecordFilter;
 use crate::records::read::{ReadPlan, Sink, read};
 use crate::records::render::{RecordFormat, Renderer};
 use crate::records::schemas::Decoder;
 use crate::records::table::read_table;
+use crate::records::template::from_percent_format;
 use crate::session::Session;
 use crate::signal::interrupted;
+use crate::ui::Ui;
 use crate::units::{format_bytes, format_duration, parse_bytes, parse_count, pluralize};
 
 /// Output is buffered up to this size while more records are available.
 const OUTPUT_BUFFER_BYTES: usize = 256 << 10;
+
+const MAX_ALIASES: [&str; 4] = ["num", "max-messages", "count", "limit"];
 
 const EXAMPLES: &str = "\
 Examples:
@@ -31,6 +36,8 @@ Examples:
   headwater consume orders -f --until @18:00      existing and new records until 18:00
   headwater consume orders --from @2013-01-01T12:00-05:00 --until @2013-01-02
   headwater consume orders -g billing             as a member of a group
+  headwater consume orders -g billing -e          what the group has not read, then exit
+  headwater consume orders --key alice --max 5    the first five of one key
   headwater consume prices --latest-per-key       the current value of each key
   headwater consume orders -p 3 --from 100 --until 200
   headwater consume orders -o template='{key}\\t{offset}'
@@ -51,37 +58,58 @@ pub(crate) struct Args {
         short,
         long,
         value_name = "NAME",
-        conflicts_with_all = ["until", "partitions"]
+        short_alias = 'G',
+        conflicts_with_all = ["partitions", "key", "contains"]
     )]
     group: Option<String>,
-    /// Keep waiting for new records; implied by --group
+    /// Keep waiting for new records; implied by --group without --until
     #[arg(short, long)]
     follow: bool,
-    /// Start position: begin, end, -N (the newest N), @TIME, or an offset
+    /// Start position: begin, end, -N (the newest N), @TIME, or an offset [default: begin]
     #[arg(
         long,
         value_name = "POSITION",
-        default_value = "begin",
+        alias = "offset",
         allow_hyphen_values = true
     )]
-    from: StartPosition,
+    from: Option<StartPosition>,
     /// End position (exclusive): end, @TIME, or an offset
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
     until: Option<EndPosition>,
+    /// Short for --until end
+    #[arg(short, long, conflicts_with = "until")]
+    exit: bool,
+    /// Kafka's spelling of the default start position
+    #[arg(long, hide = true, conflicts_with = "from")]
+    from_beginning: bool,
     /// Read one topic as a table: the latest record of each key that is not deleted, sorted by key. With -f, the changes follow
-    #[arg(long, conflicts_with_all = ["group", "from", "until"])]
+    #[arg(long, conflicts_with_all = ["group", "from", "until", "exit"])]
     latest_per_key: bool,
     /// Maximum memory of that table
     #[arg(long, value_name = "SIZE", value_parser = parse_bytes, default_value = "256MiB", requires = "latest_per_key")]
     memory_limit: u64,
     /// Only these partitions; may be repeated
-    #[arg(short, long = "partition", value_name = "N")]
+    #[arg(
+        short,
+        long = "partition",
+        alias = "partitions",
+        value_name = "N",
+        value_delimiter = ','
+    )]
     partitions: Vec<u32>,
+    #[command(flatten)]
+    filter: RecordFilter,
     /// Stop after this many records
-    #[arg(long, value_name = "N", value_parser = parse_count)]
+    #[arg(short = 'c', long, aliases = MAX_ALIASES, value_name = "N", value_parser = parse_count)]
     max: Option<u64>,
     /// Output format: text (the record's value), pretty, json, ndjson, template=…
-    #[arg(short, long, value_name = "FORMAT", default_value = "text")]
+    #[arg(
+        short,
+        long,
+        value_name = "FORMAT",
+        default_value = "text",
+        allow_negative_numbers = true
+    )]
     output: RecordFormat,
     /// Text printed for a null key or value
     #[arg(
@@ -133,22 +161,50 @@ pub(crate) struct TailArgs {
     )]
     from: StartPosition,
     /// Only these partitions; may be repeated
-    #[arg(short, long = "partition", value_name = "N")]
+    #[arg(
+        short,
+        long = "partition",
+        alias = "partitions",
+        value_name = "N",
+        value_delimiter = ','
+    )]
     partitions: Vec<u32>,
+    #[command(flatten)]
+    filter: RecordFilter,
     /// Stop after this many records
-    #[arg(long, value_name = "N", value_parser = parse_count)]
+    #[arg(short = 'c', long, aliases = MAX_ALIASES, value_name = "N", value_parser = parse_count)]
     max: Option<u64>,
     /// Output format: pretty, text, json, ndjson, template=…
-    #[arg(short, long, value_name = "FORMAT", default_value = "pretty")]
+    #[arg(
+        short,
+        long,
+        value_name = "FORMAT",
+        default_value = "pretty",
+        allow_negative_numbers = true
+    )]
     output: RecordFormat,
     #[command(flatten)]
     schemas: SchemaArgs,
 }
 
-pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
-    let follow = args.follow || args.group.is_some();
+pub(crate) async fn run(mut args: Args, session: &Session) -> Outcome {
+    args.until = args.until.or(args.exit.then_some(EndPosition::End));
+    if args.group.is_some() && args.follow && args.until.is_some() {
+        return Err(
+            Failure::usage("a group's member cannot wait for an end position").fix(
+                "leave -f out to stop within the existing records, or --until to keep reading",
+            ),
+        );
+    }
+    let follow = args.follow || args.group.is_some() && args.until.is_none();
     let (outcome, printer) = consume(args, session).await?;
-    if outcome.is_ok() && printer.record_count == 0 && !follow && std::io::stdout().is_terminal() {
+    let found_nothing = outcome.is_ok() && printer.record_count == 0;
+    if found_nothing && printer.skipped_count > 0 {
+        session.ui.note(format!(
+            "no match in {}",
+            pluralize(printer.skipped_count, "record")
+        ));
+    } else if found_nothing && !follow && std::io::stdout().is_terminal() {
         session.ui.note("no records found; -f waits for new ones");
     }
     if session.verbose > 0 {
@@ -162,8 +218,11 @@ pub(crate) async fn tail(args: TailArgs, session: &Session) -> Outcome {
         topics: args.topics,
         group: None,
         follow: true,
-        from: args.from,
+        from: Some(args.from),
         until: None,
+        exit: false,
+        from_beginning: false,
+        filter: args.filter,
         latest_per_key: false,
         memory_limit: 0,
         partitions: args.partitions,
@@ -178,6 +237,9 @@ pub(crate) async fn tail(args: TailArgs, session: &Session) -> Outcome {
 }
 
 async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrinter)> {
+    if let Some(flag) = args.topics.iter().find_map(|it| from_percent_format(it)) {
+        return Err(Failure::usage("-f means --follow, and takes no format").fix(flag));
+    }
     if args.latest_per_key && args.topics.len() > 1 {
         return Err(Failure::usage("--latest-per-key reads one topic")
             .fix("run the command once for each topic"));
@@ -194,7 +256,7 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
             .map(|topic| target.qualify_name(topic))
             .collect(),
         partitions: args.partitions,
-        from: args.from,
+        from: args.from.unwrap_or(StartPosition::Begin),
         until: args.until,
         follow: args.follow,
     };
@@ -208,6 +270,9 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
     let mut printer = RecordPrinter {
         renderer,
         decoder,
+        filter: args.filter,
+        ui: session.ui,
+        skipped_count: 0,
         buffer: Vec::with_capacity(OUTPUT_BUFFER_BYTES + (64 << 10)),
         remaining_records: args.max.unwrap_or(u64::MAX),
         record_count: 0,
@@ -223,8 +288,8 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
             session,
             &client,
             &group,
-            &plan.topics,
-            plan.from,
+            &plan,
+            args.from.is_some() || args.from_beginning,
             &mut printer,
         );
         return Ok((read.await, printer));
@@ -241,6 +306,7 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
         failure = stdout_closed() => Err(failure),
         stopped = interrupted() => Err(stopped),
     };
+    let outcome = outcome.map_err(|failure| with_count_hint(failure, session));
     // Flush the records read before a failure or Ctrl-C.
     let flushed = printer.flush();
     if outcome.is_ok() && !plan.follow {
@@ -249,15 +315,24 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
     Ok((outcome.and(flushed), printer))
 }
 
+/// In rpk and `tail`, `-n` is a count. The usual remedy would create a topic in that namespace.
+fn with_count_hint(failure: Failure, session: &Session) -> Failure {
+    match session.namespace_flag().map(str::parse::<u64>) {
+        Some(Ok(count)) if failure.exit == Exit::NotFound => failure.fix(format!(
+            "if {count} is not a namespace, replace -n {count} with --max {count} for the first records, or --from -{count} for the newest"
+        )),
+        _ => failure,
+    }
+}
+
 /// A broker without a quorum stays readable, but cannot know whether it was deposed.
 async fn warn_without_quorum(client: &Client, session: &Session) {
     const TIMEOUT: Duration = Duration::from_secs(2);
     if let Ok(Ok(cluster)) = tokio::time::timeout(TIMEOUT, client.admin().cluster()).await
         && cluster.in_quorum == Some(false)
     {
-        session.ui.note(format!(
-            "{} broker {} has no quorum, so newer records may be missing; see `headwater cluster health`",
-            session.ui.err.yellow("warning:"),
+        session.ui.warn(format!(
+            "broker {} has no quorum, so newer records may be missing; see `headwater cluster health`",
             cluster.broker_id
         ));
     }
@@ -267,6 +342,10 @@ async fn warn_without_quorum(client: &Client, session: &Session) {
 struct RecordPrinter {
     renderer: Renderer,
     decoder: Option<Decoder>,
+    filter: RecordFilter,
+    ui: Ui,
+    /// Records that the filter has rejected.
+    skipped_count: u64,
     buffer: Vec<u8>,
     remaining_records: u64,
     record_count: u64,
@@ -289,6 +368,10 @@ impl RecordPrinter {
 
 impl Sink for RecordPrinter {
     fn record(&mut self, record: &ConsumerRecord) -> Outcome<ControlFlow<()>> {
+        if !self.filter.matches(record, self.decoder.as_mut()) {
+            self.skipped_count += 1;
+            return Ok(ControlFlow::Continue(()));
+        }
         let (renderer, out) = (&self.renderer, &mut self.buffer);
         match &mut self.decoder {
             Some(decoder) => renderer.render_decoded(out, record, decoder),
@@ -304,6 +387,10 @@ impl Sink for RecordPrinter {
         } else {
             ControlFlow::Continue(())
         })
+    }
+
+    fn warn(&self, warning: &str) {
+        self.ui.warn(warning);
     }
 
     fn flush(&mut self) -> Outcome {

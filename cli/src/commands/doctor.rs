@@ -2,6 +2,7 @@
 //! to produce and fetch.
 
 mod access;
+mod kafka;
 mod tls;
 
 use std::net::SocketAddr;
@@ -172,16 +173,12 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
 
     let started = Instant::now();
     let server = report.record_step("tcp", started, dial(&addresses, session.timeout).await)?;
-    if config.uses_tls() {
-        tls::check(&config, server, report).await?;
-    }
+    let Some(client) = connect(&config, server, report).await else {
+        kafka::explain(report.checks.last_mut()?, server, session.timeout).await;
+        return None;
+    };
 
     let permissions = args.permissions(&target);
-    let client = access::check_login(&config, report).await?;
-
-    let started = Instant::now();
-    report.record_step("metadata", started, check_metadata(&client).await)?;
-
     if access::is_allowed(&client, Action::Describe, ResourceKind::Cluster, "").await {
         let started = Instant::now();
         report.record_step("health", started, check_health(&client).await);
@@ -230,6 +227,17 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
     report.record_step("clean up", started, deleted)
 }
 
+/// Runs the steps up to the first response.
+async fn connect(config: &ClientConfig, server: SocketAddr, report: &mut Report) -> Option<Client> {
+    if config.uses_tls() {
+        tls::check(config, server, report).await?;
+    }
+    let client = access::check_login(config, report).await?;
+    let started = Instant::now();
+    report.record_step("metadata", started, check_metadata(&client).await)?;
+    Some(client)
+}
+
 async fn resolve(config: &ClientConfig) -> Outcome<(Vec<SocketAddr>, String)> {
     let host = config
         .address()
@@ -275,7 +283,7 @@ async fn dial(addresses: &[SocketAddr], timeout: Duration) -> Outcome<(SocketAdd
 }
 
 async fn check_metadata(client: &Client) -> Outcome<((), String)> {
-    let fix = "the server is not a Headwater broker: check the port (clients use 7650)";
+    let fix = "check that this is a Headwater broker's port for gRPC clients, 7650 by default";
     let failed = |error: Error| Failure::from_client("ask the cluster", &error).fix(fix);
     let cluster = client.admin().cluster().await.map_err(failed)?;
     let detail = format!(

@@ -4,6 +4,9 @@ use crate::contexts::Target;
 use crate::output::OutputArgs;
 use crate::session::Session;
 
+/// Bounds the load of a listing that needs a request for each row.
+pub(crate) const CONCURRENT_REQUESTS_MAX: usize = 8;
+
 /// Scope and format of a listing.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub(crate) struct ListArgs {

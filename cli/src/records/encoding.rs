@@ -40,6 +40,8 @@ pub(crate) enum Charset {
     Passthrough,
     /// JSON's encodings: UTF-8, or UTF-16 if every other byte is zero.
     Json,
+    /// Like `Json`, but without UTF-16 the bytes pass through, because they may be in a code page.
+    Csv,
     /// The encoding given with `--encoding`.
     Named(&'static Encoding),
 }
@@ -63,7 +65,8 @@ impl DecodingReader {
         mut reader: Box<dyn Read + Send>,
         charset: Charset,
     ) -> io::Result<DecodingReader> {
-        let (head, mark) = read_signature(&mut reader, charset == Charset::Json)?;
+        let (head, mark) =
+            read_signature(&mut reader, matches!(charset, Charset::Json | Charset::Csv))?;
         let encoding = match (mark, charset) {
             (Some(Signature::Unsupported(what)), _) => {
                 return Err(io::Error::new(NOT_TEXT, format!("it is {what}, not text")));
@@ -75,11 +78,11 @@ impl DecodingReader {
                 Some(encoding)
             }
             (None, Charset::Passthrough) => None,
-            (None, Charset::Json) => Some(match head[..] {
-                [0, _] => UTF_16BE,
-                [_, 0] => UTF_16LE,
-                _ => UTF_8,
-            }),
+            (None, Charset::Json | Charset::Csv) => match head[..] {
+                [0, _] => Some(UTF_16BE),
+                [_, 0] => Some(UTF_16LE),
+                _ => (charset == Charset::Json).then_some(UTF_8),
+            },
         };
         Ok(DecodingReader {
             reader: BufReader::new(Box::new(Cursor::new(head).chain(reader))),
@@ -129,17 +132,17 @@ impl Read for DecodingReader {
 }
 
 /// Detects a signature, reading only as many bytes as needed because the input may be interactive.
-/// For JSON it reads at least two bytes, to detect UTF-16. Returns the bytes read, minus any byte
+/// To detect UTF-16, it reads at least two bytes. Returns the bytes read, minus any byte
 /// order mark, and the signature.
 fn read_signature(
     reader: &mut impl Read,
-    is_json: bool,
+    detects_utf16: bool,
 ) -> io::Result<(Vec<u8>, Option<Signature>)> {
     let mut head = Vec::new();
     loop {
         let may_match = |mark: &[u8]| mark.len() > head.len() && mark.starts_with(&head);
         let wants_more = SIGNATURES.iter().any(|(mark, _)| may_match(mark));
-        if !wants_more && (head.len() > 1 || !is_json) {
+        if !wants_more && (head.len() > 1 || !detects_utf16) {
             break;
         }
         if reader.by_ref().take(1).read_to_end(&mut head)? == 0 {

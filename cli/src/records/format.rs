@@ -4,6 +4,7 @@ use std::io::BufRead;
 
 use serde_json::value::RawValue;
 
+use super::csv::CsvFormat;
 use super::detect::warn_if_envelope;
 use super::envelope::Envelope;
 use super::input::{Input, InputError, TextPosition};
@@ -20,6 +21,8 @@ pub(crate) enum InputLayout {
     Ndjson,
     /// JSON values, alone or in arrays. Each becomes a record's value.
     Json,
+    /// One JSON object per row.
+    Csv(CsvFormat),
     /// The whole input is the value of one record.
     Raw,
 }
@@ -31,6 +34,7 @@ impl InputLayout {
             InputLayout::Text(lines) => lines.read(input, is_inferred),
             InputLayout::Ndjson => read_json(input, parse_envelope, false, ENVELOPE_FIX),
             InputLayout::Json => read_json(input, parse_value, is_inferred, VALUE_FIX),
+            InputLayout::Csv(rows) => rows.read(input),
             InputLayout::Raw => {
                 let mut all = Vec::new();
                 input.read_rest(&mut all)?;

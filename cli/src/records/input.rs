@@ -12,7 +12,7 @@ use crate::timestamp::format_utc;
 
 /// Maximum length of a line or value. It exceeds the largest batch that a broker can be configured
 /// to accept.
-const ITEM_BYTES_MAX: u64 = 64 << 20;
+pub(super) const ITEM_BYTES_MAX: u64 = 64 << 20;
 
 /// Size of the read buffer.
 const BUFFER_BYTES: usize = 1 << 20;
@@ -98,6 +98,12 @@ impl Outbox {
     /// Flushes the last records, then sends the read error, if any. The error is dropped if all the
     /// wanted records were already read.
     pub(super) fn finish(mut self, outcome: Outcome) {
+        if self.skip > 0 && self.remaining > 0 && outcome.is_ok() {
+            self.pending.notes.push(format!(
+                "--skip exceeds the input's records by {}",
+                self.skip
+            ));
+        }
         self.flush();
         if let Err(failure) = outcome
             && self.remaining > 0
@@ -138,6 +144,14 @@ pub(super) struct InputError {
 }
 
 impl InputError {
+    pub(super) fn new(line: u64, why: impl Into<String>, fix: impl Into<String>) -> InputError {
+        InputError {
+            line,
+            why: why.into(),
+            fix: Some(fix.into()),
+        }
+    }
+
     /// An I/O or decoding error on `line`.
     pub(super) fn io(line: u64, error: &io::Error) -> InputError {
         let fix = match error.kind() {

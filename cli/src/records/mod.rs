@@ -1,8 +1,10 @@
 //! Conversion between text and records.
 
+pub(crate) mod csv;
 mod detect;
 pub(crate) mod encoding;
 pub(crate) mod envelope;
+pub(crate) mod filter;
 pub(crate) mod format;
 mod input;
 pub(crate) mod json;

@@ -47,21 +47,23 @@ pub(crate) trait Sink {
     fn record(&mut self, record: &ConsumerRecord) -> Outcome<ControlFlow<()>>;
     /// Called when no more records are immediately available.
     fn flush(&mut self) -> Outcome;
+    /// Called if the positions probably select other records than intended.
+    fn warn(&self, _warning: &str) {}
 }
 
 /// The offsets to read from one partition. `end` is exclusive, or `u64::MAX` if unbounded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct PartitionRange {
-    topic: String,
-    partition: u32,
+pub(crate) struct PartitionRange {
+    pub(crate) topic: String,
+    pub(crate) partition: u32,
     start: u64,
-    end: u64,
+    pub(crate) end: u64,
     /// The high watermark when the command started.
-    high_watermark: u64,
+    pub(crate) high_watermark: u64,
 }
 
-/// Reads the records that the plan selects into `sink`.
-pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink) -> Outcome {
+/// Resolves the plan's positions in each partition, topic by topic.
+pub(crate) async fn resolve(client: &Client, plan: &ReadPlan) -> Outcome<Vec<PartitionRange>> {
     let (mut ranges, mut topics) = (Vec::new(), Vec::new());
     for name in &plan.topics {
         let topic = client
@@ -87,6 +89,32 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
         ranges.extend(resolver.ranges(plan).await?);
         topics.push(topic.name);
     }
+    Ok(ranges)
+}
+
+fn warn_of_positions(plan: &ReadPlan, ranges: &[PartitionRange], sink: &impl Sink) {
+    if let StartPosition::Offset(offset) = plan.from
+        && ranges.iter().all(|it| it.high_watermark < offset)
+    {
+        sink.warn(&format!("no partition has reached offset {offset}, so the read starts at the end; a time starts with @"));
+    }
+    if ranges.iter().all(|it| it.start >= it.end) && ranges.iter().any(|it| it.start > it.end) {
+        sink.warn("--until is before the first record to read");
+    }
+    if let Some(EndPosition::Offset(offset)) = plan.until
+        && !plan.follow
+        && ranges.iter().all(|it| it.high_watermark < offset)
+    {
+        sink.warn(&format!("no partition has reached offset {offset}, so the read stops at the end; a time starts with @"));
+    }
+}
+
+/// Reads the records that the plan selects into `sink`.
+pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink) -> Outcome {
+    let ranges = resolve(client, plan).await?;
+    warn_of_positions(plan, &ranges, sink);
+    let mut topics = Vec::from_iter(ranges.iter().map(|it| it.topic.clone()));
+    topics.dedup();
     // Continue with the topics' fully qualified names, because consumed records carry those names.
     let plan = &ReadPlan {
         topics,

@@ -10,6 +10,7 @@ use jiff::tz::TimeZone;
 use super::json::{push_headers, push_raw, push_string, push_text, push_value};
 use super::schemas::{Decoded, Decoder};
 use super::template::Template;
+use crate::position::StartPosition;
 use crate::terminal::inline;
 use crate::timestamp::format_in_zone;
 use crate::ui::Paint;
@@ -40,6 +41,13 @@ impl FromStr for RecordFormat {
             "ndjson" => Ok(RecordFormat::Ndjson),
             _ => match text.strip_prefix("template=") {
                 Some(template) => template.parse().map(RecordFormat::Template),
+                // In kcat and rpk, -o is the offset.
+                None if text.parse::<StartPosition>().is_ok() => {
+                    Err(format!("-o is the output format; write --from {text}"))
+                }
+                None if text.contains([':', '@']) => {
+                    Err("-o is the output format; --from and --until select the records".to_owned())
+                }
                 None => Err(format!(
                     "{text:?} is not an output format; formats are text, pretty, json, ndjson and \
                      template='{{key}} {{value}}'"

@@ -40,6 +40,7 @@ impl ReadOptions {
     pub(crate) fn all(layout: InputLayout) -> ReadOptions {
         let charset = match layout {
             InputLayout::Ndjson | InputLayout::Json => Charset::Json,
+            InputLayout::Csv(_) => Charset::Csv,
             InputLayout::Text { .. } | InputLayout::Raw => Charset::Passthrough,
         };
         ReadOptions {

@@ -3,6 +3,7 @@
 use std::str::FromStr;
 
 use headwater_client::ConsumerRecord;
+use headwater_settings::shell_word;
 
 use super::json;
 use crate::timestamp::format_utc;
@@ -105,6 +106,26 @@ impl FromStr for Template {
         parts.push(Part::Text(text));
         Ok(Template { parts })
     }
+}
+
+/// Translates a format of kcat or rpk, such as `%k %v`, to our flag. Returns `None` if it has no field.
+pub(crate) fn from_percent_format(format: &str) -> Option<String> {
+    let fields = [
+        ("%k", "{key}"),
+        ("%v", "{value}"),
+        ("%s", "{value}"),
+        ("%t", "{topic}"),
+        ("%p", "{partition}"),
+        ("%o", "{offset}"),
+        ("%T", "{timestamp_ms}"),
+        ("%d", "{timestamp_ms}"),
+        ("%h", "{headers}"),
+    ];
+    let literal = format.replace('{', "{{").replace('}', "}}");
+    let template = fields.iter().fold(literal.clone(), |text, (theirs, ours)| {
+        text.replace(theirs, ours)
+    });
+    (template != literal).then(|| format!("-o template={}", shell_word(&template)))
 }
 
 /// Replaces the backslash escapes in `text` (line feed, tab, carriage return, NUL and backslash)

@@ -6,6 +6,9 @@ use super::detect::{reject_document, warn_if_envelope};
 use super::input::{Input, InputError};
 use super::parsed::ParsedRecord;
 
+pub(crate) const TOMBSTONE_EXAMPLE: &str =
+    "`echo | headwater produce TOPIC -k KEY --tombstone` deletes a key";
+
 /// The layout of a line: a value, or a key and a value if there is a separator.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LineFormat {
@@ -13,6 +16,8 @@ pub(crate) struct LineFormat {
     pub(crate) key_separator: Option<String>,
     /// Text that represents a null key or value.
     pub(crate) null_marker: Option<String>,
+    /// Whether an empty value is a tombstone.
+    pub(crate) is_empty_null: bool,
 }
 
 impl LineFormat {
@@ -20,6 +25,7 @@ impl LineFormat {
     pub(super) fn read(&self, input: &mut Input<'_>, is_inferred: bool) -> Result<(), InputError> {
         let (mut text, mut line) = (Vec::new(), 0);
         let (mut has_carriage_returns, mut may_warn_about_encoding) = (false, true);
+        let mut lacks_tombstone = self.is_empty_null;
         while input.next_line(&mut text)? {
             line += 1;
             if line == 1 && is_inferred {
@@ -38,8 +44,14 @@ impl LineFormat {
                 .parse_line(&text)
                 .map_err(|why| self.input_error(line, why))?;
             if let Some(record) = record {
+                lacks_tombstone &= record.value.is_some();
                 input.push(ParsedRecord { line, ..record });
             }
+        }
+        if lacks_tombstone {
+            input.note(&format!(
+                "no tombstone is sent, because no line has an empty value; {TOMBSTONE_EXAMPLE}"
+            ));
         }
         if has_carriage_returns && input.position().line == 1 {
             input.note(
@@ -67,7 +79,7 @@ impl LineFormat {
         let bytes = |bytes: &[u8]| (Some(bytes) != marker).then(|| Bytes::copy_from_slice(bytes));
         Ok(Some(ParsedRecord {
             key: key.and_then(bytes),
-            value: bytes(value),
+            value: bytes(value).filter(|it| !(self.is_empty_null && it.is_empty())),
             ..ParsedRecord::default()
         }))
     }

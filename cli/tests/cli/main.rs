@@ -2,6 +2,8 @@
 
 mod api_server;
 #[cfg(feature = "embedded")]
+mod arguments;
+#[cfg(feature = "embedded")]
 mod authenticated_broker;
 #[cfg(feature = "embedded")]
 mod broker;
@@ -38,7 +40,13 @@ mod schemas;
 mod security;
 #[cfg(feature = "embedded")]
 mod several_pods;
+#[cfg(feature = "embedded")]
+mod shell;
 mod support;
+#[cfg(feature = "embedded")]
+mod tasks;
+#[cfg(feature = "embedded")]
+mod terminal;
 mod tier;
 #[cfg(feature = "embedded")]
 mod transactions;

@@ -80,7 +80,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     }
 }
 
-async fn run_query(query: Query, session: &Session) -> Outcome {
+pub(super) async fn run_query(query: Query, session: &Session) -> Outcome {
     let action = "ask the cluster";
     let failed = |error: Error| Failure::from_client(action, &error);
     match query {

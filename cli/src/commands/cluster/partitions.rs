@@ -19,17 +19,44 @@ pub(crate) struct ListArgs {
     /// Only partitions that are being reassigned
     #[arg(long)]
     moving: bool,
+    /// Only partitions without a leader, or with a replica that is not in sync
+    #[arg(long, aliases = ["under-replicated", "under-replicated-partitions"])]
+    out_of_sync: bool,
     #[command(flatten)]
     output: OutputArgs,
+}
+
+#[derive(Debug, clap::Args)]
+struct PartitionArgs {
+    /// `name`, `namespace/name`, or `namespace/name/partition`
+    topic: String,
+    /// Partition number
+    partition: Option<u32>,
+}
+
+impl PartitionArgs {
+    /// Needs all three parts in one word, because `shop/0` is a topic.
+    fn split(&self) -> Outcome<(&str, u32)> {
+        let joined = || {
+            let (topic, partition) = self.topic.rsplit_once('/')?;
+            topic
+                .contains('/')
+                .then_some((topic, partition.parse().ok()?))
+        };
+        self.partition
+            .map(|it| (self.topic.as_str(), it))
+            .or_else(joined)
+            .ok_or_else(|| {
+                Failure::usage("no partition is given").fix("write its number after the topic")
+            })
+    }
 }
 
 /// Arguments of `cluster move`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct MoveArgs {
-    /// `name` or `namespace/name`
-    topic: String,
-    /// Partition number
-    partition: u32,
+    #[command(flatten)]
+    partition: PartitionArgs,
     /// Comma-separated broker ids, one per replica; the first is the preferred leader
     #[arg(
         long,
@@ -48,10 +75,8 @@ pub(crate) struct MoveArgs {
 /// Arguments of `cluster elect-leader`.
 #[derive(Debug, clap::Args)]
 pub(crate) struct ElectArgs {
-    /// `name` or `namespace/name`
-    topic: String,
-    /// Partition number
-    partition: u32,
+    #[command(flatten)]
+    partition: PartitionArgs,
     /// Id of a live broker that holds a copy. A live broker with a longer log leads instead
     #[arg(long, value_name = "ID")]
     broker: i32,
@@ -75,12 +100,15 @@ pub(super) async fn list(args: ListArgs, session: &Session) -> Outcome {
         .metadata(&names)
         .await
         .map_err(|error| Failure::from_client(action, &error))?;
+    let namespace = session.namespace_flag().filter(|_| names.is_empty());
     let views = metadata
         .topics
         .into_iter()
+        .filter(|topic| namespace.is_none() || topic.name.split('/').next() == namespace)
         .flat_map(PartitionView::from_topic);
     let partitions = views
         .filter(|view| !args.moving || !view.moving_to.is_empty())
+        .filter(|view| !args.out_of_sync || view.is_out_of_sync())
         .collect();
     let coverage = coverage.for_metadata();
     coverage.print(session, args.output.output, &PartitionList { partitions })?;
@@ -107,13 +135,14 @@ pub(super) async fn rebalance(args: OperationArgs, session: &Session) -> Outcome
 
 /// Reassigns one partition, or cancels its reassignment.
 pub(super) async fn reassign_partition(args: MoveArgs, session: &Session) -> Outcome {
+    let (topic, partition) = args.partition.split()?;
     let (admin, target) = session.admin("move a partition").await?;
-    let topic = target.qualify_name(&args.topic);
+    let topic = target.qualify_name(topic);
     let verb = if args.stop { "stop moving" } else { "move" };
-    let action = format!("{verb} {topic}/{}", args.partition);
+    let action = format!("{verb} {topic}/{partition}");
     let move_one = async |dry_run| {
         admin
-            .move_partition(&topic, args.partition, &args.to, dry_run)
+            .move_partition(&topic, partition, &args.to, dry_run)
             .await
     };
     let connection = (session, &admin);
@@ -129,11 +158,10 @@ pub(super) async fn reassign_partition(args: MoveArgs, session: &Session) -> Out
 
 /// Forces an unclean leader election.
 pub(super) async fn elect(args: ElectArgs, session: &Session) -> Outcome {
+    let (topic, partition) = args.partition.split()?;
     let (admin, target) = session.admin("elect a leader").await?;
-    let ElectArgs {
-        partition, broker, ..
-    } = args;
-    let topic = target.qualify_name(&args.topic);
+    let broker = args.broker;
+    let topic = target.qualify_name(topic);
     let action = format!(
         "have broker {broker}, or a live one with a longer log, lead {topic}/{partition} and lose the records that it lacks"
     );
@@ -170,6 +198,14 @@ pub(crate) struct PartitionView {
 }
 
 impl PartitionView {
+    fn is_out_of_sync(&self) -> bool {
+        self.leader < 0
+            || self
+                .replicas
+                .iter()
+                .any(|it| !self.in_sync_replicas.contains(it))
+    }
+
     pub(crate) fn from_topic(topic: TopicMetadata) -> impl Iterator<Item = PartitionView> {
         let TopicMetadata {
             name, partitions, ..

@@ -1,6 +1,8 @@
 //! `headwater group`.
 
+mod end;
 mod lag;
+mod list;
 pub(crate) mod read;
 mod reset;
 mod views;
@@ -16,7 +18,7 @@ use crate::units::pluralize;
 /// Show and change consumer groups
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
-    /// List groups
+    /// List groups with their lag
     #[command(visible_alias = "ls")]
     List(#[command(flatten)] ListArgs),
     /// Show a group's members, assignments and lag
@@ -44,17 +46,7 @@ pub(crate) enum Command {
 
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
-        Command::List(args) => {
-            let (admin, target) = session.admin("list groups").await?;
-            let namespace = args.namespace(session, target);
-            let groups = admin.list_groups(namespace.as_deref()).await;
-            let groups = groups.map_err(|error| Failure::from_client("list groups", &error))?;
-            if groups.is_empty() {
-                let note = "there are no groups yet; `headwater consume -g NAME TOPIC` creates one";
-                session.ui.note(note);
-            }
-            print(args.output.output, &views::GroupList::from(groups))
-        }
+        Command::List(args) => list::run(args, session).await,
         Command::Describe { group, output } => {
             let (admin, target) = session.admin("describe a group").await?;
             let name = target.qualify_name(&group);

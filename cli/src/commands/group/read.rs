@@ -4,37 +4,56 @@ use std::pin::pin;
 use std::time::Duration;
 
 use headwater_client::{Client, GroupConsumer, GroupEvent};
-use tokio::time::{Instant, sleep_until, timeout};
+use headwater_settings::shell_word;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
+use super::end::GroupEnd;
 use crate::failure::Outcome;
 use crate::output::{stdout_closed, stdout_delivered};
-use crate::position::StartPosition;
-use crate::records::read::Sink;
+use crate::records::read::{ReadPlan, Sink};
 use crate::session::Session;
 use crate::signal::interrupted;
 
 /// Equal to the SDK's default.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(5);
+/// No event reports that a position has passed offsets without records, or that a group is stable.
+const END_POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Keeps a stalled reader or broker from blocking Ctrl-C.
 const EXIT_COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Consumes topics as a group member until the sink is done, stdout is closed, or the user
-/// interrupts. Commits only the records whose output was delivered.
+/// Consumes topics as a group member until the sink is done, the end is reached, stdout is closed, or
+/// the user interrupts. Commits only the records whose output was delivered.
 pub(crate) async fn read(
     session: &Session,
     client: &Client,
     group: &str,
-    topics: &[String],
-    from: StartPosition,
+    plan: &ReadPlan,
+    is_start_explicit: bool,
     sink: &mut impl Sink,
 ) -> Outcome {
     let failed = |error| super::group_failure("read as", group, &error);
+    let (topics, from) = (&plan.topics, plan.from);
+    let end = match plan.until {
+        Some(_) => Some(GroupEnd::resolve(client, plan).await?),
+        None => None,
+    };
     let names: Vec<_> = topics.iter().map(String::as_str).collect();
     let metadata = client.admin().metadata(&names).await.map_err(failed)?;
     for topic in &metadata.missing_topics {
         session
             .ui
             .note(format!("topic {topic} does not exist yet; waiting for it"));
+    }
+    if is_start_explicit
+        && let Ok(offsets) = client.admin().group_offsets(group).await
+        && offsets
+            .iter()
+            .any(|it| metadata.topics.iter().any(|topic| topic.name == it.topic))
+    {
+        session.ui.warn(format!(
+        "--from has no effect where the group has committed offsets; `headwater group reset {} --to POSITION` moves them",
+        shell_word(group)
+    ));
     }
     let builder = client.group(group).start(from.position()).auto_commit(None);
     let builder = topics
@@ -47,7 +66,7 @@ pub(crate) async fn read(
             .note(format!("joined {group} as {}", consumer.member_id()));
     }
     let outcome = tokio::select! {
-        outcome = consume_batches(&mut consumer, session, group, sink) => outcome,
+        outcome = consume_batches(&mut consumer, session, group, end, sink) => outcome,
         stopped = interrupted() => {
             commit_before_exit(&mut consumer).await;
             Err(stopped)
@@ -62,6 +81,7 @@ async fn consume_batches(
     consumer: &mut GroupConsumer,
     session: &Session,
     group: &str,
+    mut end: Option<GroupEnd>,
     sink: &mut impl Sink,
 ) -> Outcome {
     let failed = |error| super::group_failure("read as", group, &error);
@@ -73,9 +93,21 @@ async fn consume_batches(
             failure = &mut closed => return Err(failure),
             () = sleep_until(commit_at) => None,
             event = consumer.next_event() => Some(event),
+            () = sleep(END_POLL_INTERVAL), if end.is_some() => {
+                if let Some(end) = &end
+                    && end.is_reached(group, consumer).await.map_err(failed)?
+                {
+                    stdout_delivered().await?;
+                    return consumer.commit().await.map_err(failed);
+                }
+                continue;
+            }
         };
         match event {
-            Some(Ok(GroupEvent::Batch(batch))) => {
+            Some(Ok(GroupEvent::Batch(mut batch))) => {
+                if let Some(end) = &mut end {
+                    end.truncate(&mut batch, consumer);
+                }
                 for record in &batch.records {
                     if sink.record(record)?.is_break() {
                         // The next consumer gets the rest of the batch.
@@ -96,7 +128,12 @@ async fn consume_batches(
                 }
                 commit_at = Instant::now() + COMMIT_INTERVAL;
             }
-            Some(Ok(GroupEvent::Assigned(_) | GroupEvent::Lost(_))) => {}
+            Some(Ok(GroupEvent::Assigned(partitions))) => {
+                if let Some(end) = &mut end {
+                    end.on_assigned(&partitions, consumer);
+                }
+            }
+            Some(Ok(GroupEvent::Lost(_))) => {}
             Some(Err(error)) => {
                 commit_before_exit(consumer).await;
                 return Err(failed(error));

@@ -1,6 +1,7 @@
 //! `headwater group reset`.
 
-use headwater_client::ResetTo;
+use headwater_client::{Admin, ResetTo};
+use headwater_settings::parse_number;
 
 use super::{group_failure, views::ResetList};
 use crate::commands::confirm::ConfirmArgs;
@@ -19,13 +20,14 @@ Examples:
 
 /// Reset the offsets of a group without active members
 #[derive(Debug, clap::Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_arg("yes", |arg| arg.alias("execute")))]
 pub(crate) struct Args {
     /// `name` or `namespace/name`
     group: String,
-    /// New position: begin, end, -N (before the newest N), @TIME, or an offset
+    /// New position: begin, end, -N (before the newest N of each partition), @TIME, or an offset
     #[arg(
         long,
+        alias = "to-offset",
         value_name = "POSITION",
         allow_hyphen_values = true,
         required_unless_present = "shift"
@@ -36,19 +38,44 @@ pub(crate) struct Args {
         long,
         value_name = "N",
         allow_hyphen_values = true,
-        conflicts_with = "to"
+        alias = "shift-by",
+value_parser = parse_shift,
+conflicts_with = "to"
     )]
     shift: Option<i64>,
     /// Only this topic; may be repeated
-    #[arg(long = "topic", value_name = "TOPIC")]
+    #[arg(
+        short,
+        long = "topic",
+        alias = "topics",
+        value_name = "TOPIC",
+        value_delimiter = ','
+    )]
     topics: Vec<String>,
     /// Only these partitions of the topic; may be repeated
-    #[arg(short, long = "partition", value_name = "N", requires = "topics")]
+    #[arg(
+        short,
+        long = "partition",
+        value_name = "N",
+        value_delimiter = ',',
+        requires = "topics"
+    )]
     partitions: Vec<u32>,
     #[command(flatten)]
     confirm: ConfirmArgs,
     #[command(flatten)]
     output: OutputArgs,
+}
+
+fn parse_shift(text: &str) -> Result<i64, String> {
+    let (sign, count) = text.strip_prefix('-').map_or((1, text), |it| (-1, it));
+    text.parse()
+        .or_else(|_| parse_number(count).map(|it| sign * it.cast_signed()))
+        .map_err(|_| {
+            format!(
+                "{text:?} is not a number of records; write -100, or --to @-5m for five minutes ago"
+            )
+        })
 }
 
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
@@ -63,12 +90,22 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         .map(|topic| (topic, args.partitions.clone()))
         .collect();
     let reset = async |dry_run| {
-        let new_offsets = admin
-            .reset_offsets(&name, &selection, to, dry_run)
-            .await
-            .map_err(|error| group_failure("reset", &name, &error))?;
-        Ok::<_, Failure>(ResetList::from(new_offsets))
+        let offsets = admin.reset_offsets(&name, &selection, to, dry_run).await;
+        offsets
+            .map(ResetList::from)
+            .map_err(|error| group_failure("reset", &name, &error))
     };
+    let is_new = admin
+        .get_group(&name)
+        .await
+        .is_err_and(|it| it.reason() == "GROUP_NOT_FOUND");
+    if is_new {
+        let similar = similar_group(&admin, &name).await;
+        let hint = similar.map_or_else(String::new, |it| format!("; did you mean {it}?"));
+        session
+            .ui
+            .warn(format!("group {name} does not exist{hint}"));
+    }
     let preview = reset(true).await?;
     if preview.is_empty() {
         return Err(
@@ -82,10 +119,18 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     if args.confirm.dry_run {
         return Ok(());
     }
-    session.ui.confirm(
-        &format!("Reset the offsets of group {name} as shown?"),
-        args.confirm.yes,
-    )?;
+    let (prompt, done) = if is_new {
+        (
+            format!("Create group {name} with these offsets?"),
+            "created",
+        )
+    } else {
+        (
+            format!("Reset the offsets of group {name} as shown?"),
+            "moved",
+        )
+    };
+    session.ui.confirm(&prompt, args.confirm.yes)?;
     let failed_count = reset(false).await?.failed_count();
     if failed_count > 0 {
         let what = format!(
@@ -94,6 +139,17 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         );
         return Err(Failure::new(what).exit(Exit::Partial));
     }
-    session.ui.note(format!("{name} moved"));
+    session.ui.note(format!("{name} {done}"));
     Ok(())
+}
+
+/// Finds a group whose name differs by a typing error, or only in its namespace.
+async fn similar_group(admin: &Admin, name: &str) -> Option<String> {
+    const EDITS_MAX: usize = 2;
+    let name = name.split_once('/').map_or(name, |(_, name)| name);
+    let groups = admin.list_groups(None).await.ok()?.into_iter();
+    let (edits, group) = groups
+        .map(|it| (strsim::osa_distance(name, &it.name), it))
+        .min_by_key(|(edits, _)| *edits)?;
+    (edits <= EDITS_MAX).then(|| format!("{}/{}", group.namespace, group.name))
 }

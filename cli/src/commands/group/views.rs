@@ -18,7 +18,17 @@ const UNKNOWN: &str = "unknown";
 
 #[derive(Serialize)]
 pub(super) struct GroupList {
-    groups: Vec<SummaryView>,
+    groups: Vec<ListedGroup>,
+}
+
+#[derive(Serialize)]
+struct ListedGroup {
+    #[serde(flatten)]
+    summary: SummaryView,
+    /// As in [`LagView`].
+    lag: Option<u64>,
+    #[serde(skip)]
+    total: LagTotal,
 }
 
 #[derive(Serialize)]
@@ -65,9 +75,14 @@ impl From<Group> for SummaryView {
     }
 }
 
-impl From<Vec<Group>> for GroupList {
-    fn from(groups: Vec<Group>) -> GroupList {
-        let groups = groups.into_iter().map(SummaryView::from).collect();
+impl From<Vec<(Group, LagTotal)>> for GroupList {
+    fn from(groups: Vec<(Group, LagTotal)>) -> GroupList {
+        let listed = |(group, total): (Group, LagTotal)| ListedGroup {
+            summary: group.into(),
+            lag: total.value(),
+            total,
+        };
+        let groups = groups.into_iter().map(listed).collect();
         GroupList { groups }
     }
 }
@@ -77,15 +92,19 @@ impl Printable for GroupList {
         if self.groups.is_empty() {
             return String::new();
         }
-        let rows = self.groups.iter().map(|group| {
+        let rows = self.groups.iter().map(|listed| {
+            let (group, lag) = (&listed.summary, listed.total.format(format_count));
             let members = group.members.to_string();
-            vec![group.full_name(), group.state.to_owned(), members]
+            vec![group.full_name(), group.state.to_owned(), members, lag]
         });
-        columns(&["group", "state", "members"], &[2], rows)
+        columns(&["group", "state", "members", "lag"], &[2, 3], rows)
     }
 
     fn names(&self) -> Vec<String> {
-        self.groups.iter().map(SummaryView::full_name).collect()
+        self.groups
+            .iter()
+            .map(|it| it.summary.full_name())
+            .collect()
     }
 }
 

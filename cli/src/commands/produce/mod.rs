@@ -16,11 +16,12 @@ use self::outcome::Report;
 use self::precheck::Precheck;
 use self::send::{Defaults, Sender};
 use crate::failure::{Failure, Outcome};
+use crate::records::csv::CsvFormat;
 use crate::records::encoding::Charset;
 use crate::records::format::InputLayout;
 use crate::records::source::{ReadOptions, Source};
 use crate::records::template::unescape;
-use crate::records::text::LineFormat;
+use crate::records::text::{LineFormat, TOMBSTONE_EXAMPLE};
 use crate::session::Session;
 use crate::signal::interrupted;
 use crate::units::{parse_bytes, parse_count, parse_duration};
@@ -31,6 +32,8 @@ Examples:
   headwater produce orders -k customer-7 -H source=web --format raw < order.txt
   headwater produce orders --key-separator '\\t' < lines
   headwater produce flights --file flights.ndjson
+  headwater produce customers --file customers.csv --format csv --key-column id
+  echo | headwater produce prices -k fig --tombstone
   headwater consume flights -o ndjson | headwater produce flights-copy --format ndjson
 
 Formats:
@@ -39,6 +42,7 @@ Formats:
           {\"timestamp_ms\":1357035300000,\"key\":\"N14228\",\"value\":{…},\"headers\":{\"a\":\"1\"}}
           Only value is required; value_base64 and key_base64 hold any bytes.
   json    a JSON value, or each element of an array, is the value of a record
+  csv     a row becomes a JSON object of strings, named by the header row
   raw     the input is the value of one record, byte for byte
 A JSON string is stored as its text, null as a null value, and anything else as JSON.
 
@@ -53,6 +57,9 @@ enum InputFormat {
     Ndjson,
     /// JSON values, each the value of a record
     Json,
+    /// Rows of a table, each a JSON object
+    #[value(alias = "tsv")]
+    Csv,
     /// One record
     Raw,
 }
@@ -61,10 +68,13 @@ enum InputFormat {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum AcksArg {
     /// After every in-sync replica has stored it
+    #[value(alias = "-1")]
     All,
     /// After the leader has stored it
+    #[value(alias = "1")]
     Leader,
     /// At once, before it is stored
+    #[value(alias = "0")]
     None,
 }
 
@@ -114,32 +124,43 @@ pub(crate) struct Args {
     /// Read this file instead of stdin
     #[arg(long, value_name = "PATH")]
     file: Option<PathBuf>,
-    /// Input format: text, ndjson, json or raw [default: by file extension, else text]
+    /// Input format: text, ndjson, json, csv or raw [default: by file extension, else text]
     #[arg(long, value_name = "FORMAT", hide_possible_values = true)]
     format: Option<InputFormat>,
     /// Input encoding, such as windows-1252 [default: by byte order mark, else UTF-8]
     #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
     encoding: Option<&'static Encoding>,
     /// Separator between key and value in text input; \t is a tab
-    #[arg(long, value_name = "TEXT", value_parser = unescape, allow_hyphen_values = true)]
+    #[arg(short = 'K', long, value_name = "TEXT", value_parser = unescape, allow_hyphen_values = true)]
     key_separator: Option<String>,
-    /// Text that means a null key or value in text input
+    /// Text that means a null key, value or CSV cell
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     null_marker: Option<String>,
+    /// Send an empty value in text input as a tombstone, which deletes its key
+    #[arg(short = 'Z', long)]
+    tombstone: bool,
+    #[command(flatten)]
+    csv: CsvFormat,
     /// Key for records without one
     #[arg(short, long, allow_hyphen_values = true)]
     key: Option<String>,
-    /// Header of every record; may be repeated
+    /// Header of every record, also as NAME:VALUE; may be repeated
     #[arg(short = 'H', long = "header", value_name = "NAME=VALUE", value_parser = parse_header, allow_hyphen_values = true)]
     headers: Vec<(String, String)>,
     /// Partition of every record [default: by key]
     #[arg(short, long, value_name = "N")]
     partition: Option<u32>,
     /// Required acknowledgements: all (every in-sync replica), leader or none
-    #[arg(long, default_value = "all", hide_possible_values = true)]
+    #[arg(
+        long,
+        default_value = "all",
+        allow_negative_numbers = true,
+        hide_possible_values = true
+    )]
     acks: AcksArg,
     /// Codec of the batches: none, gzip, snappy, lz4 or zstd
     #[arg(
+        short = 'z',
         long,
         value_name = "CODEC",
         default_value = "none",
@@ -159,7 +180,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "N", default_value = "0", value_parser = parse_count)]
     skip: u64,
     /// Stop after this many records
-    #[arg(long, value_name = "N", value_parser = parse_count)]
+    #[arg(short = 'c', long, value_name = "N", value_parser = parse_count)]
     max: Option<u64>,
 }
 
@@ -172,23 +193,45 @@ fn parse_encoding(name: &str) -> Result<&'static Encoding, String> {
 }
 
 fn parse_header(text: &str) -> Result<(String, String), String> {
-    let (name, value) = text.split_once('=').ok_or("write it as NAME=VALUE")?;
+    let (name, value) = text
+        .split_once('=')
+        .or_else(|| text.split_once(':'))
+        .ok_or("write it as NAME=VALUE")?;
     Ok((name.to_owned(), value.to_owned()))
 }
 
 impl Args {
     fn read_options(&self) -> Outcome<ReadOptions> {
         let format = self.format.unwrap_or_else(|| self.infer_format());
+        if format == InputFormat::Csv && (self.key_separator.is_some() || self.tombstone) {
+            return Err(
+                Failure::usage("--key-separator and --tombstone are for lines of text")
+                    .fix("name the key of a row with --key-column"),
+            );
+        }
+        if format != InputFormat::Csv && self.csv != CsvFormat::default() {
+            return Err(Failure::usage(
+                "--key-column, --delimiter, --header-line and --columns are for CSV",
+            )
+            .fix("write --format csv"));
+        }
         let text_only_flags = [
-            ("--key-separator", &self.key_separator),
-            ("--null-marker", &self.null_marker),
+            ("--key-separator", self.key_separator.is_some()),
+            (
+                "--null-marker",
+                self.null_marker.is_some() && format != InputFormat::Csv,
+            ),
+            ("--tombstone", self.tombstone),
         ];
-        if let Some((flag, _)) = text_only_flags.iter().find(|(_, given)| given.is_some())
+        if let Some((flag, _)) = text_only_flags.iter().find(|(_, is_given)| *is_given)
             && format != InputFormat::Text
         {
             return Err(Failure::usage(format!("{flag} is for lines of text"))
                 .why("JSON has fields for key and value, and raw input is one value")
                 .fix(format!("leave {flag} or --format out")));
+        }
+        if self.tombstone && self.key.is_none() && self.key_separator.is_none() {
+            return Err(Failure::usage("a tombstone needs a key").fix(TOMBSTONE_EXAMPLE));
         }
         if self.key_separator.as_deref() == Some("") {
             return Err(Failure::usage("--key-separator is empty")
@@ -204,9 +247,13 @@ impl Args {
             InputFormat::Text => InputLayout::Text(LineFormat {
                 key_separator: self.key_separator.clone(),
                 null_marker: self.null_marker.clone(),
+                is_empty_null: self.tombstone,
             }),
             InputFormat::Ndjson => InputLayout::Ndjson,
             InputFormat::Json => InputLayout::Json,
+            InputFormat::Csv => {
+                InputLayout::Csv(self.csv.with_null_marker(self.null_marker.clone()))
+            }
             InputFormat::Raw => InputLayout::Raw,
         };
         let all = ReadOptions::all(layout);
@@ -219,11 +266,20 @@ impl Args {
         })
     }
 
-    /// Infers the format from the file extension. `--key-separator` implies text.
+    fn extension(&self) -> Option<String> {
+        Some(
+            self.file
+                .as_ref()?
+                .extension()?
+                .to_str()?
+                .to_ascii_lowercase(),
+        )
+    }
+
+    /// Infers the format from the file extension. `--key-separator` implies text, and `--key-column` CSV.
     fn infer_format(&self) -> InputFormat {
-        let extension = self.file.as_ref().and_then(|path| path.extension());
-        let extension = extension.map(|extension| extension.to_ascii_lowercase());
-        match extension.as_ref().and_then(|extension| extension.to_str()) {
+        match self.extension().as_deref() {
+            _ if self.csv.key_column.is_some() => InputFormat::Csv,
             _ if self.key_separator.is_some() => InputFormat::Text,
             Some("ndjson" | "jsonl") => InputFormat::Ndjson,
             Some("json") => InputFormat::Json,
@@ -242,6 +298,16 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         Some(path) => Source::open(path)?,
         None => Source::stdin(),
     };
+    // Scripts may rely on the lines of such a file.
+    if options.is_inferred
+        && matches!(options.layout, InputLayout::Text(_))
+        && matches!(args.extension().as_deref(), Some("csv" | "tsv"))
+    {
+        session.ui.warn(format!(
+        "{} is sent as plain lines, with its header and quotes; --format csv makes a JSON record of each row, and --format text keeps the lines",
+        source.name
+    ));
+    }
     let (client, target) = session.connect("send records").await?;
     let topic = target.qualify_name(&args.topic);
     let action = format!("send records to {topic}");
@@ -268,7 +334,14 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     };
     let is_interactive = args.file.is_none() && std::io::stdin().is_terminal();
     if is_interactive {
-        session.ui.note("one record a line; Ctrl-D ends");
+        let tombstones = if args.tombstone {
+            "; an empty value is a tombstone"
+        } else {
+            ""
+        };
+        session
+            .ui
+            .note(format!("one record a line{tombstones}; Ctrl-D ends"));
     }
     let precheck = match args.acks {
         AcksArg::None => None,
@@ -333,6 +406,7 @@ mod tests {
         InputLayout::Text(LineFormat {
             key_separator: key_separator.map(str::to_owned),
             null_marker: None,
+            is_empty_null: false,
         })
     }
 
@@ -387,7 +461,9 @@ mod tests {
     }
 
     #[test]
-    fn a_header_needs_an_equals_sign() {
+    fn a_header_needs_an_equals_sign_or_a_colon() {
+        assert_eq!(parse_header("a:b:c"), Ok(("a".into(), "b:c".into())));
+        assert_eq!(parse_header("a:b=c"), Ok(("a:b".into(), "c".into())));
         assert_eq!(parse_header("a=b=c"), Ok(("a".into(), "b=c".into())));
         assert!(parse_header("a").is_err());
     }

@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use crate::failure::{Exit, Failure, Outcome};
 use crate::output::{OutputArgs, Printable, columns, print};
+use crate::position::parse_offset;
 use crate::session::Session;
 use crate::units::pluralize;
 
@@ -24,10 +25,16 @@ pub(crate) struct RecordArgs {
     /// `name` or `namespace/name`
     topic: String,
     /// Only these partitions
-    #[arg(short, long = "partition", value_name = "N")]
+    #[arg(
+        short,
+        long = "partition",
+        alias = "partitions",
+        value_name = "N",
+        value_delimiter = ','
+    )]
     partitions: Vec<u32>,
     /// Delete records below this offset; `end` deletes all
-    #[arg(long, value_name = "OFFSET|end", value_parser = parse_before)]
+    #[arg(long, alias = "offset", value_name = "OFFSET|end", value_parser = parse_before)]
     before: DeleteBefore,
     /// Skip confirmation
     #[arg(short, long)]
@@ -43,10 +50,9 @@ struct DeleteBefore(Option<u64>);
 fn parse_before(text: &str) -> Result<DeleteBefore, String> {
     match text {
         "end" => Ok(DeleteBefore(None)),
-        _ => text
-            .parse()
+        _ => parse_offset(text)
             .map(|offset| DeleteBefore(Some(offset)))
-            .map_err(|_| {
+            .ok_or_else(|| {
                 format!("{text:?} is not an offset; write a number, or end for all records")
             }),
     }

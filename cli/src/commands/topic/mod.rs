@@ -1,19 +1,21 @@
 //! `headwater topic`.
 
+mod assignment;
 mod compaction;
 mod delete;
+mod list;
 mod settings;
 mod tiering;
+mod unapplied;
 mod views;
 
 use headwater_client::types::Topic;
 use headwater_client::{Admin, Error};
 use headwater_settings::RETENTION_PATHS;
 use settings::SettingArgs;
-use views::{TopicDescription, TopicList, TopicView};
+use views::{TopicDescription, TopicView};
 
 use crate::commands::confirm::ConfirmArgs;
-use crate::commands::listing::ListArgs;
 use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, print};
 use crate::session::Session;
@@ -27,10 +29,10 @@ pub(crate) enum Command {
         /// `name` or `namespace/name`
         topic: String,
         /// Number of partitions; can only grow later [default: the broker's topics.partitions]
-        #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+        #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
         partitions: Option<u32>,
         /// Replicas per partition [default: 3, or the number of brokers if lower]
-        #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
+        #[arg(short, long, alias = "replicas", value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
         replication_factor: Option<i32>,
         /// Succeed if it exists already
         #[arg(long)]
@@ -45,7 +47,7 @@ pub(crate) enum Command {
     },
     /// List topics
     #[command(visible_alias = "ls")]
-    List(#[command(flatten)] ListArgs),
+    List(list::Args),
     /// Show a topic's settings and partitions
     #[command(visible_alias = "get")]
     Describe {
@@ -55,12 +57,13 @@ pub(crate) enum Command {
         output: OutputArgs,
     },
     /// Change a topic's settings
-    #[command(mut_arg("yes", |arg| arg.help("Skip confirmation when turning tiering off")))]
+    #[command(aliases = ["alter", "alter-config"])]
+    #[command(mut_arg("yes", |arg| arg.help("Skip confirmation when deleting records or turning tiering off")))]
     Edit {
         /// `name` or `namespace/name`
         topic: String,
         /// New number of replicas per partition
-        #[arg(long, value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
+        #[arg(short, long, alias = "replicas", value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
         replication_factor: Option<i32>,
         #[command(flatten)]
         confirm: ConfirmArgs,
@@ -110,7 +113,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 config: Some(settings.config),
                 ..Topic::default()
             };
-            match admin.create_topic_as(desired, dry_run).await {
+            match admin.create_topic_as(desired.clone(), dry_run).await {
                 Ok(created) => {
                     let done = if dry_run {
                         "could be created"
@@ -120,6 +123,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                     let partitions = pluralize(created.partitions, "partition");
                     let note = format!("{} {done} with {partitions}", created.name);
                     session.ui.note(note);
+                    unapplied::warn(session.ui, &desired, &created);
                     print_topic(output, &created)
                 }
                 Err(error) if if_not_exists && Failure::topic_exists(&error) => {
@@ -127,25 +131,13 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                     session
                         .ui
                         .note(format!("{} is there already", existing.name));
+                    unapplied::warn(session.ui, &desired, &existing);
                     print_topic(output, &existing)
                 }
                 Err(error) => Err(topic_failure("create", &name, &error)),
             }
         }
-        Command::List(args) => {
-            let (admin, target, coverage) = session.connect_for_report("list topics").await?;
-            let namespace = args.namespace(session, target);
-            let topics = admin.list_topics(namespace.as_deref()).await;
-            let topics = topics.map_err(|error| Failure::from_client("list topics", &error))?;
-            if topics.is_empty() {
-                let scope = namespace.map_or(String::new(), |name| format!(" in namespace {name}"));
-                session.ui.note(format!(
-                    "there are no topics{scope} yet; `headwater topic create NAME` creates one"
-                ));
-            }
-            let coverage = coverage.for_metadata();
-            coverage.print(session, args.output.output, &TopicList::from(topics))
-        }
+        Command::List(args) => list::run(args, session).await,
         Command::Describe { topic, output } => {
             let (admin, target, coverage) = session.connect_for_report("describe a topic").await?;
             let name = target.qualify_name(&topic);
@@ -193,6 +185,12 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 "changed"
             };
             session.ui.note(format!("{} {done}", changed.name));
+            // A new replication factor takes effect only as the replicas move.
+            let requested = Topic {
+                config: Some(config),
+                ..Topic::default()
+            };
+            unapplied::warn(session.ui, &requested, &changed);
             print_topic(output, &changed)
         }
         Command::AddPartitions {

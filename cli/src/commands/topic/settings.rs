@@ -2,9 +2,11 @@
 
 use clap::builder::ValueParser;
 use clap::error::ErrorKind;
-use clap::{Arg, ArgMatches, Command, Error};
+use clap::{Arg, ArgAction, ArgMatches, Command, Error};
 use headwater_client::types::TopicConfig;
 use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
+
+use super::assignment::{Assignment, parse_assignments};
 
 /// Topic settings. Each flag also accepts `default`, which resets the setting to the broker's
 /// default.
@@ -18,7 +20,15 @@ pub(crate) struct SettingArgs {
 
 impl clap::Args for SettingArgs {
     fn augment_args(command: Command) -> Command {
-        command.args(TOPIC_SETTINGS.iter().map(flag))
+        let set = Arg::new("set")
+            .short('c')
+            .long("set")
+            .aliases(["config", "topic-config", "add-config"])
+            .value_name("KEY=VALUE")
+            .help("A setting by Kafka's name, such as retention.ms=86400000; may be repeated")
+            .action(ArgAction::Append)
+            .value_parser(parse_assignments);
+        command.arg(set).args(TOPIC_SETTINGS.iter().map(flag))
     }
 
     fn augment_args_for_update(command: Command) -> Command {
@@ -57,13 +67,21 @@ fn flag(setting: &'static Setting) -> Arg {
 impl clap::FromArgMatches for SettingArgs {
     fn from_arg_matches(matches: &ArgMatches) -> Result<SettingArgs, Error> {
         let mut args = SettingArgs::default();
-        for setting in TOPIC_SETTINGS {
-            let Some(given) = matches.get_one::<Option<i64>>(setting.name) else {
-                continue;
-            };
+        let flags = TOPIC_SETTINGS
+            .iter()
+            .filter_map(|it| Some((it, *matches.get_one::<Option<i64>>(it.name)?)));
+        let assignments = matches
+            .get_many::<Vec<Assignment>>("set")
+            .into_iter()
+            .flatten();
+        for (setting, given) in flags.chain(assignments.flatten().copied()) {
+            if args.paths.contains(&setting.path) {
+                let message = format!("{} is set twice; keep one value\n", setting.flags[0]);
+                return Err(Error::raw(ErrorKind::ArgumentConflict, message));
+            }
             args.paths.push(setting.path);
             if let Some(number) = given {
-                args.config.set(setting, *number).map_err(|problem| {
+                args.config.set(setting, number).map_err(|problem| {
                     let message = format!("--{} {problem}\n", setting.flags[0]);
                     Error::raw(ErrorKind::ValueValidation, message)
                 })?;

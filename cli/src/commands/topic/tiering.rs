@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use headwater_client::Admin;
 use headwater_client::types::{Topic, TopicConfig};
-use headwater_settings::{Effect, Units, delete_effect, tiering_effect};
+use headwater_client::{Admin, Code};
+use headwater_settings::{Effect, RetentionSettings, Units, delete_effect, tiering_effect};
 
 use crate::failure::Outcome;
 use crate::session::Session;
-use crate::units::{format_bytes, format_duration};
+use crate::units::{format_bytes, format_count, format_duration, pluralize};
 
 const UNITS: Units = Units {
     time: |ms| format_duration(Duration::from_millis(ms)),
@@ -38,6 +38,14 @@ pub(super) async fn preview(
     let message = |effect: &Effect| format!("{}: {}", before.name, effect.description);
     if let Some(effect) = deletion_effect(&current, &updated) {
         session.ui.note(message(&effect));
+        if let Some(count) = count_deleted(admin, &before, updated.into()).await {
+            // Scripts have always made this change without --yes.
+            if yes || !session.ui.can_prompt() {
+                session.ui.note(count);
+            } else {
+                session.ui.confirm(&format!("{count}. Continue?"), false)?;
+            }
+        }
     }
     let Some(effect) = storage_effect(&current, &updated) else {
         return Ok(());
@@ -57,6 +65,48 @@ pub(super) async fn preview(
     }
     session.ui.note(message);
     Ok(())
+}
+
+/// Describes how many records the new settings delete, or returns `None` if the topic is empty.
+async fn count_deleted(admin: &Admin, topic: &Topic, new: RetentionSettings) -> Option<String> {
+    let preview = admin.preview_retention(&topic.name, new.retention_ms, new.retention_bytes);
+    let preview = match preview.await {
+        Ok(preview) => preview,
+        Err(error)
+            if error
+                .broker()
+                .is_some_and(|it| it.code == Code::Unimplemented) =>
+        {
+            return Some("the broker is too old to count the records that this deletes".to_owned());
+        }
+        Err(error) => {
+            return Some(format!(
+                "this deletes an unknown number of records: {error}"
+            ));
+        }
+    };
+    let uncounted = i64::from(topic.partitions) - i64::from(preview.partitions);
+    let (deleted, all) = (
+        format_count(preview.deleted_records),
+        pluralize(preview.records, "record"),
+    );
+    let mut text = match (new.compaction_lag_ms, preview.deleted_records) {
+        (Some(_), 0) => format!("of up to {all}, only the latest of each key will remain"),
+        (Some(_), _) => {
+            format!("this deletes up to {deleted} of {all} now, and compacts the others")
+        }
+        (None, count) if count == preview.records => format!("this deletes {deleted} of {all} now"),
+        (None, _) => format!(
+            "this deletes {deleted} of {all} now, and the others as they reach the new limit"
+        ),
+    };
+    if uncounted > 0 {
+        text += &format!(
+            "; {} could not be counted",
+            pluralize(uncounted, "partition")
+        );
+    }
+    (preview.records > 0 || uncounted > 0).then_some(text)
 }
 
 /// The effect of a change on where records are stored, or `None` if it has none.

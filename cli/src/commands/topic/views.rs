@@ -1,7 +1,5 @@
 //! Output views of topics. Field names match the API.
 
-use std::time::Duration;
-
 use headwater_client::types::{CleanupPolicy, Partition, Topic, TopicConfig};
 use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 use serde::{Serialize, Serializer};
@@ -11,7 +9,7 @@ use super::compaction::{self, CompactionView};
 use crate::coverage::format_or_unknown;
 use crate::output::{Printable, columns, key_values};
 use crate::timestamp::format_utc;
-use crate::units::{format_bytes, format_count, format_duration};
+use crate::units::{format_bytes, format_count, format_exact_bytes, format_exact_time};
 
 #[derive(Serialize)]
 pub(super) struct TopicView {
@@ -69,10 +67,8 @@ fn format_setting(setting: &Setting, number: i64) -> String {
     match (setting.form, u64::try_from(number)) {
         (Form::TimeOrForever(..), Err(_)) => "forever".to_owned(),
         (Form::SizeOrUnlimited(..), Err(_)) => "unbounded".to_owned(),
-        (Form::Time(..) | Form::TimeOrForever(..), Ok(ms)) => {
-            format_duration(Duration::from_millis(ms))
-        }
-        (Form::Size(..) | Form::SizeOrUnlimited(..), Ok(bytes)) => format_bytes(bytes),
+        (Form::Time(..) | Form::TimeOrForever(..), Ok(ms)) => format_exact_time(ms),
+        (Form::Size(..) | Form::SizeOrUnlimited(..), Ok(bytes)) => format_exact_bytes(bytes),
         (form, _) => form.format_plain(number),
     }
 }

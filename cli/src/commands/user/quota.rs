@@ -19,10 +19,10 @@ pub(crate) struct Args {
     /// A principal, * for each one without a quota, or namespace:NAME for its users together
     principal: String,
     /// Produced bytes per second
-    #[arg(long, value_name = "SIZE", value_parser = size)]
+    #[arg(long, value_name = "SIZE", value_parser = rate)]
     produce_bytes: Option<Limit>,
     /// Consumed bytes per second
-    #[arg(long, value_name = "SIZE", value_parser = size)]
+    #[arg(long, value_name = "SIZE", value_parser = rate)]
     consume_bytes: Option<Limit>,
     /// Requests per second
     #[arg(long, value_name = "N", value_parser = count)]
@@ -41,6 +41,10 @@ pub(crate) struct Args {
 /// `None` removes the limit.
 #[derive(Clone, Copy, Debug)]
 struct Limit(Option<u64>);
+
+fn rate(text: &str) -> Result<Limit, String> {
+    size(text.strip_suffix("/s").unwrap_or(text))
+}
 
 fn size(text: &str) -> Result<Limit, String> {
     (text != "none")

@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::rules::{action_name, kind_name, short_name};
 use crate::output::{Printable, columns, key_values};
 use crate::timestamp::format_utc;
-use crate::units::format_bytes;
+use crate::units::format_exact_bytes;
 
 #[derive(Serialize)]
 pub(super) struct PrincipalView {
@@ -71,9 +71,9 @@ impl PrincipalView {
     fn quotas(&self) -> String {
         let quota = |(kind, limit): (&String, &i64)| {
             if kind.ends_with("-bytes") {
-                format!("{kind} {}/s", format_bytes(*limit as u64))
+                format!("{kind} {}/s", format_exact_bytes(*limit as u64))
             } else if kind == "storage" {
-                format!("{kind} {}", format_bytes(*limit as u64))
+                format!("{kind} {}", format_exact_bytes(*limit as u64))
             } else {
                 format!("{kind} {limit}")
             }

@@ -1,0 +1,311 @@
+//! Warns of arguments that have no effect, or probably mean something other than intended.
+//! Scripts may contain them, so they are not errors.
+
+use std::borrow::Cow;
+
+use clap::ArgMatches;
+use clap::parser::ValueSource;
+use headwater_settings::parse_number;
+
+use crate::login::Login;
+use crate::records::template::from_percent_format;
+use crate::units::{format_count, parse_count};
+
+/// Commands that connect to no cluster.
+#[rustfmt::skip]
+const OFFLINE: &[&str] = &[
+    "quickstart", "restore", "tls", "completion", "cluster start", "cluster restart", "quorum recover",
+    "tier check", "tier release", "context use", "context list", "context remove",
+];
+
+/// Commands that no namespace limits.
+#[rustfmt::skip]
+const CLUSTER_WIDE: &[&str] = &[
+    "broker", "quorum", "top", "console", "security", "cluster info", "cluster health", "cluster brokers",
+    "cluster rebalance", "cluster upgrade", "cluster resume-cleanup", "user list", "user describe",
+    "user delete", "user password", "user quota", "user whoami",
+];
+
+/// A command, its ignored arguments, and the argument that overrides them.
+#[rustfmt::skip]
+const OVERRIDDEN: &[(&str, &[&str], &str)] = &[
+    ("", &["context"], "endpoint"),
+    ("topic", &["namespace"], "all_namespaces"),
+    ("group", &["namespace"], "all_namespaces"),
+    ("transaction", &["namespace"], "all_namespaces"),
+    ("perf consume", &["count", "record_size", "batch_size", "linger", "compression", "acks"], "topic"),
+];
+
+/// Arguments that `parse_count` reads. It drops commas and rounds fractions.
+const COUNTS: &[&str] = &[
+    "max",
+    "skip",
+    "rate",
+    "count",
+    "in_flight",
+    "requests",
+    "connections",
+];
+
+/// Larger numbers of minutes are unlikely to be meant as months.
+const MONTHS_MAX: u64 = 24;
+
+/// The arguments of the innermost subcommand, as they were typed.
+struct Invocation<'a> {
+    path: Vec<&'a str>,
+    matches: &'a ArgMatches,
+    warnings: Vec<String>,
+}
+
+pub(super) fn warnings(mut matches: &ArgMatches, words: &[String]) -> Vec<String> {
+    let mut path = Vec::new();
+    while let Some((name, subcommand)) = matches.subcommand() {
+        path.push(name);
+        matches = subcommand;
+    }
+    let mut invocation = Invocation {
+        path,
+        matches,
+        warnings: Vec::new(),
+    };
+    invocation.check_ignored();
+    invocation.check_namespace(!words.iter().any(|it| it.starts_with("--namespace")));
+    invocation.check_numbers();
+    invocation.check_records();
+    invocation.warnings
+}
+
+impl<'a> Invocation<'a> {
+    fn is_any(&self, commands: &[&str]) -> bool {
+        commands.iter().any(|it| {
+            self.path
+                .starts_with(&Vec::from_iter(it.split_whitespace()))
+        })
+    }
+
+    fn values(&self, id: &str) -> Vec<Cow<'a, str>> {
+        let raw = self.matches.try_get_raw(id).ok().flatten();
+        let typed = raw.filter(|_| self.matches.value_source(id) == Some(ValueSource::CommandLine));
+        typed
+            .into_iter()
+            .flatten()
+            .map(|it| it.to_string_lossy())
+            .collect()
+    }
+
+    fn has(&self, id: &str) -> bool {
+        !self.values(id).is_empty()
+    }
+
+    fn report_ignored(&mut self, ids: &[&str], reason: &str) {
+        for id in ids {
+            if self.has(id) {
+                self.warnings
+                    .push(format!("{} has no effect {reason}", flag(id)));
+            }
+        }
+    }
+
+    fn check_ignored(&mut self) {
+        if self.is_any(OFFLINE) {
+            let ids = [
+                &["endpoint", "context", "ca_file", "namespace"][..],
+                &Login::FLAGS,
+            ];
+            return self.report_ignored(&ids.concat(), "here: the command connects to no cluster");
+        }
+        if self.is_any(CLUSTER_WIDE) {
+            self.report_ignored(&["namespace"], "here: the command covers all namespaces");
+        }
+        for (command, ids, winner) in OVERRIDDEN {
+            if self.is_any(&[command]) && self.has(winner) {
+                self.report_ignored(ids, &format!("with {}", flag(winner)));
+            }
+        }
+    }
+
+    fn check_namespace(&mut self, is_short: bool) {
+        let Some(namespace) = self.values("namespace").pop() else {
+            return;
+        };
+        let names = ["topic", "topics", "group"]
+            .map(|id| self.values(id))
+            .concat();
+        let overrides =
+            |name: &Cow<'_, str>| name.split_once('/').is_some_and(|(it, _)| it != namespace);
+        if is_short
+            && self.is_any(&["consume", "tail", "produce"])
+            && parse_number(&namespace).is_ok()
+        {
+            let newest = if self.is_any(&["produce"]) {
+                String::new()
+            } else {
+                format!(", and --from -{namespace} reads the newest")
+            };
+            self.warnings.push(format!(
+                "-n {namespace} names the namespace {namespace}; --max {namespace} stops after that many records{newest}"
+            ));
+        } else if !names.is_empty() && names.iter().all(overrides) {
+            self.report_ignored(
+                &["namespace"],
+                &format!("on {}, which names its own", names[0]),
+            );
+        }
+    }
+
+    fn check_numbers(&mut self) {
+        for id in COUNTS {
+            for text in self.values(id) {
+                self.check_count(id, &text);
+            }
+        }
+        for id in ["from", "to"] {
+            let text = self.values(id).pop().unwrap_or_default();
+            let count = text.strip_prefix('-').and_then(|it| parse_count(it).ok());
+            if let (Some(count), Some(number)) = (count, text.strip_suffix('m')) {
+                self.warnings.push(format!(
+                    "--{id} {text} means {} records before the end; write --{id} @{text} for {} minutes ago, or {number}M for millions",
+                    format_count(count),
+                    &number[1..]
+                ));
+            } else if count.is_some() {
+                self.check_count(id, &text);
+            } else if let Some(offset) = text.strip_prefix('+')
+                && self.is_any(&["consume", "tail", "group", "topic"])
+            {
+                self.warnings
+                    .push(format!("--{id} {text} means {offset}, not {offset} more"));
+            }
+        }
+        for id in [
+            "retention_ms",
+            "local_retention_ms",
+            "delete_retention_ms",
+            "lifetime",
+        ] {
+            let text = self.values(id).pop().unwrap_or_default();
+            if let Some(Ok(count @ 1..=MONTHS_MAX)) = text.strip_suffix('m').map(str::parse::<u64>)
+            {
+                self.warnings.push(format!(
+                    "{} {text} means minutes, like {count}min; write {}d for months",
+                    flag(id),
+                    count * 30
+                ));
+            }
+        }
+    }
+
+    fn check_count(&mut self, id: &str, text: &str) {
+        let count = text.trim_start_matches('-');
+        let number = count.trim_end_matches(char::is_alphabetic);
+        let is_rounded = number == count && number.contains('.');
+        if (is_rounded || number.contains(',') && parse_number(number).is_err())
+            && let Ok(count) = parse_count(count)
+        {
+            self.warnings
+                .push(format!("{} {text} counts as {count}", flag(id)));
+        }
+    }
+
+    fn check_records(&mut self) {
+        let output = self.values("output").pop().unwrap_or_default();
+        if ["json", "ndjson", "pretty"].contains(&&*output) {
+            self.report_ignored(&["null_marker"], &format!("with -o {output}"));
+        }
+        if let Some(template) = output.strip_prefix("template=")
+            && !template.contains('{')
+            && let Some(flag) = from_percent_format(template)
+        {
+            self.warnings
+                .push(format!("a template prints % as it is; write {flag}"));
+        }
+        if self.has("exit") || self.values("until") == ["end"] {
+            self.report_ignored(&["follow"], "on a read that stops at the end");
+        }
+        if self.has("key_separator") && !self.has("null_marker") {
+            self.report_ignored(
+                &["key"],
+                "with --key-separator, because every line has a key",
+            );
+        }
+        for header in self.values("headers") {
+            if let Some((name, _)) = header.split_once('=')
+                && let Some((short, _)) = name.split_once(':')
+            {
+                self.warnings.push(format!(
+                    "a header is named {name:?}, because = ends the name; write {short}=VALUE for the name {short:?}"
+                ));
+            }
+        }
+    }
+}
+
+fn flag(id: &str) -> String {
+    format!("--{}", id.trim_end_matches("_ms").replace('_', "-"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn warnings_of(line: &str) -> Vec<String> {
+        let words = Vec::from_iter(
+            ["headwater"]
+                .into_iter()
+                .chain(line.split(' '))
+                .map(str::to_owned),
+        );
+        let matches = crate::args::command().try_get_matches_from(&words);
+        warnings(&matches.expect(line), &words)
+    }
+
+    #[test]
+    fn an_ignored_or_ambiguous_argument_gets_one_warning() {
+        #[rustfmt::skip]
+        let cases = [
+            ("group reset g --to -5m", "5,000,000 records before the end; write --to @-5m for 5 minutes"),
+            ("tail t --from -5m", "--from @-5m"),
+            ("group reset g --to +5", "not 5 more"),
+            ("topic add-partitions t --to +2", "not 2 more"),
+            ("consume t --from -1,5k", "counts as 15000"),
+            ("consume t --max 1.000", "counts as 1"),
+            ("produce t --rate 0,5", "counts as 5"),
+            ("consume a/t -n 5", "--max 5"),
+            ("-n b topic delete a/t", "--namespace has no effect on a/t"),
+            ("topic list -A -n a", "with --all-namespaces"),
+            ("cluster rebalance -n a", "covers all namespaces"),
+            ("topic list --context a --endpoint b:1", "--context has no effect with --endpoint"),
+            ("tls generate h --ca-file ca", "--ca-file has no effect"),
+            ("topic edit t --retention 6m", "--retention 6m means minutes, like 6min; write 180d"),
+            ("perf consume --topic t --count 5", "--count has no effect"),
+            ("consume t -o json --null-marker x", "--null-marker has no effect"),
+            ("consume t -o template=%k", "{key}"),
+            ("consume t -f -e", "--follow has no effect"),
+            ("produce t -K: -k a", "--key has no effect"),
+            ("produce t -H token:YQ==", "write token=VALUE"),
+        ];
+        for (line, expected) in cases {
+            let warnings = warnings_of(line);
+            assert!(
+                matches!(&warnings[..], [it] if it.contains(expected)),
+                "{line}: {warnings:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn an_unambiguous_argument_gets_none() {
+        for line in [
+            "group reset g --to -5M",
+            "group reset g --to @-5m",
+            "consume t --namespace 5 --max 25,164 --from -1.5k",
+            "consume a/t b/t -n a",
+            "topic list -n a",
+            "topic edit t --retention 6min",
+            "perf consume --topic t",
+            "produce t -H url=a:b -H a:b",
+        ] {
+            assert_eq!(warnings_of(line), [""; 0], "{line}");
+        }
+    }
+}

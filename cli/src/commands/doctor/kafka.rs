@@ -1,0 +1,28 @@
+//! Recognises a Kafka listener that was given in place of the gRPC one.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::TcpStream;
+
+use super::Check;
+
+/// ApiVersions v0, which needs no login: length, API key, version, correlation id and a null client id.
+const REQUEST: &[u8] = b"\0\0\0\x0a\0\x12\0\0hwdr\xff\xff";
+
+/// Rewrites a failed check if the server responds to Kafka's protocol.
+pub(super) async fn explain(check: &mut Check, server: SocketAddr, timeout: Duration) {
+    let probe = async {
+        let (mut stream, mut response) = (TcpStream::connect(server).await?, [0; 8]);
+        stream.write_all(REQUEST).await?;
+        stream.read_exact(&mut response).await?;
+        std::io::Result::Ok(response[4..] == REQUEST[8..12])
+    };
+    if matches!(tokio::time::timeout(timeout, probe).await, Ok(Ok(true))) {
+        check.detail = format!("{server} is a port for Kafka clients, and `headwater` uses gRPC");
+        check.remedy = Some(
+            "give --endpoint the port of the broker's listen.client, 7650 by default".to_owned(),
+        );
+    }
+}
