@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_core::ids::PartitionIdx;
+use headwater_core::limits::NAME_BYTES_MAX;
 use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::alter_replica_log_dirs::{
     AlterReplicaLogDirPartitionResult, AlterReplicaLogDirTopicResult,
@@ -32,6 +33,9 @@ pub(super) fn alter(
                     .map(|(id, index)| id.partition(PartitionIdx(index)));
                 let code = match &own {
                     Err(code) => *code,
+                    Ok(_) if topic.name.len() > NAME_BYTES_MAX => {
+                        ErrorCode::InvalidTopicException.into()
+                    }
                     Ok(own) if own.path != *dir.path => ErrorCode::LogDirNotFound.into(),
                     Ok(own) if key.is_some_and(|key| own.sizes.contains_key(&key)) => 0,
                     Ok(_) if key.is_some_and(|key| image.partition(key).is_some()) => {

@@ -7,14 +7,18 @@ use headwater_kafka::messages::{
     RenewDelegationTokenResponse,
 };
 
+use super::Caller;
+
 const DISABLED: ErrorCode = ErrorCode::DelegationTokenAuthDisabled;
 
-pub(super) fn create() -> CreateDelegationTokenResponse {
+pub(super) fn create(caller: &Caller) -> CreateDelegationTokenResponse {
+    let name = caller.principal.to_string();
     CreateDelegationTokenResponse {
         error_code: DISABLED.into(),
-        issue_timestamp_ms: -1,
-        expiry_timestamp_ms: -1,
-        max_timestamp_ms: -1,
+        principal_type: "User".into(),
+        principal_name: name.as_str().into(),
+        token_requester_principal_type: "User".into(),
+        token_requester_principal_name: name.into(),
         ..Default::default()
     }
 }
@@ -22,7 +26,6 @@ pub(super) fn create() -> CreateDelegationTokenResponse {
 pub(super) fn renew() -> RenewDelegationTokenResponse {
     RenewDelegationTokenResponse {
         error_code: DISABLED.into(),
-        expiry_timestamp_ms: -1,
         ..Default::default()
     }
 }
@@ -30,7 +33,6 @@ pub(super) fn renew() -> RenewDelegationTokenResponse {
 pub(super) fn expire() -> ExpireDelegationTokenResponse {
     ExpireDelegationTokenResponse {
         error_code: DISABLED.into(),
-        expiry_timestamp_ms: -1,
         ..Default::default()
     }
 }

@@ -167,7 +167,7 @@ pub(super) async fn dispatch(
             Response::AlterReplicaLogDirs(alter_log_dirs::alter(caller, &request))
         }
         Request::CreateDelegationToken(_) => {
-            Response::CreateDelegationToken(delegation_tokens::create())
+            Response::CreateDelegationToken(delegation_tokens::create(caller))
         }
         Request::RenewDelegationToken(_) => {
             Response::RenewDelegationToken(delegation_tokens::renew())

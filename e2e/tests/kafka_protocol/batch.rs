@@ -56,6 +56,8 @@ pub(crate) fn build_named(name: &str, producer_id: i64) -> Vec<u8> {
         "first-sequence" => batch.producer = (producer_id, 0, 0),
         "later-sequence" => batch.producer = (producer_id, 0, 5),
         "negative-sequence" => batch.producer = (producer_id, 0, -1),
+        "record-of-1000" => batch.records[1].2 = 992,
+        "record-of-1001" => batch.records[1].2 = 993,
         "largest" | "too-large" => {
             let bytes = BATCH_BYTES_MAX - LARGE_BATCH_OVERHEAD + usize::from(name == "too-large");
             (batch.count, batch.last_offset_delta) = (1, 0);

@@ -77,6 +77,33 @@ impl Client {
         })
     }
 
+    pub(crate) fn configure_group(&mut self, group: &str) {
+        let configs = json!([{"Name": "consumer.session.timeout.ms", "Value": "60000"},
+            {"Name": "consumer.heartbeat.interval.ms", "Value": "7000"}]);
+        let resource = json!({"ResourceType": 32, "ResourceName": group, "Configs": configs});
+        self.call_until_success(
+            LEADER,
+            "IncrementalAlterConfigs",
+            1,
+            &json!({"Resources": [resource]}),
+        );
+        wait().until_blocking("the settings are known", || {
+            let listed = self.call(
+                LEADER,
+                "ListConfigResources",
+                1,
+                &json!({"ResourceTypes": [32]}),
+            );
+            observe(listed, |it| {
+                it["ConfigResources"]
+                    .as_array()
+                    .unwrap()
+                    .iter()
+                    .any(|it| it["ResourceName"] == group)
+            })
+        });
+    }
+
     /// Creates a topic like [`SHARED_TOPIC`], and returns its id once every broker knows it.
     pub(crate) fn create_topic(&mut self, name: &str, settings: &[(&str, &str)]) -> Value {
         let assignments = [0, 1].map(|it| json!({"PartitionIndex": it, "BrokerIds": [LEADER]}));

@@ -18,7 +18,7 @@ pub(crate) fn prepare(fixture: &mut Fixture, client: &mut Client, coordinator: i
     };
     let join = |member: &str, instance: Option<&str>| {
         json!({"MemberId": member, "InstanceId": instance, "RebalanceTimeoutMs": MEMBER_TIMEOUT_MS,
-            "SubscribedTopicNames": [SHARED_TOPIC], "TopicPartitions": []})
+            "SubscribedTopicNames": [SHARED_TOPIC], "TopicPartitions": [], "RackId": "z1"})
     };
     let is_static = matches!(state, State::StaticConsumerGroup | State::AwayConsumerGroup);
     let instance = is_static.then_some(INSTANCE);

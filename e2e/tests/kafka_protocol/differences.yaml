@@ -3,7 +3,12 @@
 
 - reason: Headwater serves fewer APIs, versions and features, and reports that in ApiVersions.
   matches:
-    - {api: ApiVersions, field: "ApiKeys[*|SupportedFeatures[*|FinalizedFeatures*"}
+    - {api: ApiVersions, field: "ApiKeys[*|SupportedFeatures[*|FinalizedFeatures[share.*|FinalizedFeatures[streams.*|FinalizedFeatures[eligible.*"}
+
+- reason: There are no share groups and no Streams groups, so their settings are neither described nor accepted.
+  matches:
+    - {api: DescribeConfigs, case: "group, *", field: "*Configs[share.*|*Configs[streams.*|*Configs[errors.deadletterqueue.*"}
+    - {api: IncrementalAlterConfigs, case: "group, *{Name:share.*", headwater: "*ErrorCode=40"}
 
 - reason: Headwater declines fetch sessions for few partitions, as Kafka does when its session cache is full.
   matches:
@@ -112,6 +117,7 @@
       field: then.State
       headwater: then.State=Stable
     - {api: ConsumerGroupHeartbeat, case: "static join, static-group: valid", field: "Assignment.*.Partitions"}
+    - {api: DescribeConfigs, case: "group, *", field: "*[consumer.assignment.interval.ms].ConfigSource|*[consumer.assignment.interval.ms].Synonyms*"}
     - {api: ConsumerGroupDescribe, case: "reconciling-consumer-group: valid", field: "*.Members[0].Assignment.*.Partitions"}
 
 - reason: A classic member of a group with the consumer protocol gets its response once its partitions are free, so that it joins only once.
@@ -127,7 +133,7 @@
 
 - reason: Headwater 0.1 accepted these requests, and programs written against it keep working.
   matches:
-    - {api: ApiVersions, case: "*ClientSoftware*", field: ErrorCode, kafka: ErrorCode=42}
+    - {api: ApiVersions, case: "*ClientSoftware*", field: ErrorCode|FinalizedFeatures*, kafka: ErrorCode=42}
     - {api: JoinGroup, case: "*SessionTimeoutMs = 5999|known member, *: Protocols.Name *", headwater: GenerationId=set}
     - {api: Fetch, case: "shared-topic: *ReplicaId *|shared-topic: *LastFetchedEpoch *", headwater: "*.HighWatermark=3"}
     - {api: Fetch, case: "wrong-broker: ReplicaState.ReplicaId *", field: "NodeEndpoints*"}

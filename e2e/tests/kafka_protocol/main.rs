@@ -154,6 +154,10 @@ mod long {
              offsets.topic.num.partitions=6
              transaction.state.log.num.partitions=6
              group.consumer.assignment.interval.ms=0
+             group.consumer.min.session.timeout.ms=1000
+             group.consumer.max.session.timeout.ms=1800000
+             group.consumer.min.heartbeat.interval.ms=500
+             group.consumer.max.heartbeat.interval.ms=60000
              {properties}"
         );
         let kafka = ApacheKafka::start(BROKERS as usize, JVM_OPTIONS, &properties);

@@ -94,6 +94,9 @@ impl Normalizer<'_> {
     fn belongs_to_case(&self, item: &Value) -> bool {
         match self.api.name.as_str() {
             "ListGroups" => self.fixture.placeholder_of(&item["GroupId"]).is_some(),
+            "ListConfigResources" if item["ResourceType"] == 32 => {
+                self.fixture.placeholder_of(&item["ResourceName"]).is_some()
+            }
             "ListTransactions" => self
                 .fixture
                 .placeholder_of(&item["TransactionalId"])

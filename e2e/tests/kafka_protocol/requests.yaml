@@ -46,6 +46,20 @@
     - states: [shared-topic, missing-topic, wrong-broker]
       body: {Topics: [{Topic: $topic, Partitions: [0]}]}
 
+- api: AlterReplicaLogDirs
+  versions: 1-2
+  requests:
+    - states: [shared-topic, missing-topic]
+      body: {Dirs: [{Path: $log_dir, Topics: [{Name: $topic, Partitions: [0]}]}]}
+
+- api: ListConfigResources
+  versions: 0-1
+  requests:
+    - states: [shared-topic, group-settings]
+      body: {ResourceTypes: [32]}
+      values:
+        /ResourceTypes/0: [2, 4, 8, 16]
+
 - api: DescribeConfigs
   versions: 1-4
   varies: [Documentation]
@@ -67,6 +81,15 @@
         /Resources/0/ResourceName: ["77"]
       # Kafka lists 340 settings, with paths and ports.
       skip: [Resources.ConfigurationKeys null, Resources.ConfigurationKeys empty]
+    - name: group
+      states: [group-settings, shared-topic]
+      body:
+        IncludeSynonyms: true
+        Resources: [{ResourceType: 32, ResourceName: $group, ConfigurationKeys: [consumer.session.timeout.ms, consumer.heartbeat.interval.ms]}]
+      values_only: true
+      values:
+        /Resources/0/ResourceName: [""]
+        /Resources/0/ConfigurationKeys: [null]
 
 - api: DescribeProducers
   versions: "0"
@@ -157,6 +180,13 @@
       values:
         /TopicData/0/PartitionData/0/Records:
           [$batch:append-time, $batch:gzip-append-time, $batch:future-record, $batch:gzip-future-record, $batch:first-sequence]
+    - name: record size
+      versions: "12"
+      states: [small-records-topic]
+      body: {Acks: -1, TimeoutMs: 60000, TopicData: [{Name: $topic, PartitionData: [{Records: "$batch:gzip-record-of-1000"}]}]}
+      values_only: true
+      values:
+        /TopicData/0/PartitionData/0/Records: [$batch:gzip-record-of-1001, $batch:record-of-1001]
     - name: null keys
       versions: 7-9
       states: [compacted-topic]
@@ -209,14 +239,14 @@
         /TypesFilter: [[classic], [consumer]]
 
 - api: DescribeGroups
-  versions: 0-5
+  versions: 0-6
   varies: [MemberId]
   requests:
     - states: &all-groups
         [stable-group, missing-group, empty-group, abandoned-group, completing-group, static-group, rebalancing-group,
          wrong-coordinator]
       body: {Groups: [$group]}
-    - {versions: "5", states: [consumer-group], body: {Groups: [$group]}, values_only: true}
+    - {versions: 5-6, states: [consumer-group], body: {Groups: [$group]}, values_only: true}
 
 - api: OffsetFetch
   versions: 1-10
@@ -487,13 +517,13 @@
         ProducerId: $producer_id
         ProducerEpoch: $producer_epoch
         GroupId: $group
-        GenerationId: $generation
+        GenerationIdOrMemberEpoch: $generation
         MemberId: $member
         GroupInstanceId: $instance
         Topics: *pending
       values_only: true
       values: &other-members
-        /GenerationId: [-1, 0, 2147483647]
+        /GenerationIdOrMemberEpoch: [-1, 0, 2147483647]
         /MemberId: ["", $unknown]
         /GroupInstanceId: [$unknown]
     - {name: member, versions: 3-5, states: [static-group], body: *as-member, values_only: true, values: *other-members}
@@ -530,6 +560,26 @@
       values:
         /AuthBytes: ["$text:alice|alice|tea", "$text:bob|alice|tea", "$text:|alice|milk", "$text:|alice|", "$text:||tea",
           "$text:|bob|tea", "$text:alice|tea", "$text:|alice|tea|"]
+
+- api: CreateDelegationToken
+  versions: 1-3
+  requests:
+    - {states: [logged-in], body: {}, values_only: true}
+
+- api: RenewDelegationToken
+  versions: 1-2
+  requests:
+    - {states: [logged-in], body: {}, values_only: true}
+
+- api: ExpireDelegationToken
+  versions: 1-2
+  requests:
+    - {states: [logged-in], body: {}, values_only: true}
+
+- api: DescribeDelegationToken
+  versions: 1-3
+  requests:
+    - {states: [logged-in], body: {}, values_only: true}
 
 - api: DescribeAcls
   versions: 1-3
@@ -626,6 +676,12 @@
       body: {Resources: [{ResourceType: 2, ResourceName: $topic, Configs: [{Name: retention.bytes, Value: "1000000"}]}]}
       # Kafka never responds.
       skip: [Resources repeated]
+    - name: group
+      states: [group-settings]
+      body: &group-setting {Resources: [{ResourceType: 32, ResourceName: $group, Configs: [{Name: consumer.heartbeat.interval.ms, Value: "50000"}]}]}
+      values_only: true
+      values:
+        /Resources/0/Configs/0/Value: ["6000"]
 
 - api: IncrementalAlterConfigs
   versions: 0-1
@@ -637,6 +693,32 @@
         /Resources/0/Configs/0:
           - {Name: cleanup.policy, ConfigOperation: 2, Value: compact}
           - {Name: cleanup.policy, ConfigOperation: 3, Value: delete}
+    - name: group
+      states: [group-settings, shared-topic]
+      body: *group-setting
+      values_only: true
+      values:
+        /ValidateOnly: [true]
+        /Resources/0/ResourceName: [""]
+        /Resources/0/Configs/0/ConfigOperation: [1, 2, 3]
+        /Resources/0/Configs/0:
+          - {Name: retention.ms, ConfigOperation: 1}
+          - {Name: consumer.session.timeout.ms, Value: "999"}
+          - {Name: consumer.session.timeout.ms, Value: "7000"}
+          - {Name: consumer.session.timeout.ms, Value: "7001"}
+          - {Name: consumer.session.timeout.ms, Value: " 60000 "}
+          - {Name: consumer.session.timeout.ms, Value: "1800000"}
+          - {Name: consumer.session.timeout.ms, Value: "1800001"}
+          - {Name: consumer.session.timeout.ms, Value: "1m"}
+          - {Name: consumer.heartbeat.interval.ms, Value: "499"}
+          - {Name: consumer.heartbeat.interval.ms, Value: "500"}
+          - {Name: consumer.heartbeat.interval.ms, Value: "59999"}
+          - {Name: consumer.heartbeat.interval.ms, Value: "60000"}
+          - {Name: consumer.assignment.interval.ms, Value: "-1"}
+          - {Name: consumer.assignment.interval.ms, Value: "15000"}
+          - {Name: consumer.assignment.interval.ms, Value: "15001"}
+          - {Name: share.auto.offset.reset, Value: "earliest"}
+          - {Name: retention.ms, Value: "1"}
 
 - api: AlterPartitionReassignments
   versions: 0-1
@@ -774,4 +856,16 @@
           - {Name: segment.ms, Value: "9223372036854775807"}
           - {Name: unclean.leader.election.enable, Value: "FALSE"}
           - {Name: unclean.leader.election.enable, Value: "true"}
+          - {Name: errors.deadletterqueue.group.enable, Value: "true"}
+          - {Name: errors.deadletterqueue.group.enable, Value: "1"}
+          - {Name: max.decompressed.message.bytes, Value: "0"}
+          - {Name: max.decompressed.message.bytes, Value: "1"}
+          - {Name: max.decompressed.message.bytes, Value: "2147483639"}
+          - {Name: max.decompressed.message.bytes, Value: "2147483640"}
+          - {Name: remote.copy.lag.bytes, Value: "-2"}
+          - {Name: remote.copy.lag.bytes, Value: "-1"}
+          - {Name: remote.copy.lag.bytes, Value: "9223372036854775807"}
+          - {Name: remote.copy.lag.ms, Value: "-2"}
+          - {Name: remote.copy.lag.ms, Value: "-1"}
+          - {Name: remote.copy.lag.ms, Value: "9223372036854775807"}
           - {Name: message.format.version, Value: "2.8"}

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use crate::api::Api;
 use crate::case::{Case, cases};
 use crate::client::{BROKERS, Client, LEADER, SHARED_TOPIC, WRITTEN_TOPIC, wait};
+use crate::codec::to_hex;
 use crate::connection::Connection;
 use crate::observation::{Normalizer, Observation, prefixed};
 use crate::state::{Fixture, State};
@@ -156,8 +157,8 @@ fn run_case(
     if api.name == "TxnOffsetCommit" && case.state.has_group() {
         transaction::add_group(&mut fixture, client, group.as_ref().unwrap());
     }
-    let outcome = if case.state.is_before_login() {
-        exchange_before_login(login_port, api, case, &body)
+    let outcome = if case.state.uses_login_port() {
+        exchange_on_login_port(login_port, api, case, &body)
     } else {
         exchange(client, &mut fixture, broker, api, case.version, &body)
     };
@@ -225,7 +226,7 @@ fn exchange(
     Ok(response)
 }
 
-fn exchange_before_login(
+fn exchange_on_login_port(
     port: u16,
     api: &Api,
     case: &Case,
@@ -233,13 +234,20 @@ fn exchange_before_login(
 ) -> Result<Value, &'static str> {
     let mut connection = Connection::open(port);
     let mechanism = match case.state {
-        State::PlainHandshake => Some("PLAIN"),
+        State::PlainHandshake | State::LoggedIn => Some("PLAIN"),
         State::ScramHandshake => Some("SCRAM-SHA-256"),
         _ => None,
     };
     if let Some(mechanism) = mechanism {
         let response = connection.call("SaslHandshake", 1, &json!({"Mechanism": mechanism}));
         assert_eq!(response["ErrorCode"], 0);
+    }
+    if case.state == State::LoggedIn {
+        let login = json!({"AuthBytes": to_hex(b"\0alice\0tea")});
+        assert_eq!(
+            connection.call("SaslAuthenticate", 1, &login)["ErrorCode"],
+            0
+        );
     }
     connection.send(api, case.version, body);
     connection.receive(api, case.version).ok_or(CLOSED)

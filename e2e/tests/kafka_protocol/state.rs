@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 
 use crate::api::Api;
 use crate::client::{
-    ASSIGNMENT, Client, SHARED_TOPIC, SUBSCRIPTION, WRITTEN_TOPIC, is_success, join_request, wait,
+    ASSIGNMENT, Client, LEADER, SHARED_TOPIC, SUBSCRIPTION, WRITTEN_TOPIC, is_success,
+    join_request, wait,
 };
 use crate::codec::to_hex;
 use crate::connection::Connection;
@@ -29,6 +30,10 @@ pub(crate) enum State {
     CompactedTopic,
     /// The same with `message.timestamp.type=LogAppendTime`.
     AppendTimeTopic,
+    /// The same with `max.decompressed.message.bytes=1000`.
+    SmallRecordsTopic,
+    /// A group that has a session timeout and a heartbeat interval, and does not exist.
+    GroupSettings,
     MissingTopic,
     /// The request goes to a broker that does not lead the written topic.
     WrongBroker,
@@ -41,6 +46,8 @@ pub(crate) enum State {
     PlainHandshake,
     /// The same after a handshake for SCRAM-SHA-256.
     ScramHandshake,
+    /// The same after a login.
+    LoggedIn,
     MissingGroup,
     /// A group that has never had a member. Like all the group states below, it has a committed
     /// offset.
@@ -98,6 +105,8 @@ impl State {
                 | OwnTopic
                 | CompactedTopic
                 | AppendTimeTopic
+                | SmallRecordsTopic
+                | GroupSettings
                 | MissingTopic
                 | WrongBroker
         );
@@ -116,17 +125,21 @@ impl State {
         match self {
             State::CompactedTopic => &[("cleanup.policy", "compact")],
             State::AppendTimeTopic => &[("message.timestamp.type", "LogAppendTime")],
+            State::SmallRecordsTopic => &[("max.decompressed.message.bytes", "1000")],
             _ => &[],
         }
     }
 
     pub(crate) fn is_for_security(self) -> bool {
-        matches!(self, State::OwnUser | State::MissingUser) || self.is_before_login()
+        matches!(self, State::OwnUser | State::MissingUser) || self.uses_login_port()
     }
 
-    pub(crate) fn is_before_login(self) -> bool {
+    pub(crate) fn uses_login_port(self) -> bool {
         use State::*;
-        matches!(self, NewConnection | PlainHandshake | ScramHandshake)
+        matches!(
+            self,
+            NewConnection | PlainHandshake | ScramHandshake | LoggedIn
+        )
     }
 }
 
@@ -155,7 +168,10 @@ impl Fixture {
             (name.to_owned(), response["Topics"][0]["TopicId"].take())
         };
         let (topic, id) = match state {
-            State::OwnTopic | State::CompactedTopic | State::AppendTimeTopic => {
+            State::OwnTopic
+            | State::CompactedTopic
+            | State::AppendTimeTopic
+            | State::SmallRecordsTopic => {
                 let id = client.create_topic(&own_topic, state.topic_settings());
                 (own_topic, id)
             }
@@ -176,6 +192,13 @@ impl Fixture {
         fixture.bind("$principal", json!(format!("User:user-{number}")));
         if state == State::OwnUser {
             client.create_user(&format!("user-{number}"), &topic);
+        }
+        if state == State::GroupSettings {
+            client.configure_group(&format!("group-{number}"));
+        }
+        if api.name == "AlterReplicaLogDirs" {
+            let mut response = client.call(LEADER, "DescribeLogDirs", 4, &json!({}));
+            fixture.bind("$log_dir", response["Results"][0]["LogDir"].take());
         }
         fixture.prepare_group(client, state);
         if state.has_transaction() {

@@ -42,6 +42,14 @@
     Responses[0].ResourceType: 2
 - cases:
     0 1 2:
+    - 'group, group-settings: valid'
+  response:
+    Responses.length: 1
+    Responses[0].ErrorCode: 40
+    Responses[0].ResourceName: $group
+    Responses[0].ResourceType: 32
+- cases:
+    0 1 2:
     - 'missing-topic: Resources.Configs.Name empty'
     - 'missing-topic: Resources.Configs.Name unknown'
     - 'missing-topic: Resources.Configs.Value empty'
@@ -118,6 +126,13 @@
     Responses.length: 1
     Responses[0].ErrorCode: 42
     Responses[0].ResourceType: 2
+- cases:
+    0 1 2:
+    - 'group, group-settings: Resources.Configs.Value = 6000'
+  response:
+    Responses.length: 1
+    Responses[0].ResourceName: $group
+    Responses[0].ResourceType: 32
 - cases:
     0 1 2:
     - 'own-topic: Resources.Configs empty'

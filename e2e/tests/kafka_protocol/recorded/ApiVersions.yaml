@@ -17,7 +17,7 @@
     ApiKeys[15].MaxVersion: 6
     ApiKeys[16].MaxVersion: 5
     ApiKeys[17].MaxVersion: 1
-    ApiKeys[18].MaxVersion: 4
+    ApiKeys[18].MaxVersion: 5
     ApiKeys[19].MaxVersion: 7
     ApiKeys[19].MinVersion: 2
     ApiKeys[1].MaxVersion: 18
@@ -33,7 +33,7 @@
     ApiKeys[26].MaxVersion: 5
     ApiKeys[27].MaxVersion: 2
     ApiKeys[27].MinVersion: 1
-    ApiKeys[28].MaxVersion: 5
+    ApiKeys[28].MaxVersion: 6
     ApiKeys[29].MaxVersion: 3
     ApiKeys[29].MinVersion: 1
     ApiKeys[2].MaxVersion: 11
@@ -60,7 +60,7 @@
     ApiKeys[40].MinVersion: 1
     ApiKeys[41].MaxVersion: 3
     ApiKeys[41].MinVersion: 1
-    ApiKeys[42].MaxVersion: 2
+    ApiKeys[42].MaxVersion: 3
     ApiKeys[43].MaxVersion: 2
     ApiKeys[44].MaxVersion: 1
     ApiKeys[45].MaxVersion: 1
@@ -84,6 +84,8 @@
     ApiKeys[80].MaxVersion: 1
     ApiKeys[85].MaxVersion: 1
     ApiKeys[87].MaxVersion: 1
+    ApiKeys[88].MaxVersion: 1
+    ApiKeys[89].MaxVersion: 1
     ApiKeys[8].MaxVersion: 10
     ApiKeys[8].MinVersion: 2
     ApiKeys[90].MaxVersion: 1
@@ -94,10 +96,10 @@
     FinalizedFeatures[eligible.leader.replicas.version].MinVersionLevel: 1
     FinalizedFeatures[group.version].MaxVersionLevel: 1
     FinalizedFeatures[group.version].MinVersionLevel: 1
-    FinalizedFeatures[metadata.version].MaxVersionLevel: 30
-    FinalizedFeatures[metadata.version].MinVersionLevel: 30
-    FinalizedFeatures[share.version].MaxVersionLevel: 1
-    FinalizedFeatures[share.version].MinVersionLevel: 1
+    FinalizedFeatures[metadata.version].MaxVersionLevel: 33
+    FinalizedFeatures[metadata.version].MinVersionLevel: 33
+    FinalizedFeatures[share.version].MaxVersionLevel: 2
+    FinalizedFeatures[share.version].MinVersionLevel: 2
     FinalizedFeatures[streams.version].MaxVersionLevel: 1
     FinalizedFeatures[streams.version].MinVersionLevel: 1
     FinalizedFeatures[transaction.version].MaxVersionLevel: 2
@@ -105,9 +107,9 @@
     SupportedFeatures[eligible.leader.replicas.version].MaxVersion: 1
     SupportedFeatures[group.version].MaxVersion: 1
     SupportedFeatures[kraft.version].MaxVersion: 1
-    SupportedFeatures[metadata.version].MaxVersion: 30
+    SupportedFeatures[metadata.version].MaxVersion: 33
     SupportedFeatures[metadata.version].MinVersion: 7
-    SupportedFeatures[share.version].MaxVersion: 1
+    SupportedFeatures[share.version].MaxVersion: 2
     SupportedFeatures[streams.version].MaxVersion: 1
     SupportedFeatures[transaction.version].MaxVersion: 2
 - cases:
@@ -128,7 +130,7 @@
     ApiKeys[15].MaxVersion: 6
     ApiKeys[16].MaxVersion: 5
     ApiKeys[17].MaxVersion: 1
-    ApiKeys[18].MaxVersion: 4
+    ApiKeys[18].MaxVersion: 5
     ApiKeys[19].MaxVersion: 7
     ApiKeys[19].MinVersion: 2
     ApiKeys[1].MaxVersion: 18
@@ -144,7 +146,7 @@
     ApiKeys[26].MaxVersion: 5
     ApiKeys[27].MaxVersion: 2
     ApiKeys[27].MinVersion: 1
-    ApiKeys[28].MaxVersion: 5
+    ApiKeys[28].MaxVersion: 6
     ApiKeys[29].MaxVersion: 3
     ApiKeys[29].MinVersion: 1
     ApiKeys[2].MaxVersion: 11
@@ -171,7 +173,7 @@
     ApiKeys[40].MinVersion: 1
     ApiKeys[41].MaxVersion: 3
     ApiKeys[41].MinVersion: 1
-    ApiKeys[42].MaxVersion: 2
+    ApiKeys[42].MaxVersion: 3
     ApiKeys[43].MaxVersion: 2
     ApiKeys[44].MaxVersion: 1
     ApiKeys[45].MaxVersion: 1
@@ -195,6 +197,8 @@
     ApiKeys[80].MaxVersion: 1
     ApiKeys[85].MaxVersion: 1
     ApiKeys[87].MaxVersion: 1
+    ApiKeys[88].MaxVersion: 1
+    ApiKeys[89].MaxVersion: 1
     ApiKeys[8].MaxVersion: 10
     ApiKeys[8].MinVersion: 2
     ApiKeys[90].MaxVersion: 1
@@ -205,15 +209,15 @@
     FinalizedFeatures[eligible.leader.replicas.version].MinVersionLevel: 1
     FinalizedFeatures[group.version].MaxVersionLevel: 1
     FinalizedFeatures[group.version].MinVersionLevel: 1
-    FinalizedFeatures[metadata.version].MaxVersionLevel: 30
-    FinalizedFeatures[metadata.version].MinVersionLevel: 30
-    FinalizedFeatures[share.version].MaxVersionLevel: 1
-    FinalizedFeatures[share.version].MinVersionLevel: 1
+    FinalizedFeatures[metadata.version].MaxVersionLevel: 33
+    FinalizedFeatures[metadata.version].MinVersionLevel: 33
+    FinalizedFeatures[share.version].MaxVersionLevel: 2
+    FinalizedFeatures[share.version].MinVersionLevel: 2
     FinalizedFeatures[streams.version].MaxVersionLevel: 1
     FinalizedFeatures[streams.version].MinVersionLevel: 1
     FinalizedFeatures[transaction.version].MaxVersionLevel: 2
     FinalizedFeatures[transaction.version].MinVersionLevel: 2
-    SupportedFeatures[metadata.version].MaxVersion: 30
+    SupportedFeatures[metadata.version].MaxVersion: 33
     SupportedFeatures[metadata.version].MinVersion: 7
 - cases:
     0 1 2:
@@ -228,7 +232,7 @@
     ApiKeys[15].MaxVersion: 6
     ApiKeys[16].MaxVersion: 5
     ApiKeys[17].MaxVersion: 1
-    ApiKeys[18].MaxVersion: 4
+    ApiKeys[18].MaxVersion: 5
     ApiKeys[19].MaxVersion: 7
     ApiKeys[19].MinVersion: 2
     ApiKeys[1].MaxVersion: 18
@@ -244,7 +248,7 @@
     ApiKeys[26].MaxVersion: 5
     ApiKeys[27].MaxVersion: 2
     ApiKeys[27].MinVersion: 1
-    ApiKeys[28].MaxVersion: 5
+    ApiKeys[28].MaxVersion: 6
     ApiKeys[29].MaxVersion: 3
     ApiKeys[29].MinVersion: 1
     ApiKeys[2].MaxVersion: 11
@@ -271,7 +275,7 @@
     ApiKeys[40].MinVersion: 1
     ApiKeys[41].MaxVersion: 3
     ApiKeys[41].MinVersion: 1
-    ApiKeys[42].MaxVersion: 2
+    ApiKeys[42].MaxVersion: 3
     ApiKeys[43].MaxVersion: 2
     ApiKeys[44].MaxVersion: 1
     ApiKeys[45].MaxVersion: 1
@@ -295,6 +299,8 @@
     ApiKeys[80].MaxVersion: 1
     ApiKeys[85].MaxVersion: 1
     ApiKeys[87].MaxVersion: 1
+    ApiKeys[88].MaxVersion: 1
+    ApiKeys[89].MaxVersion: 1
     ApiKeys[8].MaxVersion: 10
     ApiKeys[8].MinVersion: 2
     ApiKeys[90].MaxVersion: 1

@@ -22,6 +22,7 @@
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
     Groups[0].Members[0].MemberType: 1
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -53,6 +54,7 @@
     Groups[0].Members[0].ClientId: differential
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -95,6 +97,7 @@
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
     Groups[0].Members[0].MemberType: 1
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -126,6 +129,7 @@
     Groups[0].Members[0].InstanceId: instance
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -157,6 +161,7 @@
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
     Groups[0].Members[0].MemberType: 1
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -170,6 +175,7 @@
     Groups[0].Members[1].MemberEpoch: set
     Groups[0].Members[1].MemberId: second-member
     Groups[0].Members[1].MemberType: 1
+    Groups[0].Members[1].RackId: z1
     Groups[0].Members[1].SubscribedTopicNames:
     - shared
     Groups[0].Members[1].SubscribedTopicRegex: ''
@@ -199,6 +205,7 @@
     Groups[0].Members[0].ClientId: differential
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -211,6 +218,7 @@
     Groups[0].Members[1].ClientId: differential
     Groups[0].Members[1].MemberEpoch: set
     Groups[0].Members[1].MemberId: second-member
+    Groups[0].Members[1].RackId: z1
     Groups[0].Members[1].SubscribedTopicNames:
     - shared
     Groups[0].Members[1].SubscribedTopicRegex: ''
@@ -242,6 +250,7 @@
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
     Groups[0].Members[0].MemberType: 1
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -273,6 +282,7 @@
     Groups[0].Members[0].InstanceId: instance
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -305,6 +315,7 @@
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
     Groups[0].Members[0].MemberType: 1
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -336,6 +347,7 @@
     Groups[0].Members[0].ClientId: differential
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -435,6 +447,7 @@
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
     Groups[0].Members[0].MemberType: 1
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -461,6 +474,7 @@
     Groups[1].Members[0].MemberEpoch: set
     Groups[1].Members[0].MemberId: $member
     Groups[1].Members[0].MemberType: 1
+    Groups[1].Members[0].RackId: z1
     Groups[1].Members[0].SubscribedTopicNames:
     - shared
     Groups[1].Members[0].SubscribedTopicRegex: ''
@@ -491,6 +505,7 @@
     Groups[0].Members[0].ClientId: differential
     Groups[0].Members[0].MemberEpoch: set
     Groups[0].Members[0].MemberId: $member
+    Groups[0].Members[0].RackId: z1
     Groups[0].Members[0].SubscribedTopicNames:
     - shared
     Groups[0].Members[0].SubscribedTopicRegex: ''
@@ -516,6 +531,7 @@
     Groups[1].Members[0].ClientId: differential
     Groups[1].Members[0].MemberEpoch: set
     Groups[1].Members[0].MemberId: $member
+    Groups[1].Members[0].RackId: z1
     Groups[1].Members[0].SubscribedTopicNames:
     - shared
     Groups[1].Members[0].SubscribedTopicRegex: ''

@@ -13,6 +13,7 @@
     Results[0].ErrorCode: -1
 - cases:
     1 2 3:
+    - 'missing-user: Creations.Host empty'
     - 'missing-user: Creations.Operation maximum'
     - 'missing-user: Creations.Operation minimum'
     - 'missing-user: Creations.Operation negative'
@@ -31,6 +32,7 @@
     - 'missing-user: Creations.ResourceType maximum'
     - 'missing-user: Creations.ResourceType minimum'
     - 'missing-user: Creations.ResourceType negative'
+    - 'own-user: Creations.Host empty'
     - 'own-user: Creations.Operation maximum'
     - 'own-user: Creations.Operation minimum'
     - 'own-user: Creations.Operation negative'
@@ -54,7 +56,6 @@
 - cases:
     1 2 3:
     - 'missing-user: Creations.Host = 192.0.2.1'
-    - 'missing-user: Creations.Host empty'
     - 'missing-user: Creations.Host maximum'
     - 'missing-user: Creations.Host unknown'
     - 'missing-user: Creations.Operation = 12'
@@ -77,7 +78,6 @@
     - 'missing-user: Creations.ResourceType = 6'
     - 'missing-user: Creations.ResourceType unknown'
     - 'missing-user: valid'
-    - 'own-user: Creations.Host empty'
     - 'own-user: Creations.Host maximum'
     - 'own-user: Creations.Host unknown'
     - 'own-user: Creations.Operation unknown'

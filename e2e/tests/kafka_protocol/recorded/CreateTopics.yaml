@@ -130,6 +130,19 @@
     Topics[0].TopicId: set
 - cases:
     '7':
+    - 'setting, missing-topic: Topics.Configs = {Name:errors.deadletterqueue.group.enable,Value:true}'
+  response:
+    Topics.length: 1
+    Topics[0].Configs[errors.deadletterqueue.group.enable].ConfigSource: 1
+    Topics[0].Configs[errors.deadletterqueue.group.enable].Value: 'true'
+    Topics[0].Configs[min.insync.replicas].ConfigSource: 3
+    Topics[0].Configs[min.insync.replicas].Value: '1'
+    Topics[0].Name: $topic
+    Topics[0].NumPartitions: 1
+    Topics[0].ReplicationFactor: 1
+    Topics[0].TopicId: set
+- cases:
+    '7':
     - 'setting, missing-topic: Topics.Configs = {Name:file.delete.delay.ms,Value:1000}'
   response:
     Topics.length: 1
@@ -278,6 +291,32 @@
     Topics.length: 1
     Topics[0].Configs[max.compaction.lag.ms].ConfigSource: 1
     Topics[0].Configs[max.compaction.lag.ms].Value: '60000'
+    Topics[0].Configs[min.insync.replicas].ConfigSource: 3
+    Topics[0].Configs[min.insync.replicas].Value: '1'
+    Topics[0].Name: $topic
+    Topics[0].NumPartitions: 1
+    Topics[0].ReplicationFactor: 1
+    Topics[0].TopicId: set
+- cases:
+    '7':
+    - 'setting, missing-topic: Topics.Configs = {Name:max.decompressed.message.bytes,Value:1}'
+  response:
+    Topics.length: 1
+    Topics[0].Configs[max.decompressed.message.bytes].ConfigSource: 1
+    Topics[0].Configs[max.decompressed.message.bytes].Value: '1'
+    Topics[0].Configs[min.insync.replicas].ConfigSource: 3
+    Topics[0].Configs[min.insync.replicas].Value: '1'
+    Topics[0].Name: $topic
+    Topics[0].NumPartitions: 1
+    Topics[0].ReplicationFactor: 1
+    Topics[0].TopicId: set
+- cases:
+    '7':
+    - 'setting, missing-topic: Topics.Configs = {Name:max.decompressed.message.bytes,Value:2147483639}'
+  response:
+    Topics.length: 1
+    Topics[0].Configs[max.decompressed.message.bytes].ConfigSource: 1
+    Topics[0].Configs[max.decompressed.message.bytes].Value: '2147483639'
     Topics[0].Configs[min.insync.replicas].ConfigSource: 3
     Topics[0].Configs[min.insync.replicas].Value: '1'
     Topics[0].Name: $topic
@@ -510,6 +549,58 @@
     Topics[0].Configs[min.insync.replicas].Value: '1'
     Topics[0].Configs[preallocate].ConfigSource: 1
     Topics[0].Configs[preallocate].Value: 'true'
+    Topics[0].Name: $topic
+    Topics[0].NumPartitions: 1
+    Topics[0].ReplicationFactor: 1
+    Topics[0].TopicId: set
+- cases:
+    '7':
+    - 'setting, missing-topic: Topics.Configs = {Name:remote.copy.lag.bytes,Value:-1}'
+  response:
+    Topics.length: 1
+    Topics[0].Configs[min.insync.replicas].ConfigSource: 3
+    Topics[0].Configs[min.insync.replicas].Value: '1'
+    Topics[0].Configs[remote.copy.lag.bytes].ConfigSource: 1
+    Topics[0].Configs[remote.copy.lag.bytes].Value: '-1'
+    Topics[0].Name: $topic
+    Topics[0].NumPartitions: 1
+    Topics[0].ReplicationFactor: 1
+    Topics[0].TopicId: set
+- cases:
+    '7':
+    - 'setting, missing-topic: Topics.Configs = {Name:remote.copy.lag.bytes,Value:9223372036854775807}'
+  response:
+    Topics.length: 1
+    Topics[0].Configs[min.insync.replicas].ConfigSource: 3
+    Topics[0].Configs[min.insync.replicas].Value: '1'
+    Topics[0].Configs[remote.copy.lag.bytes].ConfigSource: 1
+    Topics[0].Configs[remote.copy.lag.bytes].Value: '9223372036854775807'
+    Topics[0].Name: $topic
+    Topics[0].NumPartitions: 1
+    Topics[0].ReplicationFactor: 1
+    Topics[0].TopicId: set
+- cases:
+    '7':
+    - 'setting, missing-topic: Topics.Configs = {Name:remote.copy.lag.ms,Value:-1}'
+  response:
+    Topics.length: 1
+    Topics[0].Configs[min.insync.replicas].ConfigSource: 3
+    Topics[0].Configs[min.insync.replicas].Value: '1'
+    Topics[0].Configs[remote.copy.lag.ms].ConfigSource: 1
+    Topics[0].Configs[remote.copy.lag.ms].Value: '-1'
+    Topics[0].Name: $topic
+    Topics[0].NumPartitions: 1
+    Topics[0].ReplicationFactor: 1
+    Topics[0].TopicId: set
+- cases:
+    '7':
+    - 'setting, missing-topic: Topics.Configs = {Name:remote.copy.lag.ms,Value:9223372036854775807}'
+  response:
+    Topics.length: 1
+    Topics[0].Configs[min.insync.replicas].ConfigSource: 3
+    Topics[0].Configs[min.insync.replicas].Value: '1'
+    Topics[0].Configs[remote.copy.lag.ms].ConfigSource: 1
+    Topics[0].Configs[remote.copy.lag.ms].Value: '9223372036854775807'
     Topics[0].Name: $topic
     Topics[0].NumPartitions: 1
     Topics[0].ReplicationFactor: 1
@@ -1142,16 +1233,21 @@
     - 'setting, missing-topic: Topics.Configs = {Name:compression.type,Value:none}'
     - 'setting, missing-topic: Topics.Configs = {Name:compression.zstd.level,Value:23}'
     - 'setting, missing-topic: Topics.Configs = {Name:delete.retention.ms,Value:-1}'
+    - 'setting, missing-topic: Topics.Configs = {Name:errors.deadletterqueue.group.enable,Value:1}'
     - 'setting, missing-topic: Topics.Configs = {Name:flush.messages,Value:0}'
     - 'setting, missing-topic: Topics.Configs = {Name:follower.replication.throttled.replicas,Value:x}'
     - 'setting, missing-topic: Topics.Configs = {Name:local.retention.ms,Value:-3}'
     - 'setting, missing-topic: Topics.Configs = {Name:max.compaction.lag.ms,Value:0}'
+    - 'setting, missing-topic: Topics.Configs = {Name:max.decompressed.message.bytes,Value:0}'
+    - 'setting, missing-topic: Topics.Configs = {Name:max.decompressed.message.bytes,Value:2147483640}'
     - 'setting, missing-topic: Topics.Configs = {Name:max.message.bytes,Value:2147483648}'
     - 'setting, missing-topic: Topics.Configs = {Name:message.format.version,Value:2.8}'
     - 'setting, missing-topic: Topics.Configs = {Name:message.timestamp.type,Value:createtime}'
     - 'setting, missing-topic: Topics.Configs = {Name:min.cleanable.dirty.ratio,Value:1.1}'
     - 'setting, missing-topic: Topics.Configs = {Name:min.insync.replicas,Value:0}'
     - 'setting, missing-topic: Topics.Configs = {Name:preallocate,Value:yes}'
+    - 'setting, missing-topic: Topics.Configs = {Name:remote.copy.lag.bytes,Value:-2}'
+    - 'setting, missing-topic: Topics.Configs = {Name:remote.copy.lag.ms,Value:-2}'
     - 'setting, missing-topic: Topics.Configs = {Name:remote.storage.enable,Value:true}'
     - 'setting, missing-topic: Topics.Configs = {Name:retention.ms,Value:-2}'
     - 'setting, missing-topic: Topics.Configs = {Name:retention.ms,Value:1d}'

@@ -448,6 +448,10 @@
     Results[0].Configs[delete.retention.ms].Synonyms[0].Source: 5
     Results[0].Configs[delete.retention.ms].Synonyms[0].Value: '86400000'
     Results[0].Configs[delete.retention.ms].Value: '86400000'
+    Results[0].Configs[errors.deadletterqueue.group.enable].ConfigSource: 5
+    Results[0].Configs[errors.deadletterqueue.group.enable].ConfigType: 1
+    Results[0].Configs[errors.deadletterqueue.group.enable].Documentation: null
+    Results[0].Configs[errors.deadletterqueue.group.enable].Value: 'false'
     Results[0].Configs[file.delete.delay.ms].ConfigSource: 5
     Results[0].Configs[file.delete.delay.ms].ConfigType: 5
     Results[0].Configs[file.delete.delay.ms].Documentation: null
@@ -506,6 +510,14 @@
     Results[0].Configs[max.compaction.lag.ms].Synonyms[0].Source: 5
     Results[0].Configs[max.compaction.lag.ms].Synonyms[0].Value: '9223372036854775807'
     Results[0].Configs[max.compaction.lag.ms].Value: '9223372036854775807'
+    Results[0].Configs[max.decompressed.message.bytes].ConfigSource: 5
+    Results[0].Configs[max.decompressed.message.bytes].ConfigType: 3
+    Results[0].Configs[max.decompressed.message.bytes].Documentation: null
+    Results[0].Configs[max.decompressed.message.bytes].Synonyms.length: 1
+    Results[0].Configs[max.decompressed.message.bytes].Synonyms[0].Name: max.decompressed.message.bytes
+    Results[0].Configs[max.decompressed.message.bytes].Synonyms[0].Source: 5
+    Results[0].Configs[max.decompressed.message.bytes].Synonyms[0].Value: '2147483639'
+    Results[0].Configs[max.decompressed.message.bytes].Value: '2147483639'
     Results[0].Configs[max.message.bytes].ConfigSource: 5
     Results[0].Configs[max.message.bytes].ConfigType: 3
     Results[0].Configs[max.message.bytes].Documentation: null
@@ -573,6 +585,22 @@
     Results[0].Configs[preallocate].Synonyms[0].Source: 5
     Results[0].Configs[preallocate].Synonyms[0].Value: 'false'
     Results[0].Configs[preallocate].Value: 'false'
+    Results[0].Configs[remote.copy.lag.bytes].ConfigSource: 5
+    Results[0].Configs[remote.copy.lag.bytes].ConfigType: 5
+    Results[0].Configs[remote.copy.lag.bytes].Documentation: null
+    Results[0].Configs[remote.copy.lag.bytes].Synonyms.length: 1
+    Results[0].Configs[remote.copy.lag.bytes].Synonyms[0].Name: log.remote.copy.lag.bytes
+    Results[0].Configs[remote.copy.lag.bytes].Synonyms[0].Source: 5
+    Results[0].Configs[remote.copy.lag.bytes].Synonyms[0].Value: '-1'
+    Results[0].Configs[remote.copy.lag.bytes].Value: '-1'
+    Results[0].Configs[remote.copy.lag.ms].ConfigSource: 5
+    Results[0].Configs[remote.copy.lag.ms].ConfigType: 5
+    Results[0].Configs[remote.copy.lag.ms].Documentation: null
+    Results[0].Configs[remote.copy.lag.ms].Synonyms.length: 1
+    Results[0].Configs[remote.copy.lag.ms].Synonyms[0].Name: log.remote.copy.lag.ms
+    Results[0].Configs[remote.copy.lag.ms].Synonyms[0].Source: 5
+    Results[0].Configs[remote.copy.lag.ms].Synonyms[0].Value: '0'
+    Results[0].Configs[remote.copy.lag.ms].Value: '0'
     Results[0].Configs[remote.log.copy.disable].ConfigSource: 5
     Results[0].Configs[remote.log.copy.disable].ConfigType: 1
     Results[0].Configs[remote.log.copy.disable].Documentation: null
@@ -734,6 +762,8 @@
     Results[0].Configs[delete.retention.ms].Synonyms[0].Source: 5
     Results[0].Configs[delete.retention.ms].Synonyms[0].Value: '86400000'
     Results[0].Configs[delete.retention.ms].Value: '86400000'
+    Results[0].Configs[errors.deadletterqueue.group.enable].ConfigSource: 5
+    Results[0].Configs[errors.deadletterqueue.group.enable].Value: 'false'
     Results[0].Configs[file.delete.delay.ms].ConfigSource: 5
     Results[0].Configs[file.delete.delay.ms].Synonyms.length: 1
     Results[0].Configs[file.delete.delay.ms].Synonyms[0].Name: log.segment.delete.delay.ms
@@ -774,6 +804,12 @@
     Results[0].Configs[max.compaction.lag.ms].Synonyms[0].Source: 5
     Results[0].Configs[max.compaction.lag.ms].Synonyms[0].Value: '9223372036854775807'
     Results[0].Configs[max.compaction.lag.ms].Value: '9223372036854775807'
+    Results[0].Configs[max.decompressed.message.bytes].ConfigSource: 5
+    Results[0].Configs[max.decompressed.message.bytes].Synonyms.length: 1
+    Results[0].Configs[max.decompressed.message.bytes].Synonyms[0].Name: max.decompressed.message.bytes
+    Results[0].Configs[max.decompressed.message.bytes].Synonyms[0].Source: 5
+    Results[0].Configs[max.decompressed.message.bytes].Synonyms[0].Value: '2147483639'
+    Results[0].Configs[max.decompressed.message.bytes].Value: '2147483639'
     Results[0].Configs[max.message.bytes].ConfigSource: 5
     Results[0].Configs[max.message.bytes].Synonyms.length: 1
     Results[0].Configs[max.message.bytes].Synonyms[0].Name: message.max.bytes
@@ -825,6 +861,18 @@
     Results[0].Configs[preallocate].Synonyms[0].Source: 5
     Results[0].Configs[preallocate].Synonyms[0].Value: 'false'
     Results[0].Configs[preallocate].Value: 'false'
+    Results[0].Configs[remote.copy.lag.bytes].ConfigSource: 5
+    Results[0].Configs[remote.copy.lag.bytes].Synonyms.length: 1
+    Results[0].Configs[remote.copy.lag.bytes].Synonyms[0].Name: log.remote.copy.lag.bytes
+    Results[0].Configs[remote.copy.lag.bytes].Synonyms[0].Source: 5
+    Results[0].Configs[remote.copy.lag.bytes].Synonyms[0].Value: '-1'
+    Results[0].Configs[remote.copy.lag.bytes].Value: '-1'
+    Results[0].Configs[remote.copy.lag.ms].ConfigSource: 5
+    Results[0].Configs[remote.copy.lag.ms].Synonyms.length: 1
+    Results[0].Configs[remote.copy.lag.ms].Synonyms[0].Name: log.remote.copy.lag.ms
+    Results[0].Configs[remote.copy.lag.ms].Synonyms[0].Source: 5
+    Results[0].Configs[remote.copy.lag.ms].Synonyms[0].Value: '0'
+    Results[0].Configs[remote.copy.lag.ms].Value: '0'
     Results[0].Configs[remote.log.copy.disable].ConfigSource: 5
     Results[0].Configs[remote.log.copy.disable].Value: 'false'
     Results[0].Configs[remote.log.delete.on.disable].ConfigSource: 5
@@ -912,6 +960,420 @@
     Results[0].Configs[retention.ms].Value: '-1'
     Results[0].ResourceName: $topic
     Results[0].ResourceType: 2
+- cases:
+    3 4:
+    - 'group, group-settings: Resources.ConfigurationKeys = null'
+  response:
+    Results.length: 1
+    Results[0].Configs[consumer.assignment.interval.ms].ConfigSource: 4
+    Results[0].Configs[consumer.assignment.interval.ms].ConfigType: 3
+    Results[0].Configs[consumer.assignment.interval.ms].Documentation: null
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms.length: 2
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[0].Name: group.consumer.assignment.interval.ms
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[0].Source: 4
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[0].Value: '0'
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[1].Name: group.consumer.assignment.interval.ms
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[1].Source: 5
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[1].Value: '1000'
+    Results[0].Configs[consumer.assignment.interval.ms].Value: '0'
+    Results[0].Configs[consumer.heartbeat.interval.ms].ConfigSource: 8
+    Results[0].Configs[consumer.heartbeat.interval.ms].ConfigType: 3
+    Results[0].Configs[consumer.heartbeat.interval.ms].Documentation: null
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms.length: 2
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Name: consumer.heartbeat.interval.ms
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Source: 8
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Value: '7000'
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Name: group.consumer.heartbeat.interval.ms
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Source: 5
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Value: '5000'
+    Results[0].Configs[consumer.heartbeat.interval.ms].Value: '7000'
+    Results[0].Configs[consumer.session.timeout.ms].ConfigSource: 8
+    Results[0].Configs[consumer.session.timeout.ms].ConfigType: 3
+    Results[0].Configs[consumer.session.timeout.ms].Documentation: null
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms.length: 2
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Name: consumer.session.timeout.ms
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Source: 8
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Value: '60000'
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Name: group.consumer.session.timeout.ms
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Source: 5
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Value: '45000'
+    Results[0].Configs[consumer.session.timeout.ms].Value: '60000'
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].ConfigSource: 5
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].ConfigType: 1
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].Documentation: null
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].Synonyms.length: 1
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].Synonyms[0].Name: errors.deadletterqueue.copy.record.enable
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].Synonyms[0].Source: 5
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].Synonyms[0].Value: 'false'
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].Value: 'false'
+    Results[0].Configs[errors.deadletterqueue.topic.name].ConfigSource: 5
+    Results[0].Configs[errors.deadletterqueue.topic.name].ConfigType: 2
+    Results[0].Configs[errors.deadletterqueue.topic.name].Documentation: null
+    Results[0].Configs[errors.deadletterqueue.topic.name].Synonyms.length: 1
+    Results[0].Configs[errors.deadletterqueue.topic.name].Synonyms[0].Name: errors.deadletterqueue.topic.name
+    Results[0].Configs[errors.deadletterqueue.topic.name].Synonyms[0].Source: 5
+    Results[0].Configs[share.assignment.interval.ms].ConfigSource: 5
+    Results[0].Configs[share.assignment.interval.ms].ConfigType: 3
+    Results[0].Configs[share.assignment.interval.ms].Documentation: null
+    Results[0].Configs[share.assignment.interval.ms].Synonyms.length: 1
+    Results[0].Configs[share.assignment.interval.ms].Synonyms[0].Name: group.share.assignment.interval.ms
+    Results[0].Configs[share.assignment.interval.ms].Synonyms[0].Source: 5
+    Results[0].Configs[share.assignment.interval.ms].Synonyms[0].Value: '1000'
+    Results[0].Configs[share.assignment.interval.ms].Value: '1000'
+    Results[0].Configs[share.auto.offset.reset].ConfigSource: 5
+    Results[0].Configs[share.auto.offset.reset].ConfigType: 2
+    Results[0].Configs[share.auto.offset.reset].Documentation: null
+    Results[0].Configs[share.auto.offset.reset].Synonyms.length: 1
+    Results[0].Configs[share.auto.offset.reset].Synonyms[0].Name: share.auto.offset.reset
+    Results[0].Configs[share.auto.offset.reset].Synonyms[0].Source: 5
+    Results[0].Configs[share.auto.offset.reset].Synonyms[0].Value: latest
+    Results[0].Configs[share.auto.offset.reset].Value: latest
+    Results[0].Configs[share.delivery.count.limit].ConfigSource: 5
+    Results[0].Configs[share.delivery.count.limit].ConfigType: 3
+    Results[0].Configs[share.delivery.count.limit].Documentation: null
+    Results[0].Configs[share.delivery.count.limit].Synonyms.length: 1
+    Results[0].Configs[share.delivery.count.limit].Synonyms[0].Name: group.share.delivery.count.limit
+    Results[0].Configs[share.delivery.count.limit].Synonyms[0].Source: 5
+    Results[0].Configs[share.delivery.count.limit].Synonyms[0].Value: '5'
+    Results[0].Configs[share.delivery.count.limit].Value: '5'
+    Results[0].Configs[share.heartbeat.interval.ms].ConfigSource: 5
+    Results[0].Configs[share.heartbeat.interval.ms].ConfigType: 3
+    Results[0].Configs[share.heartbeat.interval.ms].Documentation: null
+    Results[0].Configs[share.heartbeat.interval.ms].Synonyms.length: 1
+    Results[0].Configs[share.heartbeat.interval.ms].Synonyms[0].Name: group.share.heartbeat.interval.ms
+    Results[0].Configs[share.heartbeat.interval.ms].Synonyms[0].Source: 5
+    Results[0].Configs[share.heartbeat.interval.ms].Synonyms[0].Value: '5000'
+    Results[0].Configs[share.heartbeat.interval.ms].Value: '5000'
+    Results[0].Configs[share.isolation.level].ConfigSource: 5
+    Results[0].Configs[share.isolation.level].ConfigType: 2
+    Results[0].Configs[share.isolation.level].Documentation: null
+    Results[0].Configs[share.isolation.level].Synonyms.length: 1
+    Results[0].Configs[share.isolation.level].Synonyms[0].Name: share.isolation.level
+    Results[0].Configs[share.isolation.level].Synonyms[0].Source: 5
+    Results[0].Configs[share.isolation.level].Synonyms[0].Value: read_uncommitted
+    Results[0].Configs[share.isolation.level].Value: read_uncommitted
+    Results[0].Configs[share.partition.max.record.locks].ConfigSource: 5
+    Results[0].Configs[share.partition.max.record.locks].ConfigType: 3
+    Results[0].Configs[share.partition.max.record.locks].Documentation: null
+    Results[0].Configs[share.partition.max.record.locks].Synonyms.length: 1
+    Results[0].Configs[share.partition.max.record.locks].Synonyms[0].Name: group.share.partition.max.record.locks
+    Results[0].Configs[share.partition.max.record.locks].Synonyms[0].Source: 5
+    Results[0].Configs[share.partition.max.record.locks].Synonyms[0].Value: '2000'
+    Results[0].Configs[share.partition.max.record.locks].Value: '2000'
+    Results[0].Configs[share.record.lock.duration.ms].ConfigSource: 5
+    Results[0].Configs[share.record.lock.duration.ms].ConfigType: 3
+    Results[0].Configs[share.record.lock.duration.ms].Documentation: null
+    Results[0].Configs[share.record.lock.duration.ms].Synonyms.length: 1
+    Results[0].Configs[share.record.lock.duration.ms].Synonyms[0].Name: group.share.record.lock.duration.ms
+    Results[0].Configs[share.record.lock.duration.ms].Synonyms[0].Source: 5
+    Results[0].Configs[share.record.lock.duration.ms].Synonyms[0].Value: '30000'
+    Results[0].Configs[share.record.lock.duration.ms].Value: '30000'
+    Results[0].Configs[share.renew.acknowledge.enable].ConfigSource: 5
+    Results[0].Configs[share.renew.acknowledge.enable].ConfigType: 1
+    Results[0].Configs[share.renew.acknowledge.enable].Documentation: null
+    Results[0].Configs[share.renew.acknowledge.enable].Synonyms.length: 1
+    Results[0].Configs[share.renew.acknowledge.enable].Synonyms[0].Name: share.renew.acknowledge.enable
+    Results[0].Configs[share.renew.acknowledge.enable].Synonyms[0].Source: 5
+    Results[0].Configs[share.renew.acknowledge.enable].Synonyms[0].Value: 'true'
+    Results[0].Configs[share.renew.acknowledge.enable].Value: 'true'
+    Results[0].Configs[share.session.timeout.ms].ConfigSource: 5
+    Results[0].Configs[share.session.timeout.ms].ConfigType: 3
+    Results[0].Configs[share.session.timeout.ms].Documentation: null
+    Results[0].Configs[share.session.timeout.ms].Synonyms.length: 1
+    Results[0].Configs[share.session.timeout.ms].Synonyms[0].Name: group.share.session.timeout.ms
+    Results[0].Configs[share.session.timeout.ms].Synonyms[0].Source: 5
+    Results[0].Configs[share.session.timeout.ms].Synonyms[0].Value: '45000'
+    Results[0].Configs[share.session.timeout.ms].Value: '45000'
+    Results[0].Configs[streams.assignment.interval.ms].ConfigSource: 5
+    Results[0].Configs[streams.assignment.interval.ms].ConfigType: 3
+    Results[0].Configs[streams.assignment.interval.ms].Documentation: null
+    Results[0].Configs[streams.assignment.interval.ms].Synonyms.length: 1
+    Results[0].Configs[streams.assignment.interval.ms].Synonyms[0].Name: group.streams.assignment.interval.ms
+    Results[0].Configs[streams.assignment.interval.ms].Synonyms[0].Source: 5
+    Results[0].Configs[streams.assignment.interval.ms].Synonyms[0].Value: '1000'
+    Results[0].Configs[streams.assignment.interval.ms].Value: '1000'
+    Results[0].Configs[streams.assignor.name].ConfigSource: 5
+    Results[0].Configs[streams.assignor.name].ConfigType: 2
+    Results[0].Configs[streams.assignor.name].Documentation: null
+    Results[0].Configs[streams.assignor.name].Synonyms.length: 1
+    Results[0].Configs[streams.assignor.name].Synonyms[0].Name: group.streams.assignors
+    Results[0].Configs[streams.assignor.name].Synonyms[0].Source: 5
+    Results[0].Configs[streams.assignor.name].Synonyms[0].Value: sticky
+    Results[0].Configs[streams.assignor.name].Value: sticky
+    Results[0].Configs[streams.heartbeat.interval.ms].ConfigSource: 5
+    Results[0].Configs[streams.heartbeat.interval.ms].ConfigType: 3
+    Results[0].Configs[streams.heartbeat.interval.ms].Documentation: null
+    Results[0].Configs[streams.heartbeat.interval.ms].Synonyms.length: 1
+    Results[0].Configs[streams.heartbeat.interval.ms].Synonyms[0].Name: group.streams.heartbeat.interval.ms
+    Results[0].Configs[streams.heartbeat.interval.ms].Synonyms[0].Source: 5
+    Results[0].Configs[streams.heartbeat.interval.ms].Synonyms[0].Value: '5000'
+    Results[0].Configs[streams.heartbeat.interval.ms].Value: '5000'
+    Results[0].Configs[streams.initial.rebalance.delay.ms].ConfigSource: 5
+    Results[0].Configs[streams.initial.rebalance.delay.ms].ConfigType: 3
+    Results[0].Configs[streams.initial.rebalance.delay.ms].Documentation: null
+    Results[0].Configs[streams.initial.rebalance.delay.ms].Synonyms.length: 1
+    Results[0].Configs[streams.initial.rebalance.delay.ms].Synonyms[0].Name: group.streams.initial.rebalance.delay.ms
+    Results[0].Configs[streams.initial.rebalance.delay.ms].Synonyms[0].Source: 5
+    Results[0].Configs[streams.initial.rebalance.delay.ms].Synonyms[0].Value: '3000'
+    Results[0].Configs[streams.initial.rebalance.delay.ms].Value: '3000'
+    Results[0].Configs[streams.num.standby.replicas].ConfigSource: 5
+    Results[0].Configs[streams.num.standby.replicas].ConfigType: 3
+    Results[0].Configs[streams.num.standby.replicas].Documentation: null
+    Results[0].Configs[streams.num.standby.replicas].Synonyms.length: 1
+    Results[0].Configs[streams.num.standby.replicas].Synonyms[0].Name: group.streams.num.standby.replicas
+    Results[0].Configs[streams.num.standby.replicas].Synonyms[0].Source: 5
+    Results[0].Configs[streams.num.standby.replicas].Synonyms[0].Value: '0'
+    Results[0].Configs[streams.num.standby.replicas].Value: '0'
+    Results[0].Configs[streams.rack.aware.assignment.tags].ConfigSource: 5
+    Results[0].Configs[streams.rack.aware.assignment.tags].ConfigType: 7
+    Results[0].Configs[streams.rack.aware.assignment.tags].Documentation: null
+    Results[0].Configs[streams.rack.aware.assignment.tags].Synonyms.length: 1
+    Results[0].Configs[streams.rack.aware.assignment.tags].Synonyms[0].Name: group.streams.rack.aware.assignment.tags
+    Results[0].Configs[streams.rack.aware.assignment.tags].Synonyms[0].Source: 5
+    Results[0].Configs[streams.session.timeout.ms].ConfigSource: 5
+    Results[0].Configs[streams.session.timeout.ms].ConfigType: 3
+    Results[0].Configs[streams.session.timeout.ms].Documentation: null
+    Results[0].Configs[streams.session.timeout.ms].Synonyms.length: 1
+    Results[0].Configs[streams.session.timeout.ms].Synonyms[0].Name: group.streams.session.timeout.ms
+    Results[0].Configs[streams.session.timeout.ms].Synonyms[0].Source: 5
+    Results[0].Configs[streams.session.timeout.ms].Synonyms[0].Value: '45000'
+    Results[0].Configs[streams.session.timeout.ms].Value: '45000'
+    Results[0].ResourceName: $group
+    Results[0].ResourceType: 32
+- cases:
+    1 2:
+    - 'group, group-settings: Resources.ConfigurationKeys = null'
+  response:
+    Results.length: 1
+    Results[0].Configs[consumer.assignment.interval.ms].ConfigSource: 4
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms.length: 2
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[0].Name: group.consumer.assignment.interval.ms
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[0].Source: 4
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[0].Value: '0'
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[1].Name: group.consumer.assignment.interval.ms
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[1].Source: 5
+    Results[0].Configs[consumer.assignment.interval.ms].Synonyms[1].Value: '1000'
+    Results[0].Configs[consumer.assignment.interval.ms].Value: '0'
+    Results[0].Configs[consumer.heartbeat.interval.ms].ConfigSource: 8
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms.length: 2
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Name: consumer.heartbeat.interval.ms
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Source: 8
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Value: '7000'
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Name: group.consumer.heartbeat.interval.ms
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Source: 5
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Value: '5000'
+    Results[0].Configs[consumer.heartbeat.interval.ms].Value: '7000'
+    Results[0].Configs[consumer.session.timeout.ms].ConfigSource: 8
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms.length: 2
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Name: consumer.session.timeout.ms
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Source: 8
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Value: '60000'
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Name: group.consumer.session.timeout.ms
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Source: 5
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Value: '45000'
+    Results[0].Configs[consumer.session.timeout.ms].Value: '60000'
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].ConfigSource: 5
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].Synonyms.length: 1
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].Synonyms[0].Name: errors.deadletterqueue.copy.record.enable
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].Synonyms[0].Source: 5
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].Synonyms[0].Value: 'false'
+    Results[0].Configs[errors.deadletterqueue.copy.record.enable].Value: 'false'
+    Results[0].Configs[errors.deadletterqueue.topic.name].ConfigSource: 5
+    Results[0].Configs[errors.deadletterqueue.topic.name].Synonyms.length: 1
+    Results[0].Configs[errors.deadletterqueue.topic.name].Synonyms[0].Name: errors.deadletterqueue.topic.name
+    Results[0].Configs[errors.deadletterqueue.topic.name].Synonyms[0].Source: 5
+    Results[0].Configs[share.assignment.interval.ms].ConfigSource: 5
+    Results[0].Configs[share.assignment.interval.ms].Synonyms.length: 1
+    Results[0].Configs[share.assignment.interval.ms].Synonyms[0].Name: group.share.assignment.interval.ms
+    Results[0].Configs[share.assignment.interval.ms].Synonyms[0].Source: 5
+    Results[0].Configs[share.assignment.interval.ms].Synonyms[0].Value: '1000'
+    Results[0].Configs[share.assignment.interval.ms].Value: '1000'
+    Results[0].Configs[share.auto.offset.reset].ConfigSource: 5
+    Results[0].Configs[share.auto.offset.reset].Synonyms.length: 1
+    Results[0].Configs[share.auto.offset.reset].Synonyms[0].Name: share.auto.offset.reset
+    Results[0].Configs[share.auto.offset.reset].Synonyms[0].Source: 5
+    Results[0].Configs[share.auto.offset.reset].Synonyms[0].Value: latest
+    Results[0].Configs[share.auto.offset.reset].Value: latest
+    Results[0].Configs[share.delivery.count.limit].ConfigSource: 5
+    Results[0].Configs[share.delivery.count.limit].Synonyms.length: 1
+    Results[0].Configs[share.delivery.count.limit].Synonyms[0].Name: group.share.delivery.count.limit
+    Results[0].Configs[share.delivery.count.limit].Synonyms[0].Source: 5
+    Results[0].Configs[share.delivery.count.limit].Synonyms[0].Value: '5'
+    Results[0].Configs[share.delivery.count.limit].Value: '5'
+    Results[0].Configs[share.heartbeat.interval.ms].ConfigSource: 5
+    Results[0].Configs[share.heartbeat.interval.ms].Synonyms.length: 1
+    Results[0].Configs[share.heartbeat.interval.ms].Synonyms[0].Name: group.share.heartbeat.interval.ms
+    Results[0].Configs[share.heartbeat.interval.ms].Synonyms[0].Source: 5
+    Results[0].Configs[share.heartbeat.interval.ms].Synonyms[0].Value: '5000'
+    Results[0].Configs[share.heartbeat.interval.ms].Value: '5000'
+    Results[0].Configs[share.isolation.level].ConfigSource: 5
+    Results[0].Configs[share.isolation.level].Synonyms.length: 1
+    Results[0].Configs[share.isolation.level].Synonyms[0].Name: share.isolation.level
+    Results[0].Configs[share.isolation.level].Synonyms[0].Source: 5
+    Results[0].Configs[share.isolation.level].Synonyms[0].Value: read_uncommitted
+    Results[0].Configs[share.isolation.level].Value: read_uncommitted
+    Results[0].Configs[share.partition.max.record.locks].ConfigSource: 5
+    Results[0].Configs[share.partition.max.record.locks].Synonyms.length: 1
+    Results[0].Configs[share.partition.max.record.locks].Synonyms[0].Name: group.share.partition.max.record.locks
+    Results[0].Configs[share.partition.max.record.locks].Synonyms[0].Source: 5
+    Results[0].Configs[share.partition.max.record.locks].Synonyms[0].Value: '2000'
+    Results[0].Configs[share.partition.max.record.locks].Value: '2000'
+    Results[0].Configs[share.record.lock.duration.ms].ConfigSource: 5
+    Results[0].Configs[share.record.lock.duration.ms].Synonyms.length: 1
+    Results[0].Configs[share.record.lock.duration.ms].Synonyms[0].Name: group.share.record.lock.duration.ms
+    Results[0].Configs[share.record.lock.duration.ms].Synonyms[0].Source: 5
+    Results[0].Configs[share.record.lock.duration.ms].Synonyms[0].Value: '30000'
+    Results[0].Configs[share.record.lock.duration.ms].Value: '30000'
+    Results[0].Configs[share.renew.acknowledge.enable].ConfigSource: 5
+    Results[0].Configs[share.renew.acknowledge.enable].Synonyms.length: 1
+    Results[0].Configs[share.renew.acknowledge.enable].Synonyms[0].Name: share.renew.acknowledge.enable
+    Results[0].Configs[share.renew.acknowledge.enable].Synonyms[0].Source: 5
+    Results[0].Configs[share.renew.acknowledge.enable].Synonyms[0].Value: 'true'
+    Results[0].Configs[share.renew.acknowledge.enable].Value: 'true'
+    Results[0].Configs[share.session.timeout.ms].ConfigSource: 5
+    Results[0].Configs[share.session.timeout.ms].Synonyms.length: 1
+    Results[0].Configs[share.session.timeout.ms].Synonyms[0].Name: group.share.session.timeout.ms
+    Results[0].Configs[share.session.timeout.ms].Synonyms[0].Source: 5
+    Results[0].Configs[share.session.timeout.ms].Synonyms[0].Value: '45000'
+    Results[0].Configs[share.session.timeout.ms].Value: '45000'
+    Results[0].Configs[streams.assignment.interval.ms].ConfigSource: 5
+    Results[0].Configs[streams.assignment.interval.ms].Synonyms.length: 1
+    Results[0].Configs[streams.assignment.interval.ms].Synonyms[0].Name: group.streams.assignment.interval.ms
+    Results[0].Configs[streams.assignment.interval.ms].Synonyms[0].Source: 5
+    Results[0].Configs[streams.assignment.interval.ms].Synonyms[0].Value: '1000'
+    Results[0].Configs[streams.assignment.interval.ms].Value: '1000'
+    Results[0].Configs[streams.assignor.name].ConfigSource: 5
+    Results[0].Configs[streams.assignor.name].Synonyms.length: 1
+    Results[0].Configs[streams.assignor.name].Synonyms[0].Name: group.streams.assignors
+    Results[0].Configs[streams.assignor.name].Synonyms[0].Source: 5
+    Results[0].Configs[streams.assignor.name].Synonyms[0].Value: sticky
+    Results[0].Configs[streams.assignor.name].Value: sticky
+    Results[0].Configs[streams.heartbeat.interval.ms].ConfigSource: 5
+    Results[0].Configs[streams.heartbeat.interval.ms].Synonyms.length: 1
+    Results[0].Configs[streams.heartbeat.interval.ms].Synonyms[0].Name: group.streams.heartbeat.interval.ms
+    Results[0].Configs[streams.heartbeat.interval.ms].Synonyms[0].Source: 5
+    Results[0].Configs[streams.heartbeat.interval.ms].Synonyms[0].Value: '5000'
+    Results[0].Configs[streams.heartbeat.interval.ms].Value: '5000'
+    Results[0].Configs[streams.initial.rebalance.delay.ms].ConfigSource: 5
+    Results[0].Configs[streams.initial.rebalance.delay.ms].Synonyms.length: 1
+    Results[0].Configs[streams.initial.rebalance.delay.ms].Synonyms[0].Name: group.streams.initial.rebalance.delay.ms
+    Results[0].Configs[streams.initial.rebalance.delay.ms].Synonyms[0].Source: 5
+    Results[0].Configs[streams.initial.rebalance.delay.ms].Synonyms[0].Value: '3000'
+    Results[0].Configs[streams.initial.rebalance.delay.ms].Value: '3000'
+    Results[0].Configs[streams.num.standby.replicas].ConfigSource: 5
+    Results[0].Configs[streams.num.standby.replicas].Synonyms.length: 1
+    Results[0].Configs[streams.num.standby.replicas].Synonyms[0].Name: group.streams.num.standby.replicas
+    Results[0].Configs[streams.num.standby.replicas].Synonyms[0].Source: 5
+    Results[0].Configs[streams.num.standby.replicas].Synonyms[0].Value: '0'
+    Results[0].Configs[streams.num.standby.replicas].Value: '0'
+    Results[0].Configs[streams.rack.aware.assignment.tags].ConfigSource: 5
+    Results[0].Configs[streams.rack.aware.assignment.tags].Synonyms.length: 1
+    Results[0].Configs[streams.rack.aware.assignment.tags].Synonyms[0].Name: group.streams.rack.aware.assignment.tags
+    Results[0].Configs[streams.rack.aware.assignment.tags].Synonyms[0].Source: 5
+    Results[0].Configs[streams.session.timeout.ms].ConfigSource: 5
+    Results[0].Configs[streams.session.timeout.ms].Synonyms.length: 1
+    Results[0].Configs[streams.session.timeout.ms].Synonyms[0].Name: group.streams.session.timeout.ms
+    Results[0].Configs[streams.session.timeout.ms].Synonyms[0].Source: 5
+    Results[0].Configs[streams.session.timeout.ms].Synonyms[0].Value: '45000'
+    Results[0].Configs[streams.session.timeout.ms].Value: '45000'
+    Results[0].ResourceName: $group
+    Results[0].ResourceType: 32
+- cases:
+    3 4:
+    - 'group, shared-topic: valid'
+  response:
+    Results.length: 1
+    Results[0].Configs[consumer.heartbeat.interval.ms].ConfigSource: 5
+    Results[0].Configs[consumer.heartbeat.interval.ms].ConfigType: 3
+    Results[0].Configs[consumer.heartbeat.interval.ms].Documentation: null
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms.length: 1
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Name: group.consumer.heartbeat.interval.ms
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Source: 5
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Value: '5000'
+    Results[0].Configs[consumer.heartbeat.interval.ms].Value: '5000'
+    Results[0].Configs[consumer.session.timeout.ms].ConfigSource: 5
+    Results[0].Configs[consumer.session.timeout.ms].ConfigType: 3
+    Results[0].Configs[consumer.session.timeout.ms].Documentation: null
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms.length: 1
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Name: group.consumer.session.timeout.ms
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Source: 5
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Value: '45000'
+    Results[0].Configs[consumer.session.timeout.ms].Value: '45000'
+    Results[0].ResourceName: $group
+    Results[0].ResourceType: 32
+- cases:
+    1 2:
+    - 'group, shared-topic: valid'
+  response:
+    Results.length: 1
+    Results[0].Configs[consumer.heartbeat.interval.ms].ConfigSource: 5
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms.length: 1
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Name: group.consumer.heartbeat.interval.ms
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Source: 5
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Value: '5000'
+    Results[0].Configs[consumer.heartbeat.interval.ms].Value: '5000'
+    Results[0].Configs[consumer.session.timeout.ms].ConfigSource: 5
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms.length: 1
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Name: group.consumer.session.timeout.ms
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Source: 5
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Value: '45000'
+    Results[0].Configs[consumer.session.timeout.ms].Value: '45000'
+    Results[0].ResourceName: $group
+    Results[0].ResourceType: 32
+- cases:
+    3 4:
+    - 'group, group-settings: valid'
+  response:
+    Results.length: 1
+    Results[0].Configs[consumer.heartbeat.interval.ms].ConfigSource: 8
+    Results[0].Configs[consumer.heartbeat.interval.ms].ConfigType: 3
+    Results[0].Configs[consumer.heartbeat.interval.ms].Documentation: null
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms.length: 2
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Name: consumer.heartbeat.interval.ms
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Source: 8
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Value: '7000'
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Name: group.consumer.heartbeat.interval.ms
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Source: 5
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Value: '5000'
+    Results[0].Configs[consumer.heartbeat.interval.ms].Value: '7000'
+    Results[0].Configs[consumer.session.timeout.ms].ConfigSource: 8
+    Results[0].Configs[consumer.session.timeout.ms].ConfigType: 3
+    Results[0].Configs[consumer.session.timeout.ms].Documentation: null
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms.length: 2
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Name: consumer.session.timeout.ms
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Source: 8
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Value: '60000'
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Name: group.consumer.session.timeout.ms
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Source: 5
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Value: '45000'
+    Results[0].Configs[consumer.session.timeout.ms].Value: '60000'
+    Results[0].ResourceName: $group
+    Results[0].ResourceType: 32
+- cases:
+    1 2:
+    - 'group, group-settings: valid'
+  response:
+    Results.length: 1
+    Results[0].Configs[consumer.heartbeat.interval.ms].ConfigSource: 8
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms.length: 2
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Name: consumer.heartbeat.interval.ms
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Source: 8
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[0].Value: '7000'
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Name: group.consumer.heartbeat.interval.ms
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Source: 5
+    Results[0].Configs[consumer.heartbeat.interval.ms].Synonyms[1].Value: '5000'
+    Results[0].Configs[consumer.heartbeat.interval.ms].Value: '7000'
+    Results[0].Configs[consumer.session.timeout.ms].ConfigSource: 8
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms.length: 2
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Name: consumer.session.timeout.ms
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Source: 8
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[0].Value: '60000'
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Name: group.consumer.session.timeout.ms
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Source: 5
+    Results[0].Configs[consumer.session.timeout.ms].Synonyms[1].Value: '45000'
+    Results[0].Configs[consumer.session.timeout.ms].Value: '60000'
+    Results[0].ResourceName: $group
+    Results[0].ResourceType: 32
 - cases:
     3 4:
     - 'broker, shared-topic: Resources.ConfigurationKeys repeated'
@@ -1156,6 +1618,13 @@
     Results[0].ErrorCode: 42
     Results[0].ResourceName: '77'
     Results[0].ResourceType: 4
+- cases:
+    1 2 3 4:
+    - 'group, group-settings: Resources.ResourceName = '
+  response:
+    Results.length: 1
+    Results[0].ErrorCode: 42
+    Results[0].ResourceType: 32
 - cases:
     3 4:
     - 'broker, shared-topic: Resources repeated'

@@ -1,6 +1,6 @@
 # Responses of Apache Kafka, recorded by the test in ../main.rs. Do not edit.
 - cases:
-    3 4 5:
+    3 4 5 6:
     - 'completing-group: IncludeAuthorizedOperations true'
   response:
     Groups.length: 1
@@ -21,7 +21,7 @@
     Groups[0].GroupId: $group
     Groups[0].GroupState: Dead
 - cases:
-    3 4 5:
+    3 4 5 6:
     - 'abandoned-group: IncludeAuthorizedOperations true'
   response:
     Groups.length: 1
@@ -30,7 +30,7 @@
     Groups[0].GroupState: Empty
     Groups[0].ProtocolType: consumer
 - cases:
-    3 4 5:
+    3 4 5 6:
     - 'empty-group: IncludeAuthorizedOperations true'
   response:
     Groups.length: 1
@@ -38,7 +38,7 @@
     Groups[0].GroupId: $group
     Groups[0].GroupState: Empty
 - cases:
-    3 4 5:
+    3 4 5 6:
     - 'rebalancing-group: IncludeAuthorizedOperations true'
   response:
     Groups.length: 1
@@ -55,7 +55,7 @@
     Groups[0].Members[1].MemberId: set
     Groups[0].ProtocolType: consumer
 - cases:
-    4 5:
+    4 5 6:
     - 'static-group: IncludeAuthorizedOperations true'
   response:
     Groups.length: 1
@@ -74,7 +74,7 @@
 - cases:
     '3':
     - 'static-group: IncludeAuthorizedOperations true'
-    3 4 5:
+    3 4 5 6:
     - 'stable-group: IncludeAuthorizedOperations true'
   response:
     Groups.length: 1
@@ -90,40 +90,91 @@
     Groups[0].ProtocolData: range
     Groups[0].ProtocolType: consumer
 - cases:
-    0 1 2 3 4 5:
+    '6':
+    - 'abandoned-group: Groups[0] maximum'
+    - 'completing-group: Groups[0] maximum'
+    - 'empty-group: Groups[0] maximum'
+    - 'missing-group: Groups[0] maximum'
+    - 'rebalancing-group: Groups[0] maximum'
+    - 'stable-group: Groups[0] maximum'
+    - 'static-group: Groups[0] maximum'
+  response:
+    Groups.length: 1
+    Groups[0].ErrorCode: -1
+    Groups[0].GroupId: $length:32767
+- cases:
+    0 1 2 3 4 5 6:
     - 'wrong-coordinator: valid'
-    3 4 5:
+    3 4 5 6:
     - 'wrong-coordinator: IncludeAuthorizedOperations true'
-    '5':
+    5 6:
     - 'wrong-coordinator: unknown tag'
   response:
     Groups.length: 1
     Groups[0].ErrorCode: 16
     Groups[0].GroupId: $group
 - cases:
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'wrong-coordinator: Groups[0] maximum'
   response:
     Groups.length: 1
     Groups[0].ErrorCode: 16
     Groups[0].GroupId: $length:32767
 - cases:
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'wrong-coordinator: Groups[0] unknown'
   response:
     Groups.length: 1
     Groups[0].ErrorCode: 16
     Groups[0].GroupId: $unknown
 - cases:
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'wrong-coordinator: Groups[0] empty'
   response:
     Groups.length: 1
     Groups[0].ErrorCode: 16
 - cases:
-    0 1 2 3 4 5:
+    '6':
+    - 'consumer-group: valid'
+    - 'missing-group: IncludeAuthorizedOperations true'
+    - 'missing-group: unknown tag'
+    - 'missing-group: valid'
+  response:
+    Groups.length: 1
+    Groups[0].ErrorCode: 69
+    Groups[0].GroupId: $group
+    Groups[0].GroupState: Dead
+- cases:
+    '6':
+    - 'abandoned-group: Groups[0] unknown'
+    - 'completing-group: Groups[0] unknown'
+    - 'empty-group: Groups[0] unknown'
+    - 'missing-group: Groups[0] unknown'
+    - 'rebalancing-group: Groups[0] unknown'
+    - 'stable-group: Groups[0] unknown'
+    - 'static-group: Groups[0] unknown'
+  response:
+    Groups.length: 1
+    Groups[0].ErrorCode: 69
+    Groups[0].GroupId: $unknown
+    Groups[0].GroupState: Dead
+- cases:
+    '6':
+    - 'abandoned-group: Groups[0] empty'
+    - 'completing-group: Groups[0] empty'
+    - 'empty-group: Groups[0] empty'
+    - 'missing-group: Groups[0] empty'
+    - 'rebalancing-group: Groups[0] empty'
+    - 'stable-group: Groups[0] empty'
+    - 'static-group: Groups[0] empty'
+  response:
+    Groups.length: 1
+    Groups[0].ErrorCode: 69
+    Groups[0].GroupState: Dead
+- cases:
+    0 1 2 3 4 5 6:
     - 'completing-group: valid'
-    '5':
+    5 6:
     - 'completing-group: unknown tag'
   response:
     Groups.length: 1
@@ -145,9 +196,9 @@
     Groups[0].GroupId: $group
     Groups[0].GroupState: Dead
 - cases:
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'abandoned-group: valid'
-    '5':
+    5 6:
     - 'abandoned-group: unknown tag'
   response:
     Groups.length: 1
@@ -155,18 +206,18 @@
     Groups[0].GroupState: Empty
     Groups[0].ProtocolType: consumer
 - cases:
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'empty-group: valid'
-    '5':
+    5 6:
     - 'empty-group: unknown tag'
   response:
     Groups.length: 1
     Groups[0].GroupId: $group
     Groups[0].GroupState: Empty
 - cases:
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'rebalancing-group: valid'
-    '5':
+    5 6:
     - 'rebalancing-group: unknown tag'
   response:
     Groups.length: 1
@@ -182,9 +233,9 @@
     Groups[0].Members[1].MemberId: set
     Groups[0].ProtocolType: consumer
 - cases:
-    4 5:
+    4 5 6:
     - 'static-group: valid'
-    '5':
+    5 6:
     - 'static-group: unknown tag'
   response:
     Groups.length: 1
@@ -202,9 +253,9 @@
 - cases:
     0 1 2 3:
     - 'static-group: valid'
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'stable-group: valid'
-    '5':
+    5 6:
     - 'stable-group: unknown tag'
   response:
     Groups.length: 1
@@ -257,7 +308,7 @@
     Groups.length: 1
     Groups[0].GroupState: Dead
 - cases:
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'wrong-coordinator: Groups repeated'
   response:
     Groups.length: 2
@@ -266,7 +317,18 @@
     Groups[1].ErrorCode: 16
     Groups[1].GroupId: $group
 - cases:
-    0 1 2 3 4 5:
+    '6':
+    - 'missing-group: Groups repeated'
+  response:
+    Groups.length: 2
+    Groups[0].ErrorCode: 69
+    Groups[0].GroupId: $group
+    Groups[0].GroupState: Dead
+    Groups[1].ErrorCode: 69
+    Groups[1].GroupId: $group
+    Groups[1].GroupState: Dead
+- cases:
+    0 1 2 3 4 5 6:
     - 'completing-group: Groups repeated'
   response:
     Groups.length: 2
@@ -294,7 +356,7 @@
     Groups[1].GroupId: $group
     Groups[1].GroupState: Dead
 - cases:
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'abandoned-group: Groups repeated'
   response:
     Groups.length: 2
@@ -305,7 +367,7 @@
     Groups[1].GroupState: Empty
     Groups[1].ProtocolType: consumer
 - cases:
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'empty-group: Groups repeated'
   response:
     Groups.length: 2
@@ -314,7 +376,7 @@
     Groups[1].GroupId: $group
     Groups[1].GroupState: Empty
 - cases:
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'rebalancing-group: Groups repeated'
   response:
     Groups.length: 2
@@ -341,7 +403,7 @@
     Groups[1].Members[1].MemberId: set
     Groups[1].ProtocolType: consumer
 - cases:
-    4 5:
+    4 5 6:
     - 'static-group: Groups repeated'
   response:
     Groups.length: 2
@@ -370,7 +432,7 @@
 - cases:
     0 1 2 3:
     - 'static-group: Groups repeated'
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'stable-group: Groups repeated'
   response:
     Groups.length: 2
@@ -395,7 +457,7 @@
     Groups[1].ProtocolData: range
     Groups[1].ProtocolType: consumer
 - cases:
-    0 1 2 3 4 5:
+    0 1 2 3 4 5 6:
     - 'abandoned-group: Groups empty'
     - 'completing-group: Groups empty'
     - 'empty-group: Groups empty'

@@ -50,6 +50,25 @@
     Responses[0].ResourceType: 2
 - cases:
     0 1:
+    - 'group, group-settings: Resources.Configs = {Name:consumer.assignment.interval.ms,Value:-1}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.assignment.interval.ms,Value:15001}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.heartbeat.interval.ms,Value:499}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.heartbeat.interval.ms,Value:60000}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.session.timeout.ms,Value:1800001}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.session.timeout.ms,Value:1m}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.session.timeout.ms,Value:7000}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.session.timeout.ms,Value:999}'
+    - 'group, group-settings: Resources.Configs = {Name:retention.ms,Value:1}'
+    - 'group, group-settings: Resources.Configs.ConfigOperation = 2'
+    - 'group, group-settings: Resources.Configs.ConfigOperation = 3'
+    - 'group, shared-topic: valid'
+  response:
+    Responses.length: 1
+    Responses[0].ErrorCode: 40
+    Responses[0].ResourceName: $group
+    Responses[0].ResourceType: 32
+- cases:
+    0 1:
     - 'missing-topic: Resources.Configs.Name empty'
     - 'missing-topic: Resources.Configs.Name unknown'
     - 'missing-topic: Resources.Configs.Value empty'
@@ -128,6 +147,30 @@
     Responses.length: 1
     Responses[0].ErrorCode: 42
     Responses[0].ResourceType: 2
+- cases:
+    0 1:
+    - 'group, group-settings: Resources.ResourceName = '
+  response:
+    Responses.length: 1
+    Responses[0].ErrorCode: 42
+    Responses[0].ResourceType: 32
+- cases:
+    0 1:
+    - 'group, group-settings: Resources.Configs = {ConfigOperation:1,Name:retention.ms}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.assignment.interval.ms,Value:15000}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.heartbeat.interval.ms,Value:500}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.heartbeat.interval.ms,Value:59999}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.session.timeout.ms,Value: 60000 }'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.session.timeout.ms,Value:1800000}'
+    - 'group, group-settings: Resources.Configs = {Name:consumer.session.timeout.ms,Value:7001}'
+    - 'group, group-settings: Resources.Configs = {Name:share.auto.offset.reset,Value:earliest}'
+    - 'group, group-settings: Resources.Configs.ConfigOperation = 1'
+    - 'group, group-settings: ValidateOnly = true'
+    - 'group, group-settings: valid'
+  response:
+    Responses.length: 1
+    Responses[0].ResourceName: $group
+    Responses[0].ResourceType: 32
 - cases:
     0 1:
     - 'own-topic: Resources.Configs = {ConfigOperation:2,Name:cleanup.policy,Value:compact}'

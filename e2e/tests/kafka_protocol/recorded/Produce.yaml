@@ -83,6 +83,8 @@
     '12':
     - 'keys, compacted-topic: TopicData.PartitionData.Records = $batch:empty-keys'
     - 'keys, compacted-topic: TopicData.PartitionData.Records = $batch:gzip-empty-keys'
+    - 'record size, small-records-topic: TopicData.PartitionData.Records = $batch:record-of-1001'
+    - 'record size, small-records-topic: valid'
     - 'size limit, written-topic: valid'
     - 'transactional, committed-transaction: valid'
     - 'transactional, empty-transaction: valid'
@@ -429,6 +431,8 @@
     Responses[0].PartitionResponses[0].RecordErrors.length: 2
     Responses[0].PartitionResponses[0].RecordErrors[0].BatchIndex: 2
 - cases:
+    '12':
+    - 'record size, small-records-topic: TopicData.PartitionData.Records = $batch:gzip-record-of-1001'
     5 6 7 8 9 10 11 12:
     - 'written-topic: TopicData.PartitionData.Records = $batch:base-offset'
     - 'written-topic: TopicData.PartitionData.Records = $batch:control'

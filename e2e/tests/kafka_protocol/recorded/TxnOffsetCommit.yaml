@@ -95,15 +95,15 @@
     then.TransactionState: Ongoing
 - cases:
     3 4 5:
-    - 'member, consumer-group: GenerationId = -1'
-    - 'member, consumer-group: GenerationId = 0'
-    - 'member, consumer-group: GenerationId = 2147483647'
-    - 'member, stable-group: GenerationId = -1'
-    - 'member, stable-group: GenerationId = 0'
-    - 'member, stable-group: GenerationId = 2147483647'
-    - 'member, static-group: GenerationId = -1'
-    - 'member, static-group: GenerationId = 0'
-    - 'member, static-group: GenerationId = 2147483647'
+    - 'member, consumer-group: GenerationIdOrMemberEpoch = -1'
+    - 'member, consumer-group: GenerationIdOrMemberEpoch = 0'
+    - 'member, consumer-group: GenerationIdOrMemberEpoch = 2147483647'
+    - 'member, stable-group: GenerationIdOrMemberEpoch = -1'
+    - 'member, stable-group: GenerationIdOrMemberEpoch = 0'
+    - 'member, stable-group: GenerationIdOrMemberEpoch = 2147483647'
+    - 'member, static-group: GenerationIdOrMemberEpoch = -1'
+    - 'member, static-group: GenerationIdOrMemberEpoch = 0'
+    - 'member, static-group: GenerationIdOrMemberEpoch = 2147483647'
   response:
     Topics.length: 1
     Topics[0].Name: $topic
@@ -136,9 +136,9 @@
     3 4 5:
     - 'member, abandoned-consumer-group: valid'
     - 'member, empty-group: valid'
-    - 'no member, empty-group: GenerationId maximum'
-    - 'no member, empty-group: GenerationId unknown'
-    - 'no member, empty-group: GenerationId zero'
+    - 'no member, empty-group: GenerationIdOrMemberEpoch maximum'
+    - 'no member, empty-group: GenerationIdOrMemberEpoch unknown'
+    - 'no member, empty-group: GenerationIdOrMemberEpoch zero'
   response:
     Topics.length: 1
     Topics[0].Name: $topic
@@ -406,7 +406,7 @@
     - 'no member, empty-group: Topics.Partitions.CommittedLeaderEpoch unknown'
     - 'no member, empty-group: Topics.Partitions.CommittedLeaderEpoch zero'
     3 4 5:
-    - 'no member, empty-group: GenerationId minimum'
+    - 'no member, empty-group: GenerationIdOrMemberEpoch minimum'
     - 'no member, empty-group: GroupInstanceId empty'
     - 'no member, empty-group: GroupInstanceId maximum'
     - 'no member, empty-group: GroupInstanceId unknown'

@@ -1,0 +1,17 @@
+# Responses of Apache Kafka, recorded by the test in ../main.rs. Do not edit.
+- cases:
+    '3':
+    - 'logged-in: valid'
+  response:
+    ErrorCode: 61
+    PrincipalName: alice
+    PrincipalType: User
+    TokenRequesterPrincipalName: alice
+    TokenRequesterPrincipalType: User
+- cases:
+    1 2:
+    - 'logged-in: valid'
+  response:
+    ErrorCode: 61
+    PrincipalName: alice
+    PrincipalType: User
