@@ -163,7 +163,7 @@ pub(crate) fn create_topics(bootstrap: &str, lines: &str) {
 pub(crate) fn topic_settings(bootstrap: &str) -> BTreeMap<String, Vec<String>> {
     let mut command = java(
         QUICK_JVM,
-        "kafka.admin.ConfigCommand --describe --entity-type topics",
+        "org.apache.kafka.tools.ConfigCommand --describe --entity-type topics",
     );
     let output = Job::start(command.args(["--bootstrap-server", bootstrap]), "").finish();
     output

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use crate::job::{Job, QUICK_JVM, java};
 
 const ACLS: &str = "org.apache.kafka.tools.AclCommand";
-const CONFIGS: &str = "kafka.admin.ConfigCommand";
+const CONFIGS: &str = "org.apache.kafka.tools.ConfigCommand";
 
 /// The same rules as arguments of `kafka-acls`, as a `headwater user` command, and as `kafka-acls`
 /// lists them.

@@ -1,10 +1,14 @@
 //! Kafka's command-line tools perform common tasks with the same output as against Apache Kafka.
 
+use std::process::Command;
+
+use headwater_e2e::kafka_clients;
+
 use crate::job::{Job, QUICK_JVM, java};
 use crate::servers::{Apache, Headwater};
 
 const TOPICS: &str = "org.apache.kafka.tools.TopicCommand";
-const CONFIGS: &str = "kafka.admin.ConfigCommand";
+const CONFIGS: &str = "org.apache.kafka.tools.ConfigCommand";
 const PRODUCER: &str = "org.apache.kafka.tools.ConsoleProducer";
 const CONSUMER: &str = "org.apache.kafka.tools.consumer.ConsoleConsumer";
 const GROUPS: &str = "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand";
@@ -16,7 +20,7 @@ const RECORDS: &str = "tea\nmilk\nhoney\n";
 /// The steps to run: each has a tool, its arguments, and a substring expected in its output after
 /// white space is collapsed.
 #[rustfmt::skip]
-const STEPS: [(&str, &str, &str); 13] = [
+const STEPS: [(&str, &str, &str); 15] = [
     (TOPICS, "--create --topic orders --partitions 1", "Created topic orders."),
     (PRODUCER, "--topic orders", ""),
     (CONSUMER, "--topic orders --group billing --from-beginning --max-messages 2", "tea milk"),
@@ -27,6 +31,8 @@ const STEPS: [(&str, &str, &str); 13] = [
     (GROUPS, "--delete --group billing", "was successful"),
     (CONFIGS, "--alter --topic orders --add-config retention.ms=3600000", "Completed updating"),
     (CONFIGS, "--describe --topic orders", "retention.ms=3600000"),
+    (CONFIGS, "--alter --group billing --add-config consumer.session.timeout.ms=60000", "Completed updating"),
+    (CONFIGS, "--describe --entity-type groups", "group billing are: consumer.session.timeout.ms=60000"),
     (TOPICS, "--alter --topic orders --partitions 2", ""),
     (TOPICS, "--describe --topic orders", "PartitionCount: 2 ReplicationFactor: 1"),
     (OFFSETS, "--topic orders", "orders:0:3 orders:1:0"),
@@ -37,17 +43,23 @@ const STEPS: [(&str, &str, &str); 13] = [
 #[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
 fn against_headwater() {
     crate::require_installed();
-    check(&Headwater::start(&[]).bootstrap);
+    // A higher guess needs APIs that only Kafka's brokers call, and from v4.1 those of share groups.
+    check(&Headwater::start(&[]).bootstrap, "between v3.5 and v3.6");
 }
 
 #[test]
 #[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
 fn against_apache_kafka() {
     crate::require_installed();
-    check(&Apache::start().bootstrap);
+    check(&Apache::start().bootstrap, "v4.4");
 }
 
-fn check(bootstrap: &str) {
+fn check(bootstrap: &str, version_guess: &str) {
+    let mut guess = Command::new(kafka_clients().join("go/version-guess"));
+    assert_eq!(
+        Job::start(guess.arg(bootstrap), "").finish().trim(),
+        version_guess
+    );
     let run = |class: &str, arguments: &str| {
         let line = format!("{class} --bootstrap-server {bootstrap} {arguments}");
         let output = Job::start(&mut java(QUICK_JVM, &line), RECORDS).finish();
