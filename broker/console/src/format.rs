@@ -73,7 +73,11 @@ pub(super) fn time(ms: i64) -> String {
 /// Parses a time as [`time`], [`time_argument`] or RFC 3339 writes it, or one such as `-1h`.
 pub(super) fn parse_time(field: &str, text: &str, now_ms: i64) -> Result<i64, BrokerError> {
     let text = text.trim().trim_start_matches('@').trim_end_matches(" UTC");
-    let ago = text.strip_prefix('-').and_then(|it| parse_time_ms(it).ok());
+    let ago = text.strip_prefix('-').and_then(|it| {
+        // `age` writes seconds with thousands separators.
+        let seconds = || parse_number(it.strip_suffix('s')?).ok()?.checked_mul(1_000);
+        parse_time_ms(it).ok().or_else(seconds)
+    });
     let text = text.replace(' ', "T");
     let mut absolute = ["", "Z", ":00Z"]
         .into_iter()
