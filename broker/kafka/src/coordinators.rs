@@ -13,7 +13,7 @@ use super::address::Address;
 use super::error::{Failure, failure};
 
 const KEY_TYPE_GROUP: i8 = 0;
-pub(super) const KEY_TYPE_TRANSACTION: i8 = 1;
+const KEY_TYPE_TRANSACTION: i8 = 1;
 
 /// First version that looks up several keys at once.
 const MULTI_KEY_SINCE: i16 = 4;
@@ -107,6 +107,9 @@ pub(super) async fn find(
         && let Err(error) = caller.broker.place_coordinators().await
     {
         tracing::debug!(%error, "cannot create the groups topic");
+    }
+    if let (KEY_TYPE_TRANSACTION, [id]) = (request.key_type, &keys[..]) {
+        caller.delay_coordinator_lookup(id).await;
     }
     let results = partitions.into_iter().map(|it| coordinator(caller, it?));
     let entry = |(key, result): (Str, Result<(i32, Address), Failure>)| match result {

@@ -1,41 +1,71 @@
 //! Wakes a librdkafka producer that waits for a former group coordinator. ADR 54 has the reasoning.
 //!
 //! Once a cached coordinator has left the Metadata response, librdkafka looks for its successor only
-//! when one of its connections opens or closes. So the broker closes one.
+//! when one of its connections opens or closes. So the broker causes such an event.
 
 use std::time::Duration;
 
 use headwater_broker_service::runtime::auth::Resource;
+use headwater_broker_service::runtime::error::BrokerError;
 use headwater_core::names::TransactionalId;
-use headwater_core::transaction::TransactionError;
+use headwater_core::transaction::{Serial, TransactionError};
 use headwater_kafka::Request;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use super::Caller;
-use super::coordinators::KEY_TYPE_TRANSACTION;
 use super::software::Software;
 
 /// librdkafka ignores a wake-up within one second of its last FindCoordinator request.
 const CHECK_INTERVAL: Duration = Duration::from_millis(1_200);
 /// Outlasts the default timeout of a transaction, one minute.
 const CHECKS_MAX: u32 = 60;
+/// A delayed lookup holds up the other requests of its connection.
+const FAILOVER_WAIT_MAX: Duration = Duration::from_secs(5);
+const FAILOVER_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 impl Caller {
+    /// Returns `None` unless this client can stall, and may describe the id. A proxied client's only
+    /// broker never leaves the Metadata response.
+    fn id_to_check(&self, name: &str) -> Option<TransactionalId> {
+        if self.software != Software::Librdkafka || self.is_proxied() {
+            return None;
+        }
+        let (broker, principal) = (&self.broker, &self.principal);
+        broker.image().groups_topic()?;
+        let id = broker.transactional_id("", name).ok();
+        id.filter(|id| broker.may_describe(principal, Resource::Transaction(id)))
+    }
+
     pub(super) fn watch_offsets(&self, request: &Request) {
-        let name = match request {
-            Request::AddOffsetsToTxn(it) => &it.transactional_id,
-            // The broker that received AddOffsetsToTxn may have stopped too.
-            Request::FindCoordinator(it) if it.key_type == KEY_TYPE_TRANSACTION => {
-                it.coordinator_keys.first().unwrap_or(&it.key)
-            }
-            _ => return,
+        if let Request::AddOffsetsToTxn(request) = request {
+            *self.watched_transaction.lock() = self.id_to_check(&request.transactional_id);
+        }
+    }
+
+    /// Delays the lookup of a transaction's coordinator, so that the client's connection to it comes
+    /// late enough to be a wake-up. Closing this connection could leave none for the next lookup.
+    pub(super) async fn delay_coordinator_lookup(&self, name: &str) {
+        let Some(id) = self.id_to_check(name) else {
+            return;
         };
-        // A proxied client's only broker never leaves the Metadata response.
-        if self.software == Software::Librdkafka && !self.is_proxied() {
-            let (broker, principal) = (&self.broker, &self.principal);
-            let id = broker.transactional_id("", name).ok();
-            *self.watched_transaction.lock() =
-                id.filter(|id| broker.may_describe(principal, Resource::Transaction(id)));
+        let awaiting = async {
+            loop {
+                match self.awaiting_offsets(&id).await {
+                    Ok(serial) => return serial,
+                    Err(_) => sleep(FAILOVER_POLL_INTERVAL).await,
+                }
+            }
+        };
+        if let Ok(Some(_)) = timeout(FAILOVER_WAIT_MAX, Box::pin(awaiting)).await {
+            sleep(CHECK_INTERVAL).await;
+        }
+    }
+
+    async fn awaiting_offsets(&self, id: &TransactionalId) -> Result<Option<Serial>, BrokerError> {
+        let (broker, principal) = (&self.broker, &self.principal);
+        match broker.transaction_awaiting_offsets(principal, id).await {
+            Err(error) if error.transaction_error() == Some(TransactionError::NotFound) => Ok(None),
+            result => result,
         }
     }
 
@@ -57,16 +87,10 @@ impl Caller {
         let mut previous = None;
         for _ in 0..CHECKS_MAX {
             sleep(CHECK_INTERVAL).await;
-            let awaiting = self
-                .broker
-                .transaction_awaiting_offsets(&self.principal, id);
-            previous = match awaiting.await {
+            previous = match self.awaiting_offsets(id).await {
                 Ok(None) => break,
                 Ok(serial) if serial == previous => return true,
                 Ok(serial) => serial,
-                Err(error) if error.transaction_error() == Some(TransactionError::NotFound) => {
-                    break;
-                }
                 // During a failover, the client would only find the old coordinator again.
                 Err(_) => None,
             };

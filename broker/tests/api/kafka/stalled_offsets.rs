@@ -1,6 +1,6 @@
 //! The broker disconnects librdkafka, and no other client, if its transaction's offsets do not arrive.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use kafka_protocol::messages::txn_offset_commit_request::{
     TxnOffsetCommitRequestPartition, TxnOffsetCommitRequestTopic,
@@ -69,12 +69,14 @@ async fn only_a_librdkafka_producer_whose_offsets_are_missing_is_disconnected() 
     let find = FindCoordinatorRequest::default()
         .with_key_type(1)
         .with_key("stalled".into());
+    let started = Instant::now();
     assert_eq!(searching.call(2, &find).await.error_code, 0);
-    wait_until_closed(searching).await;
+    // librdkafka would ignore an earlier connection to the coordinator.
+    assert!(started.elapsed() > Duration::from_secs(1));
 
     let stored = kafka.call(3, &offsets).await;
     assert_eq!(stored.topics[0].partitions[0].error_code, 0);
-    for mut connected in [other, slow] {
+    for mut connected in [other, slow, searching] {
         assert_eq!(metadata(&mut connected, None).await.topics.len(), 1);
     }
 }
