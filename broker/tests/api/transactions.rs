@@ -304,6 +304,23 @@ async fn a_deleted_topic_does_not_block_the_commit_and_markers_are_no_lag() {
     assert_eq!((partition.high_watermark, partition.lag), (4, Some(0)));
 }
 
+#[tokio::test]
+async fn a_lag_is_not_zero_behind_an_open_transaction_or_beyond_the_end() {
+    for (committed, lag) in [(1, Some(2)), (1_000, None)] {
+        let mut harness = Harness::start().await;
+        harness.create("t", 1).await;
+        let mut till = Till::start(&harness, "till").await;
+        till.add_offset(committed).await;
+        till.write("read", COMMIT).await;
+        till.send(0, "open").await.unwrap();
+        let group = GroupServiceClient::new(harness.channel.clone())
+            .get_group(message!(GetGroupRequest { group: "billing" }))
+            .await;
+        let partition = group.unwrap().into_inner().partitions.remove(0);
+        assert_eq!((partition.high_watermark, partition.lag), (3, lag));
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stream_keeps_its_isolation_when_the_leader_changes() {
     let mut brokers = cluster::start((0..3).map(|_| cluster::empty_dir()).collect()).await;

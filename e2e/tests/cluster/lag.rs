@@ -37,7 +37,7 @@ fn records_without_a_committed_offset_are_an_unknown_lag() {
     let partial = broker.run("group lag g");
     assert!(
         partial.contains("total lag: ≥ ")
-            && partial.contains("no committed offset in 2 partitions"),
+            && partial.contains("no valid committed offset in 2 partitions"),
         "{partial}"
     );
     broker.run("group reset g --topic flights --partition 0 --to end --yes");

@@ -4,6 +4,7 @@ use futures::future::join_all;
 use headwater_core::group::{GroupSummary, Response};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::metadata::RECOVERY_LEVEL;
 use headwater_core::names::GroupKey;
 use tokio::time::timeout;
 
@@ -98,12 +99,22 @@ impl Broker {
     ) -> SampledLags {
         let local = self.lags(&selection);
         let mut by_broker = self.remote_brokers().lags(selection).await;
+        // Brokers before version 0.2.0 count an unknown lag as 0.
+        let image = self.image();
+        for old in image
+            .brokers()
+            .filter(|it| it.feature_level_max < RECOVERY_LEVEL)
+        {
+            for lag in by_broker.get_mut(&old.id).into_iter().flatten() {
+                (lag.unknown_records, lag.age_ms, lag.unknown_ages) = (1, 0, 1);
+            }
+        }
         by_broker.insert(self.id(), local);
         let has_responded = |index| {
             self.coordinator(PartitionIdx(index))
                 .is_some_and(|it| by_broker.contains_key(&it))
         };
-        let is_complete = self.image().groups_topic().is_none()
+        let is_complete = image.groups_topic().is_none()
             || (self.in_quorum() && (0..GROUPS_TOPIC_PARTITIONS).all(has_responded));
         let mut lags: Vec<_> = by_broker.into_values().flatten().collect();
         // Two brokers report a group for a while after its coordinator has moved.

@@ -103,7 +103,9 @@ impl RecordEnds for Broker {
         let partition = self.route(topic, key.index as i32, false).ok()?;
         let last = self.resolve_at(&partition, Position::Last(1));
         let last = timeout(RECORD_END_TIMEOUT, last).await.ok()?.ok()?;
-        Some(last.offset.plus(1).min(last.bounds.read_end()))
+        let end = last.bounds.high_watermark;
+        // The search does not see the records behind an open transaction.
+        (last.bounds.read_end() == end).then(|| last.offset.plus(1).min(end))
     }
 }
 

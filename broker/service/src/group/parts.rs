@@ -51,6 +51,6 @@ pub struct MonitorParts {
 #[tonic::async_trait]
 pub trait RecordEnds: Send + Sync {
     /// Returns the offset after the partition's last record, or the high watermark if it has none.
-    /// Returns `None` if every offset has a record, or if the partition's leader does not respond.
+    /// Returns `None` if every offset has a record, a transaction is open, or the leader does not respond.
     async fn record_end(&self, key: PartitionKey) -> Option<Offset>;
 }

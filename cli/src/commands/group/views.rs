@@ -302,7 +302,7 @@ fn uncommitted_note(partitions: &[PartitionView]) -> String {
     match sizes.clone().sum() {
         0 => String::new(),
         records => format!(
-            "\n\nno committed offset in {}: up to {} may be unread there",
+            "\n\nno valid committed offset in {}: up to {} may be unread there",
             pluralize(sizes.count() as u64, "partition"),
             pluralize(records, "record")
         ),

@@ -47,8 +47,8 @@ impl PartitionView {
 /// A group's lag in one partition.
 pub struct Lag {
     pub bounds: Bounds,
-    /// Number of unconsumed offsets up to the last record. Without a committed offset it is unknown,
-    /// because a consumer may have started anywhere, unless the partition is empty.
+    /// Number of unconsumed offsets up to the last record. It is unknown if the committed offset is
+    /// absent or beyond the end, because a consumer may then start anywhere, unless the partition is empty.
     pub records: Option<u64>,
     /// Time since the append of the oldest unconsumed record, if known.
     pub age_ms: Option<u64>,
@@ -116,6 +116,7 @@ impl Broker {
     ) -> Result<Lag, BrokerError> {
         let latest = self.resolve_at(&partition, Position::Latest).await?;
         let bounds = latest.bounds;
+        let committed = committed.filter(|it| it.offset <= bounds.high_watermark);
         let Some(CommittedOffset { offset, .. }) = committed else {
             let records = (bounds.log_start >= bounds.high_watermark).then_some(0);
             return Ok(Lag {

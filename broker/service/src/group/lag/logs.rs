@@ -20,6 +20,8 @@ use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_WINDOW};
 pub(super) struct Logs {
     /// From the log start to the last record. Omits the partitions that cannot be reached.
     offsets: BTreeMap<PartitionKey, Range<Offset>>,
+    /// The highest valid committed offsets.
+    ends: BTreeMap<PartitionKey, Offset>,
     occupied_counts: BTreeMap<TopicId, u32>,
     /// Kept between samples, so that an abandoned group does not keep reading the tier.
     append_times: BTreeMap<LogPosition, i64>,
@@ -30,7 +32,8 @@ pub(super) struct Logs {
 impl Logs {
     pub(super) fn unread(&self, key: PartitionKey, committed: Offset) -> Option<Range<Offset>> {
         let offsets = self.offsets.get(&key)?;
-        Some(committed.max(offsets.start).min(offsets.end)..offsets.end)
+        let unread = committed.max(offsets.start).min(offsets.end)..offsets.end;
+        (committed <= *self.ends.get(&key)?).then_some(unread)
     }
 
     pub(super) fn is_empty(&self, key: PartitionKey) -> bool {
@@ -54,6 +57,15 @@ impl Logs {
             .filter_map(|id| image.topic_by_id(id))
             .collect();
         self.offsets = bounds(parts, &topics).await;
+        let ends = self.offsets.iter().map(|(&key, offsets)| {
+            // A follower may learn the high watermark after a consumer has committed it.
+            let local = parts.registry.get(key).and_then(|it| it.published());
+            (
+                key,
+                local.map_or(offsets.end, |it| it.view.end().max(offsets.end)),
+            )
+        });
+        self.ends = ends.collect();
         let lagging: BTreeSet<_> = self
             .first_unread(groups)
             .into_iter()
