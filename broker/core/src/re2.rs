@@ -7,6 +7,7 @@ mod class;
 #[cfg(test)]
 mod tests;
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 
 use regex::bytes::{Regex, RegexBuilder};
@@ -16,6 +17,8 @@ use self::class::range;
 
 /// RE2's limit for the bounds in `x{n,m}`.
 const REPEAT_MAX: u32 = 1_000;
+/// Bounds the time of a translation, which runs on a coordinator. `\pL` has about 700 ranges.
+const VISITED_RANGES_MAX: usize = 65_536;
 
 /// The characters that the matched texts can contain.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -34,6 +37,10 @@ pub enum PatternError {
     },
     #[error("its compiled size exceeds {bytes_max} bytes, or it nests too deeply; simplify it")]
     TooLarge { bytes_max: usize },
+    #[error(
+        "its classes add up to more than {VISITED_RANGES_MAX} ranges; use fewer, or ASCII ones"
+    )]
+    TooManyClasses,
 }
 
 /// Compiles a pattern that must match a whole text.
@@ -47,13 +54,16 @@ pub fn compile(pattern: &str, alphabet: Alphabet, bytes_max: usize) -> Result<Re
         group_names: BTreeSet::new(),
         has_operand: false,
         follows_repetition: false,
+        visited_ranges: Cell::new(0),
         output: String::new(),
     };
     while !translator.rest.is_empty() {
         let position = pattern.len() - translator.rest.len();
-        translator
-            .token()
-            .map_err(|problem| PatternError::Syntax { problem, position })?;
+        let parsed = translator.token();
+        if translator.is_over_budget() {
+            return Err(PatternError::TooManyClasses);
+        }
+        parsed.map_err(|problem| PatternError::Syntax { problem, position })?;
         // The parser of `regex` takes many times the size of its input.
         if translator.output.len() > bytes_max / 8 {
             return Err(too_large);
@@ -89,6 +99,7 @@ struct Translator<'p> {
     /// Whether the output ends with an expression that can be repeated.
     has_operand: bool,
     follows_repetition: bool,
+    visited_ranges: Cell<usize>,
     output: String,
 }
 
@@ -125,6 +136,14 @@ impl<'p> Translator<'p> {
             self.push_class(class);
         }
         Ok(())
+    }
+
+    fn count_ranges(&self, class: &ClassUnicode) {
+        self.visited_ranges.update(|it| it + class.ranges().len());
+    }
+
+    fn is_over_budget(&self) -> bool {
+        self.visited_ranges.get() > VISITED_RANGES_MAX
     }
 
     /// Parses a repetition operator. A brace that does not start one is a literal.
@@ -201,6 +220,7 @@ impl<'p> Translator<'p> {
     }
 
     fn push_class(&mut self, mut class: ClassUnicode) {
+        self.count_ranges(&class);
         if self.alphabet == Alphabet::Ascii {
             class.intersect(&range(0, 0x7f));
         }

@@ -45,8 +45,11 @@ impl Translator<'_> {
     fn bracketed(&mut self) -> Parsed<ClassUnicode> {
         let is_negated = self.eat("^");
         let mut class = self.item()?;
-        while !self.eat("]") {
-            class.union(&self.item()?);
+        while !self.eat("]") && !self.is_over_budget() {
+            let item = self.item()?;
+            self.count_ranges(&class);
+            self.count_ranges(&item);
+            class.union(&item);
         }
         Ok(negate_if(is_negated, class))
     }
@@ -156,6 +159,7 @@ impl Translator<'_> {
                 Alphabet::Ascii => &ASCII,
                 Alphabet::Unicode => &UNICODE,
             });
+            self.count_ranges(&cased);
             cased.case_fold_simple();
             class.union(&cased);
         }

@@ -44,3 +44,24 @@ fn size_and_depth_are_bounded() {
     }
     assert!(compile(r"[\pL\pN]{1,1000}", Alphabet::Ascii, BYTES_MAX).is_ok());
 }
+
+#[test]
+fn the_work_is_bounded_even_if_the_result_is_small() {
+    for (start, item, end, alphabet) in [
+        ("(?i)[", r"\pL", "]", Alphabet::Ascii),
+        ("", r"\pL", "", Alphabet::Ascii),
+        (r"[\pL", "a", "]", Alphabet::Ascii),
+        (r"[\p{Any}", r"\pL", "]", Alphabet::Ascii),
+        ("(?i)[", r"\D", "]", Alphabet::Unicode),
+    ] {
+        let with = |count| {
+            compile(
+                &[start, &item.repeat(count), end].concat(),
+                alphabet,
+                BYTES_MAX,
+            )
+        };
+        assert!(with(20).is_ok(), "{start}{item}");
+        assert_eq!(with(5_000).unwrap_err(), PatternError::TooManyClasses);
+    }
+}
