@@ -128,6 +128,10 @@ pub const DELETED_TOPICS_MAX: usize = 100_000;
 pub const COUNTER_MAX: u32 = i32::MAX as u32;
 /// Maximum groups with settings of one tenant. Every broker keeps them in memory, at most 2 KiB each.
 pub const CONFIGURED_GROUPS_MAX: usize = 10_000;
+/// The session timeout of Kafka's consumer protocol, unless the group overrides it. Kafka's default.
+pub const CONSUMER_SESSION_TIMEOUT_MS: u32 = 45_000;
+/// The heartbeat interval of that protocol. Kafka's default.
+pub const HEARTBEAT_INTERVAL_MS: u32 = 5_000;
 /// Maximum named producers per cluster, about 300 bytes each.
 pub const NAMED_PRODUCERS_MAX: usize = 100_000;
 /// Once there are [`NAMED_PRODUCERS_MAX`] named producers, a new name evicts the least recently

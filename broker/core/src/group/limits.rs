@@ -2,6 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+pub use crate::limits::{CONSUMER_SESSION_TIMEOUT_MS, HEARTBEAT_INTERVAL_MS};
+
 /// Maximum length of a member id or instance id. Kafka's brokers build ids from a client id (in
 /// practice at most 249 bytes) and a UUID.
 pub const MEMBER_ID_BYTES_MAX: usize = 512;
@@ -49,10 +51,6 @@ pub const SESSION_TIMEOUT_MS_DEFAULT: u32 = 10_000;
 pub const REBALANCE_TIMEOUT_MS: RangeInclusive<u32> = 1_000..=3_600_000;
 /// Used when a member specifies no rebalance timeout.
 pub const REBALANCE_TIMEOUT_MS_DEFAULT: u32 = 60_000;
-/// The session timeout of Kafka's consumer protocol, unless the group overrides it. Kafka's default.
-pub const CONSUMER_SESSION_TIMEOUT_MS: u32 = 45_000;
-/// The heartbeat interval of that protocol. Kafka's default.
-pub const HEARTBEAT_INTERVAL_MS: u32 = 5_000;
 /// The heartbeat interval while partitions move.
 pub const HEARTBEAT_INTERVAL_RECONCILING_MS: u32 = 500;
 /// If this much time passes between two steps, the coordinator itself has stalled, because the

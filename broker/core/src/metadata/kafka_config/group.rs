@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{GROUP_KEYS, KafkaConfigError};
-use crate::group::limits::{CONSUMER_SESSION_TIMEOUT_MS, HEARTBEAT_INTERVAL_MS};
+use crate::limits::{CONSUMER_SESSION_TIMEOUT_MS, HEARTBEAT_INTERVAL_MS};
 use crate::names::GroupKey;
 
 const HEARTBEAT_INTERVAL: &str = "consumer.heartbeat.interval.ms";
