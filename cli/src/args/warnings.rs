@@ -184,14 +184,24 @@ impl<'a> Invocation<'a> {
             "lifetime",
         ] {
             let text = self.values(id).pop().unwrap_or_default();
-            if let Some(Ok(count @ 1..=MONTHS_MAX)) = text.strip_suffix('m').map(str::parse::<u64>)
+            self.check_months(&format!("{} ", flag(id)), &text);
+        }
+        for assignment in self.values("set").join(",").split(',') {
+            if let Some((key, text)) = assignment.split_once('=')
+                && key.contains("retention")
+                && !key.ends_with("bytes")
             {
-                self.warnings.push(format!(
-                    "{} {text} means minutes, like {count}min; write {}d for months",
-                    flag(id),
-                    count * 30
-                ));
+                self.check_months(&format!("{key}="), text);
             }
+        }
+    }
+
+    fn check_months(&mut self, prefix: &str, text: &str) {
+        if let Some(Ok(count @ 1..=MONTHS_MAX)) = text.strip_suffix('m').map(str::parse::<u64>) {
+            self.warnings.push(format!(
+                "{prefix}{text} means minutes, like {count}min; write {}d for months",
+                count * 30
+            ));
         }
     }
 
@@ -277,6 +287,7 @@ mod tests {
             ("topic list --context a --endpoint b:1", "--context has no effect with --endpoint"),
             ("tls generate h --ca-file ca", "--ca-file has no effect"),
             ("topic edit t --retention 6m", "--retention 6m means minutes, like 6min; write 180d"),
+            ("topic edit t --set retention.ms=6m", "retention.ms=6m means minutes"),
             ("perf consume --topic t --count 5", "--count has no effect"),
             ("consume t -o json --null-marker x", "--null-marker has no effect"),
             ("consume t -o template=%k", "{key}"),

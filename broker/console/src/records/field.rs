@@ -62,6 +62,11 @@ impl Field {
             {
                 return Err(invalid(SYNTAX));
             }
+            _ if operator.starts_with(['<', '>']) && has_unit(literal) => {
+                return Err(invalid(
+                    "write the number without a unit, or put the value in quotes to compare text",
+                ));
+            }
             _ => {
                 let plain = parse_integer(literal)
                     .map_or(literal.trim_start_matches('+').to_owned(), |it| {
@@ -151,6 +156,12 @@ impl Field {
             steps.collect::<Vec<_>>().concat()
         )
     }
+}
+
+/// Whether the text is like `5k` or `1.5 MB`.
+fn has_unit(text: &str) -> bool {
+    let number = text.trim_end_matches(char::is_alphabetic);
+    number != text && Decimal::parse(number.trim_end()).is_some()
 }
 
 /// Parses `a.b.0`, or the same path as jq or JSONPath write it. Returns the text after it too.
@@ -260,7 +271,7 @@ mod tests {
     #[test]
     fn other_syntax_is_rejected() {
         check(
-            r#"n; =1; n=>1; n=~1; n>; a..b=1; a[]=1; a.*=1; n>1 and n<5; 1<n<5; a="b; a|length>1"#,
+            r#"n; =1; n=>1; n=~1; n>; n>5k; n<1.5 MB; a..b=1; a[]=1; a.*=1; n>1 and n<5; 1<n<5; a="b; a|length>1"#,
             None,
         );
     }

@@ -29,10 +29,10 @@ pub(crate) enum Command {
         /// `name` or `namespace/name`
         topic: String,
         /// Number of partitions; can only grow later [default: the broker's topics.partitions]
-        #[arg(short, long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+        #[arg(short, long, value_name = "N", allow_negative_numbers = true, value_parser = clap::value_parser!(u32).range(1..))]
         partitions: Option<u32>,
         /// Replicas per partition [default: 3, or the number of brokers if lower]
-        #[arg(short, long, alias = "replicas", value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
+        #[arg(short, long, alias = "replicas", value_name = "N", allow_negative_numbers = true, value_parser = clap::value_parser!(i32).range(1..))]
         replication_factor: Option<i32>,
         /// Succeed if it exists already
         #[arg(long)]
