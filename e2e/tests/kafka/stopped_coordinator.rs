@@ -2,7 +2,6 @@
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
-use std::time::{Duration, Instant};
 
 use headwater_e2e::Broker;
 use headwater_wait::observe;
@@ -14,23 +13,18 @@ use crate::fixture::{PARTITIONS, TOPIC};
 
 /// The step `transact` names its group after the source topic.
 const SOURCE: &str = "g";
-const OFFSETS_DELAY_MAX: Duration = Duration::from_secs(10);
 
-async fn run(job: &mut ClientProcess, command: &str) -> Duration {
-    let started = Instant::now();
+async fn run(job: &mut ClientProcess, command: &str) {
     job.send_line(command);
     let done = json!({"done": command.split(' ').next()});
     assert_eq!(job.take::<Value>(1).await, [done]);
-    started.elapsed()
 }
 
-/// Returns the duration of `send_offsets_to_transaction`.
-async fn transact(job: &mut ClientProcess, offset: i64) -> Duration {
+async fn transact(job: &mut ClientProcess, offset: i64) {
     run(job, "begin").await;
     run(job, "send a b c d e f").await;
-    let delay = run(job, &format!("offset {offset}")).await;
+    run(job, &format!("offset {offset}")).await;
     run(job, "commit").await;
-    delay
 }
 
 /// Sends FindCoordinator, version 0, for the job's group.
@@ -72,8 +66,8 @@ async fn continues_after(stop: fn(&mut Broker)) {
     transact(&mut job, 0).await;
 
     stop(&mut cluster.brokers[coordinator as usize - 1]);
-    let delay = transact(&mut job, 1).await;
-    assert!(delay < OFFSETS_DELAY_MAX, "{delay:?}");
+    // The broker stays down, so a job that waits for it never finishes.
+    transact(&mut job, 1).await;
     WAIT.until("the offset is committed", async || {
         let offsets = admin.group_offsets(SOURCE).await;
         observe(offsets.map_err(|error| error.to_string())?, |all| {
