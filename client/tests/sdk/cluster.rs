@@ -469,13 +469,12 @@ async fn a_producer_gets_its_id_while_the_first_broker_is_frozen() {
 async fn other_cluster_at_an_advertised_address_is_ignored() {
     let [first, _second, _third] = cluster().await;
     let other_cluster = FakeBroker::start(PARTITIONS).await;
-    other_cluster.state().cluster_id = "theirs".to_owned();
     first.state().brokers[1] = other_cluster.address.to_string();
     let admin = long_timeout_client(&first).admin();
     admin.metadata(&["t"]).await.expect("it returns metadata");
     first.freeze().await;
     let metadata = admin.metadata(&["t"]).await.expect("the third answers");
-    assert_eq!(metadata.cluster_id, "ours");
+    assert_eq!(metadata.cluster_id, first.state().cluster_id);
 }
 
 #[tokio::test]

@@ -150,7 +150,8 @@ impl FakeBroker {
     /// Starts a broker with a topic `t` of `partitions` partitions.
     pub(crate) async fn start(partitions: usize) -> FakeBroker {
         let state = State {
-            cluster_id: "ours".to_owned(),
+            // Another test's broker may take the port of a stopped one, and must not pass for it.
+            cluster_id: rand::random::<u64>().to_string(),
             brokers: Vec::new(),
             stopped: HashSet::new(),
             frozen: HashSet::new(),
