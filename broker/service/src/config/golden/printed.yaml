@@ -76,6 +76,7 @@ tier:
 web:
   hosts: none  # default
   anonymous: false  # default
+  cluster_name: auto  # default
   read_only: false  # default
 schemas:
   url: none  # default
