@@ -52,7 +52,7 @@ fn the_work_is_bounded_even_if_the_result_is_small() {
         ("", r"\pL", "", Alphabet::Ascii),
         (r"[\pL", "a", "]", Alphabet::Ascii),
         (r"[\p{Any}", r"\pL", "]", Alphabet::Ascii),
-        ("(?i)[", r"\D", "]", Alphabet::Unicode),
+        ("(?i)[", r"\x00-\x{10FFFF}", "]", Alphabet::Unicode),
     ] {
         let with = |count| {
             compile(
