@@ -1,5 +1,7 @@
 //! Limits and timeouts of this crate, with their rationale.
 
+use std::ops::RangeInclusive;
+
 pub use headwater_settings::REPLICATION_FACTOR_DEFAULT;
 pub use headwater_settings::names::{NAME_BYTES_MAX, NAMESPACE_BYTES_MAX};
 
@@ -128,6 +130,9 @@ pub const DELETED_TOPICS_MAX: usize = 100_000;
 pub const COUNTER_MAX: u32 = i32::MAX as u32;
 /// Maximum groups with settings of one tenant. Every broker keeps them in memory, at most 2 KiB each.
 pub const CONFIGURED_GROUPS_MAX: usize = 10_000;
+/// Allowed session timeouts of group members: from one second, which tolerates a lost heartbeat, to
+/// Kafka's 30 minutes.
+pub const SESSION_TIMEOUT_MS: RangeInclusive<u32> = 1_000..=1_800_000;
 /// The session timeout of Kafka's consumer protocol, unless the group overrides it. Kafka's default.
 pub const CONSUMER_SESSION_TIMEOUT_MS: u32 = 45_000;
 /// The heartbeat interval of that protocol. Kafka's default.

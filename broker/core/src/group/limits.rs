@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-pub use crate::limits::{CONSUMER_SESSION_TIMEOUT_MS, HEARTBEAT_INTERVAL_MS};
+pub use crate::limits::{CONSUMER_SESSION_TIMEOUT_MS, HEARTBEAT_INTERVAL_MS, SESSION_TIMEOUT_MS};
 
 /// Maximum length of a member id or instance id. Kafka's brokers build ids from a client id (in
 /// practice at most 249 bytes) and a UUID.
@@ -39,9 +39,6 @@ pub const CLASSIC_ASSIGNMENTS_BYTES_MAX: usize = 6 << 20;
 /// generation. Kafka's default.
 pub const FIRST_REBALANCE_DELAY_MS_DEFAULT: u64 = 3_000;
 
-/// Allowed session timeouts: from one second, which tolerates a lost heartbeat, to Kafka's 30
-/// minutes.
-pub const SESSION_TIMEOUT_MS: RangeInclusive<u32> = 1_000..=1_800_000;
 /// Default session timeout, which is how long a partition stays unconsumed after its consumer dies.
 /// Kafka waits 45 s because its rebalances are expensive; here only the dead member's partitions
 /// move.

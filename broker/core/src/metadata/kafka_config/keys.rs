@@ -3,7 +3,7 @@
 use headwater_settings::{Setting, TOPIC_SETTINGS};
 
 use super::syntax::Syntax::{self, Boolean, GzipLevel, Int, Long, Policies, Ratio, Replicas, Word};
-use crate::group::limits::SESSION_TIMEOUT_MS;
+use crate::limits::SESSION_TIMEOUT_MS;
 
 /// A setting under Kafka's name.
 #[derive(Debug)]
