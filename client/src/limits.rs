@@ -77,3 +77,7 @@ pub(crate) const FOLLOWER_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Maximum topics in one metadata lookup.
 pub(crate) const TOPICS_MAX: usize = 1_000;
+
+/// Retries of a first join or a leave, [`LEADER_LOOKUP_INTERVAL`] apart, while a group has no
+/// coordinator. They outlast a handover, but not an outage.
+pub(crate) const HANDOVER_RETRIES_MAX: u32 = 30;

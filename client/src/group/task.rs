@@ -17,6 +17,7 @@ use crate::backoff::Backoff;
 use crate::brokers::Leader;
 use crate::client::Client;
 use crate::error::Error;
+use crate::limits;
 use crate::transport::Transport;
 
 /// Path of the gRPC method.
@@ -84,6 +85,7 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
     let brokers = client.brokers();
     let mut backoff = Backoff::new(client.config());
     let mut coordinator: Leader = None;
+    let mut handover_retries = 0;
     loop {
         let (wants_stream, is_ended) =
             shared.read(|member| (member.wants_stream(), member.is_ended()));
@@ -116,6 +118,16 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
                     coordinator = None;
                 } else if leader_hint.is_some() || error.broker().is_none() {
                     coordinator = leader_hint;
+                }
+                if !shared.read(|member| member.is_new() || member.is_leaving()) {
+                    handover_retries = 0;
+                } else if error.reason() == "NOT_COORDINATOR"
+                    && !coordinator_changed
+                    && handover_retries < limits::HANDOVER_RETRIES_MAX
+                {
+                    handover_retries += 1;
+                    sleep(limits::LEADER_LOOKUP_INTERVAL).await;
+                    continue;
                 }
                 let mut member = shared.member.lock();
                 if error.reason() == "UNKNOWN_MEMBER" {

@@ -312,7 +312,19 @@ async fn a_member_joins_its_group_at_the_coordinator_and_follows_it() {
 }
 
 #[tokio::test]
-async fn a_first_join_is_repeated_only_if_the_session_has_ended() {
+async fn a_first_join_outlasts_a_handover_but_not_an_outage() {
+    for (count, expected) in [(3, Ok(())), (100, Err("NOT_COORDINATOR".to_owned()))] {
+        let fake = FakeBroker::start(1).await;
+        let fault = crate::fake::status(tonic::Code::Unavailable, "NOT_COORDINATOR", &[], true);
+        fake.state().join_faults.extend(vec![fault; count]);
+        let joined = fake.client().group("g").topic("t").build().await;
+        let result = joined.map(drop).map_err(|it| it.reason().to_owned());
+        assert_eq!(result, expected);
+    }
+}
+
+#[tokio::test]
+async fn a_first_join_is_repeated_after_an_ended_session_but_not_a_failed_login() {
     let fake = FakeBroker::start(1).await;
     let join_after = async |reason| {
         let fault = crate::fake::status(tonic::Code::Unauthenticated, reason, &[], true);
