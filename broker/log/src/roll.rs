@@ -141,8 +141,7 @@ impl Log {
             .list(&dir)
             .map_err(LogError::io("list", &dir))?;
         let offsets = names.iter().rev().filter_map(|(name, _)| {
-            let (offset, extension) = files::parse_name(name)?;
-            (extension == PRODUCERS).then_some(offset)
+            files::parse_offset(name.strip_suffix(PRODUCERS)?.strip_suffix('.')?)
         });
         for (newer_count, offset) in offsets.enumerate() {
             if should_remove(offset, newer_count) {

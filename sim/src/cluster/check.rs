@@ -47,6 +47,8 @@ pub(super) struct Checker {
     pub(super) amnesiac: Option<MachineId>,
     /// Images by the index of their last applied entry.
     images: BTreeMap<u64, Arc<Image>>,
+    /// Each broker's last applied index and image. Most of its steps change neither.
+    compared_images: BTreeMap<BrokerId, (u64, Arc<Image>)>,
     /// The highest committed index at each time.
     committed_at: BTreeMap<u64, u64>,
     /// The quorum's leader in each term.

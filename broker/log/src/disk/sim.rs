@@ -23,10 +23,14 @@ use super::{Disk, DiskFile, DiskSpace, check_path};
 use content::{Content, PAGE_BYTES};
 use fault::Faults;
 use rng::Rng;
+use std::borrow::Cow;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tree::{NodeId, Tree};
+
+/// No simulation can fill this, because its pages are in memory.
+const DEFAULT_CAPACITY_BYTES: u64 = 1 << 40;
 
 /// A simulated data directory. Clones share the same disk; `snapshot` and `crash` create
 /// independent ones.
@@ -47,7 +51,7 @@ struct State {
 impl SimDisk {
     /// An empty disk of 1 TiB.
     pub fn new(seed: u64) -> SimDisk {
-        SimDisk::with_tree(Tree::new(), Rng::new(seed), 1 << 40)
+        SimDisk::with_tree(Tree::new(), Rng::new(seed), DEFAULT_CAPACITY_BYTES)
     }
 
     fn with_tree(tree: Tree, rng: Rng, capacity_bytes: u64) -> SimDisk {
@@ -239,15 +243,11 @@ impl State {
     }
 
     fn write(&mut self, file: NodeId, bytes: &[u8], position: u64) -> io::Result<()> {
-        // Counting the free pages visits every file, and most writes need no new page.
-        let allocated = self
-            .tree
-            .content(file)
-            .fitting_bytes(position, bytes.len(), 0);
-        let free_pages = if allocated < bytes.len() {
+        // Counting the free pages visits every file.
+        let free_pages = if self.capacity_bytes < DEFAULT_CAPACITY_BYTES {
             self.free_pages()
         } else {
-            0
+            u64::MAX
         };
         let content = self.tree.content(file);
         let fitting = content.fitting_bytes(position, bytes.len(), free_pages);
@@ -348,7 +348,10 @@ impl DiskFile for SimFile {
     }
 
     fn write_at(&self, slices: &[&[u8]], position: u64) -> io::Result<()> {
-        let bytes = slices.concat();
+        let bytes = match slices {
+            [slice] => Cow::Borrowed(*slice),
+            _ => Cow::Owned(slices.concat()),
+        };
         let write = |state: &mut State| state.write(self.file, &bytes, position);
         let write_some = |state: &mut State| {
             let count = state.rng.below(bytes.len() as u64 + 1) as usize;

@@ -71,7 +71,8 @@ impl Simulation {
             check.committed_at.insert(self.now_ms, index);
         }
         let known = check.images.entry(index).or_insert_with(|| image.clone());
-        if !Arc::ptr_eq(known, image) {
+        let compared = check.compared_images.insert(broker, (index, image.clone()));
+        if compared.is_none_or(|it| it.0 != index || !Arc::ptr_eq(&it.1, image)) {
             assert!(known == image, "the images after entry {index} differ");
         }
         if status.leader != Some(broker) {

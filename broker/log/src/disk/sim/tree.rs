@@ -76,8 +76,8 @@ impl Tree {
     fn find(&self, path: &Path) -> io::Result<NodeId> {
         path.iter().try_fold(ROOT, |dir, name| {
             let entries = self.dir(dir)?;
-            entries
-                .get(&*name.to_string_lossy())
+            name.to_str()
+                .and_then(|name| entries.get(name))
                 .copied()
                 .ok_or(io::ErrorKind::NotFound.into())
         })
