@@ -104,6 +104,7 @@ fn a_partition_moves_only_after_the_client_has_confirmed_its_revocation() {
     assert_eq!(positions(&poll(&mut harness, "b", &waiting)), [10]);
 }
 
+#[cfg(feature = "planted")]
 #[test]
 fn a_call_that_releases_partitions_early_is_found() {
     let test = a_partition_moves_only_after_the_client_has_confirmed_its_revocation;
