@@ -129,11 +129,18 @@ impl Image {
     }
 
     /// Whether a move only waits for a report from one of its target replicas. The ISR lists a dead
-    /// broker until it is fenced, so it is no reason to remove another complete replica.
-    fn awaits_confirmation(&self, partition: &Partition) -> bool {
-        let mut complete = partition.isr.iter().chain(&partition.eligible);
+    /// broker until it is fenced, so it is no reason to remove another copy.
+    fn awaits_confirmation(&self, partition: &Partition, live: &LiveBrokers) -> bool {
+        let complete = partition.isr.iter().chain(&partition.eligible);
+        // These may be complete too: a lower replication factor can lower the minimum ISR, which
+        // ends their eligibility.
+        let running = partition
+            .moving_from
+            .iter()
+            .filter(|id| live.contains(**id));
+        let mut copies = complete.chain(running);
         let is_awaited = partition.is_move_caught_up()
-            && complete.any(|id| !partition.moving_to.contains(id))
+            && copies.any(|id| !partition.moving_to.contains(id))
             && self.feature_level >= OUTCOMES_LEVEL
             // Older brokers send no such report.
             && self.supports_feature_level(RECOVERY_LEVEL);
@@ -172,7 +179,7 @@ impl Image {
             |partition: &Partition| partition.has_new_replicas() || partition.is_move_caught_up();
         let mut advancing = Vec::new();
         for (topic, key, partition) in moves.into_iter().filter(|it| can_advance(it.2)) {
-            if self.awaits_confirmation(partition) && !confirmed.contains(&key) {
+            if self.awaits_confirmation(partition, &live) && !confirmed.contains(&key) {
                 continue;
             }
             let has_capacity = |id| {

@@ -3,7 +3,7 @@
 use super::elections::{KEY, fence, partition_state, restart, three_brokers, unfence};
 use super::moves::{move_command, move_to, replica_move, replicas};
 use super::reassignments::{apply, elect, reassign, set_followers, with_topic};
-use super::repair::report;
+use super::repair::{confirm_moves, report};
 use super::*;
 use crate::limits::REPLICAS_CATCHING_UP_MAX;
 use crate::metadata::{ElectionKind, LostWrites, ReplicaHealth};
@@ -14,6 +14,7 @@ fn a_cancelled_move_keeps_an_in_sync_replica_over_an_original_one() {
     move_to(&mut image, &[3, 4]);
     set_followers(&mut image, 1, &[3]);
     move_to(&mut image, &[]);
+    confirm_moves(&mut image, 1);
     assert_eq!(replicas(&image), (vec![1, 3], vec![]));
 }
 
@@ -23,6 +24,7 @@ fn a_removed_replica_is_neither_offline_nor_last_known() {
     assert!(report(&mut image, 3, ReplicaHealth::Damaged));
     restart(&mut image, 4, LostWrites::Any);
     apply(&mut image, &reassign(&[1, 2]));
+    confirm_moves(&mut image, 1);
     let partition = image.partition(KEY).unwrap();
     assert_eq!(partition.offline, []);
     assert!(partition.last_known.is_empty());

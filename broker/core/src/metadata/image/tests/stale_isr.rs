@@ -58,6 +58,20 @@ fn in_sync_replicas_leave_only_after_a_remaining_one_has_reported() {
 }
 
 #[test]
+fn a_running_replica_stays_although_a_lower_replication_factor_ends_its_eligibility() {
+    let mut image = with_topic(&[&[1, 2, 3]]);
+    set_followers(&mut image, 1, &[2]);
+    set_followers(&mut image, 1, &[]);
+    assert_eq!(image.partition(KEY).unwrap().eligible, [BrokerId(2)]);
+
+    apply(&mut image, &reassign(&[1]));
+    assert_eq!(image.partition(KEY).unwrap().eligible, []);
+    assert_eq!(replicas(&image), (vec![1, 2, 3], vec![1]));
+    assert!(report(&mut image, 1, ReplicaHealth::Healthy));
+    assert_eq!(replicas(&image), (vec![1], vec![]));
+}
+
+#[test]
 fn an_isr_change_confirms_a_move_only_if_a_target_replica_joins() {
     let mut image = with_topic(&[&[1, 2, 3]]);
     apply(&mut image, &reassign(&[2]));
