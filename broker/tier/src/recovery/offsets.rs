@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::group::{Backup, GroupOffsets, LogEnds, PartitionEnd};
 use headwater_core::ids::{Revision, TopicId};
-use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::limits::{GROUPS_TOPIC_PARTITIONS, RECOVERY_GAP, RECOVERY_LEADER_EPOCH_GAP};
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
 use headwater_record::{LeaderEpoch, Offset};
@@ -147,7 +147,15 @@ impl OffsetPlanner<'_> {
                 .entries()
                 .iter()
                 .find(|(epoch, _)| *epoch > end.leader_epoch);
-            later.map_or(manifest.end, |(_, start)| manifest.start.max(*start))
+            let tier_end = later.map_or(manifest.end, |(_, start)| manifest.start.max(*start));
+            // After a quorum recovery, the deleted records may be those that replaced the lost ones.
+            let is_after_recovery = end.leader_epoch.0 / RECOVERY_LEADER_EPOCH_GAP
+                < manifest.leader_epoch.0 / RECOVERY_LEADER_EPOCH_GAP;
+            if is_after_recovery && tier_end == manifest.start {
+                Offset::ZERO
+            } else {
+                tier_end
+            }
         });
         end.offset <= tier_end
     }
@@ -162,13 +170,18 @@ impl OffsetPlanner<'_> {
     /// Whether a topic that existed at `revision` was deleted later, as opposed to being lost.
     fn is_deleted(&self, topic: TopicId, revision: Revision) -> bool {
         let source = &self.scan.source;
+        // An image from after a quorum recovery also lacks the topics that were lost in it.
+        let shows_deletions = |later: Revision| {
+            revision <= later && revision.0 / RECOVERY_GAP == later.0 / RECOVERY_GAP
+        };
         // A survivor keeps its copy of a vanished topic, which must not rewind the groups further.
         source
             .vanished_topics
             .iter()
             .any(|vanished| vanished.topic_id == topic.0)
             || (source.image.topic_by_id(topic).is_none()
-                && revision <= source.complete_revision().max(self.copies.revision))
+                && (shows_deletions(source.complete_revision())
+                    || shows_deletions(self.copies.revision)))
     }
 
     /// Adds a group with the lower of its newest and its earlier offsets. Without an earlier one it

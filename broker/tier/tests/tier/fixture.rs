@@ -39,6 +39,8 @@ pub(crate) struct Fixture {
     pub(crate) store: QuietStore,
     pub(crate) tier: Arc<Tier>,
     pub(crate) head: Option<Head>,
+    /// The epoch in which manifests are written.
+    pub(crate) leader_epoch: LeaderEpoch,
     last_id: u128,
     /// Id for the next simulated broker process that takes ownership of the tier's objects.
     next_process_id: Cell<u128>,
@@ -105,6 +107,7 @@ impl Fixture {
             tier: Arc::new(tier(&store, 1 << 20).with_page_entries(entries)),
             store,
             head: None,
+            leader_epoch: EPOCH,
             last_id: 0,
             next_process_id: Cell::new(1),
         };
@@ -170,7 +173,7 @@ impl Fixture {
     pub(crate) fn commit(&mut self, uploaded: Vec<UploadedSegment>, log_start: u64) -> Head {
         let job = CommitJob {
             key: KEY,
-            leader_epoch: EPOCH,
+            leader_epoch: self.leader_epoch,
             parent: self.head,
             log_start: at(log_start),
             uploaded,

@@ -1,10 +1,11 @@
 //! The offsets at which a group resumes. It reads one partition, of which the tier has 20 records.
 
 use headwater_core::group::{CommittedOffset, GroupOffsets, LogEnds, PartitionEnd};
-use headwater_core::ids::Revision;
+use headwater_core::ids::{BrokerId, Revision};
+use headwater_core::limits::RECOVERY_LEADER_EPOCH_GAP;
 use headwater_core::metadata::{Durability, Image, TopicConfig};
 use headwater_core::names::GroupKey;
-use headwater_log::PartitionKey;
+use headwater_log::{Epochs, PartitionKey};
 use headwater_record::LeaderEpoch;
 use headwater_tier::bucket::Snapshot;
 use headwater_tier::recovery::{OffsetChoice, OffsetPlan, RestorePlan, ScanOptions};
@@ -183,6 +184,46 @@ fn a_missing_topic_is_lost_only_if_the_backup_is_newer_than_the_snapshot() {
         bucket.back_up(12, ends);
         assert_eq!(bucket.restored_offset(), expected);
     }
+}
+
+#[test]
+fn records_deleted_after_a_quorum_recovery_do_not_stand_for_lost_output() {
+    for (epochs_ahead, log_start, expected) in [
+        (1, 40, 45),
+        (RECOVERY_LEADER_EPOCH_GAP, 40, 40),
+        (RECOVERY_LEADER_EPOCH_GAP, 0, 45),
+    ] {
+        let mut bucket = Bucket::with_backups(&[(45, 30)]);
+        let fixture = &mut bucket.fixture;
+        let uploaded = [20, 30, 40].map(|base| fixture.upload(base));
+        fixture.commit(uploaded.into(), 0);
+        let object = keys::manifest(CLUSTER, KEY, fixture.head.unwrap().number);
+        let mut manifest = Manifest::decode(&fixture.store.get(&object).unwrap()).unwrap();
+        let epoch = LeaderEpoch(EPOCH.0 + epochs_ahead);
+        manifest.epochs = Epochs::from_entries(&[(EPOCH, at(0)), (epoch, at(30))]).unwrap();
+        fixture.store.damage(&object, Some(manifest.encode()));
+        fixture.clear_caches();
+        fixture.leader_epoch = epoch;
+        fixture.commit(Vec::new(), log_start);
+        assert_eq!(bucket.restored_offset(), expected, "{epoch:?} {log_start}");
+    }
+}
+
+#[test]
+fn a_topic_that_is_missing_after_a_quorum_recovery_may_be_lost() {
+    let missing = PartitionKey {
+        topic: Uuid::from_u128(0x71),
+        index: 0,
+    };
+    let bucket = Bucket::with_backups(&[(3, 10)]);
+    bucket.back_up(12, bucket.ends(missing, Some((EPOCH, 1))));
+    let recovered = bucket.image.clone().into_recovered(BrokerId(1)).unwrap();
+    let snapshot = Snapshot {
+        revision: recovered.revision().0,
+        image: recovered.encode().into(),
+    };
+    block_on(bucket.fixture.tier.put_snapshot(&snapshot)).unwrap();
+    assert_eq!(bucket.restored_offset(), 3);
 }
 
 #[test]
