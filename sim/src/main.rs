@@ -26,6 +26,7 @@ const NEW_SEEDS_END: u64 = 1_000_000_000_000;
 
 /// Bounds the memory for the order of a run.
 const ORDERED_SEEDS_MAX: usize = 100_000;
+const PROGRESS_INTERVAL_SEEDS: u64 = 250;
 
 /// Simulates whole clusters under seeded fault injection.
 #[derive(Parser)]
@@ -95,12 +96,15 @@ impl Args {
         }
     }
 
-    /// Returns a permutation of `range` in which the profiles with the most features come first,
-    /// because they fail most often. A run that may end early keeps its profiles mixed.
+    /// Returns a permutation of `range` that starts with disasters and then the profiles with the most
+    /// features, because they fail most often. A run that may end early keeps its profiles mixed.
     fn order(&self, range: Range<u64>) -> impl Fn(u64) -> u64 + use<> {
         let count = self.minutes.map_or(ORDERED_SEEDS_MAX, |_| 0);
         let mut seeds: Vec<u64> = range.clone().take(count).collect();
-        seeds.sort_by_key(|seed| Reverse(self.profile(*seed)));
+        seeds.sort_by_key(|seed| {
+            let profile = self.profile(*seed);
+            Reverse((profile == Profile::Disasters, profile))
+        });
         move |turn| *seeds.get((turn - range.start) as usize).unwrap_or(&turn)
     }
 
@@ -177,7 +181,7 @@ fn run_seeds(args: &Args) -> bool {
         range.start,
         range.end - range.start
     );
-    let (mut counts, mut failed) = (Counts::default(), Vec::new());
+    let (mut counts, mut failed, mut seed_count) = (Counts::default(), Vec::new(), 0_u64);
     let mut profiles: BTreeMap<Profile, (u64, Duration)> = BTreeMap::new();
     let seed_at = args.order(range.clone());
     let run = |turn| {
@@ -199,9 +203,13 @@ fn run_seeds(args: &Args) -> bool {
             println!("--profile {profile} --seed {seed} fails {failure}");
             failed.push(replay_command(profile, seed));
         }
+        seed_count += 1;
+        if seed_count.is_multiple_of(PROGRESS_INTERVAL_SEEDS) {
+            let (elapsed, failed_count) = (started.elapsed(), failed.len());
+            println!("{seed_count} seeds after {elapsed:.0?}, {failed_count} failed");
+        }
         args.check_time(started)
     });
-    let seed_count: u64 = profiles.values().map(|(count, _)| count).sum();
     println!(
         "{counts}{seed_count:>12}  seeds in {:.1?}",
         started.elapsed()
