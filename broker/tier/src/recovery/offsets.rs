@@ -16,7 +16,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use super::error::{RecoveryError, during};
 use super::report::{LoweredOffset, RepeatedRecords, UnreadableObject};
 use super::scan::BucketScan;
-use crate::{Tier, TierError};
+use crate::{Manifest, Tier, TierError};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum OffsetChoice {
@@ -148,14 +148,7 @@ impl OffsetPlanner<'_> {
                 .iter()
                 .find(|(epoch, _)| *epoch > end.leader_epoch);
             let tier_end = later.map_or(manifest.end, |(_, start)| manifest.start.max(*start));
-            // After a quorum recovery, the deleted records may be those that replaced the lost ones.
-            let is_after_recovery = end.leader_epoch.0 / RECOVERY_LEADER_EPOCH_GAP
-                < manifest.leader_epoch.0 / RECOVERY_LEADER_EPOCH_GAP;
-            if is_after_recovery && tier_end == manifest.start {
-                Offset::ZERO
-            } else {
-                tier_end
-            }
+            tier_end.min(end_before_recovery(manifest, end.leader_epoch))
         });
         end.offset <= tier_end
     }
@@ -234,4 +227,19 @@ impl OffsetPlanner<'_> {
             offsets,
         });
     }
+}
+
+/// Returns the end of the uploads that precede the first quorum recovery after `epoch`. Later uploads
+/// may hold output that the recovery has aborted, and later deletions hide what it has lost.
+fn end_before_recovery(manifest: &Manifest, epoch: LeaderEpoch) -> Offset {
+    let is_before = |other: LeaderEpoch| {
+        other.0 / RECOVERY_LEADER_EPOCH_GAP <= epoch.0 / RECOVERY_LEADER_EPOCH_GAP
+    };
+    if is_before(manifest.leader_epoch) {
+        return manifest.end;
+    }
+    // Pages do not record their epochs, so they do not count.
+    let mut entries = manifest.entries.iter();
+    let last = entries.rfind(|entry| is_before(entry.leader_epoch));
+    last.map_or(Offset::ZERO, |entry| entry.end)
 }

@@ -157,11 +157,18 @@ impl QuorumRecovery {
             ..SurvivingCopies::default()
         };
         let defaults = EffectiveConfig::default();
+        let groups = own.groups_topic().and_then(|id| own.topic_by_id(id));
+        // A transaction's offsets can be committed before its other markers. If its coordinator's
+        // decision is lost, its output on this disk is then aborted.
+        let mut coordinators = groups.into_iter().flat_map(Topic::keyed_partitions);
+        let has_decisions =
+            coordinators.all(|(key, _)| self.local_copy(key) == LocalCopy::Complete);
         for topic in own.all_topics() {
             // An in-sync replica that does not sync can lose records in a power loss. For the
             // groups topic, that only repeats input.
-            let keeps_output = own.groups_topic() == Some(topic.id)
-                || own.effective_config(topic, &defaults).durability != Durability::Replicated;
+            let is_synced =
+                own.effective_config(topic, &defaults).durability != Durability::Replicated;
+            let keeps_output = own.groups_topic() == Some(topic.id) || (is_synced && has_decisions);
             for (key, partition) in topic.keyed_partitions() {
                 if self.local_copy(key) != LocalCopy::Absent {
                     copies.partitions.insert(key);
@@ -178,11 +185,7 @@ impl QuorumRecovery {
             && tiered
                 .flat_map(Topic::keyed_partitions)
                 .any(|(key, _)| !copies.complete.contains_key(&key));
-        if let Some(groups) = own
-            .groups_topic()
-            .and_then(|id| own.topic_by_id(id))
-            .filter(|_| !self.rewinds_other_offsets)
-        {
+        if let Some(groups) = groups.filter(|_| !self.rewinds_other_offsets) {
             let complete = groups
                 .keyed_partitions()
                 .filter(|(key, _)| copies.complete.contains_key(key));

@@ -39,7 +39,7 @@ pub(crate) struct Fixture {
     pub(crate) store: QuietStore,
     pub(crate) tier: Arc<Tier>,
     pub(crate) head: Option<Head>,
-    /// The epoch in which manifests are written.
+    /// The epoch in which objects and manifests are written.
     pub(crate) leader_epoch: LeaderEpoch,
     last_id: u128,
     /// Id for the next simulated broker process that takes ownership of the tier's objects.
@@ -159,7 +159,7 @@ impl Fixture {
     pub(crate) fn upload(&mut self, base: u64) -> UploadedSegment {
         let job = UploadJob {
             key: KEY,
-            leader_epoch: EPOCH,
+            leader_epoch: self.leader_epoch,
             base_offset: at(base),
             end_offset: at(base + RECORDS_PER_SEGMENT),
             start: at(base),

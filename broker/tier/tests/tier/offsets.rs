@@ -1,11 +1,11 @@
 //! The offsets at which a group resumes. It reads one partition, of which the tier has 20 records.
 
 use headwater_core::group::{CommittedOffset, GroupOffsets, LogEnds, PartitionEnd};
-use headwater_core::ids::{BrokerId, Revision};
+use headwater_core::ids::{BrokerId, Peer, Revision, TopicId};
 use headwater_core::limits::RECOVERY_LEADER_EPOCH_GAP;
-use headwater_core::metadata::{Durability, Image, TopicConfig};
+use headwater_core::metadata::{Command, CreateGroupsTopic, Durability, Image, TopicConfig};
 use headwater_core::names::GroupKey;
-use headwater_log::{Epochs, PartitionKey};
+use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
 use headwater_tier::bucket::Snapshot;
 use headwater_tier::recovery::{OffsetChoice, OffsetPlan, RestorePlan, ScanOptions};
@@ -13,7 +13,7 @@ use headwater_tier::{Manifest, OffsetBackups, keys};
 use uuid::Uuid;
 
 use crate::fixture::{CLUSTER, EPOCH, Fixture, KEY, at, block_on};
-use crate::survivor::{cluster_with_topic, recover, update};
+use crate::survivor::{cluster_with_topic, recover, register, update};
 
 struct Bucket {
     fixture: Fixture,
@@ -187,25 +187,20 @@ fn a_missing_topic_is_lost_only_if_the_backup_is_newer_than_the_snapshot() {
 }
 
 #[test]
-fn records_deleted_after_a_quorum_recovery_do_not_stand_for_lost_output() {
+fn uploads_and_deletions_after_a_quorum_recovery_make_no_earlier_backup_usable() {
     for (epochs_ahead, log_start, expected) in [
+        (1, 0, 45),
         (1, 40, 45),
+        (RECOVERY_LEADER_EPOCH_GAP, 0, 3),
         (RECOVERY_LEADER_EPOCH_GAP, 40, 40),
-        (RECOVERY_LEADER_EPOCH_GAP, 0, 45),
     ] {
-        let mut bucket = Bucket::with_backups(&[(45, 30)]);
+        let mut bucket = Bucket::with_backups(&[(3, 10), (45, 30)]);
         let fixture = &mut bucket.fixture;
+        fixture.leader_epoch.0 += epochs_ahead;
         let uploaded = [20, 30, 40].map(|base| fixture.upload(base));
-        fixture.commit(uploaded.into(), 0);
-        let object = keys::manifest(CLUSTER, KEY, fixture.head.unwrap().number);
-        let mut manifest = Manifest::decode(&fixture.store.get(&object).unwrap()).unwrap();
-        let epoch = LeaderEpoch(EPOCH.0 + epochs_ahead);
-        manifest.epochs = Epochs::from_entries(&[(EPOCH, at(0)), (epoch, at(30))]).unwrap();
-        fixture.store.damage(&object, Some(manifest.encode()));
-        fixture.clear_caches();
-        fixture.leader_epoch = epoch;
-        fixture.commit(Vec::new(), log_start);
-        assert_eq!(bucket.restored_offset(), expected, "{epoch:?} {log_start}");
+        fixture.commit(uploaded.into(), log_start);
+        let restored = bucket.restored_offset();
+        assert_eq!(restored, expected, "{epochs_ahead} {log_start}");
     }
 }
 
@@ -262,6 +257,31 @@ fn a_surviving_replica_that_does_not_sync_proves_no_output() {
     bucket.image.apply(&update(config)).unwrap();
     let recovery = recover(&bucket.image, &[], &bucket.fixture.tier);
     assert_eq!(offset(&recovery.offsets), 3);
+}
+
+#[test]
+fn a_survivor_that_lacks_a_transaction_coordinator_proves_no_output() {
+    // With four brokers, some partitions of the groups topic have no replica on the survivor.
+    for (broker_count, expected) in [(3, None), (4, Some(3))] {
+        let mut bucket = Bucket::with_backups(&[(3, 10), (25, 30)]);
+        let image = &mut bucket.image;
+        for number in 2..=broker_count {
+            image.apply(&register(number)).unwrap();
+            let broker = BrokerId(number);
+            let epoch = image.broker(broker).unwrap().epoch;
+            let unfence = Command::UnfenceBroker(Peer { broker, epoch });
+            image.apply(&unfence).unwrap();
+        }
+        let create = Command::CreateGroupsTopic(CreateGroupsTopic {
+            id: TopicId(Uuid::from_u128(0x71)),
+            create_time_ms: 0,
+        });
+        image.apply(&create).unwrap();
+        let recovery = recover(image, &[], &bucket.fixture.tier);
+        let plan = &recovery.offsets;
+        assert_eq!(plan.groups.first().map(|_| offset(plan)), expected);
+        assert_eq!(recovery.rewinds_other_offsets, expected.is_some());
+    }
 }
 
 #[test]

@@ -17,6 +17,19 @@ use crate::fixture::{CLUSTER, Fixture, KEY, block_on};
 
 const TOPIC: TopicId = TopicId(KEY.topic);
 
+pub(crate) fn register(number: u32) -> Command {
+    Command::RegisterBroker(RegisterBroker {
+        storage: StorageId(Uuid::from_u128(number.into())),
+        incarnations: vec![IncarnationId(Uuid::from_u128(u128::from(number) + 1))],
+        node_name: format!("broker-{number}"),
+        version: String::new(),
+        feature_level_max: FEATURE_LEVEL,
+        addresses: BTreeMap::new(),
+        rack: String::new(),
+        lost_writes: LostWrites::None,
+    })
+}
+
 pub(crate) fn cluster_with_topic() -> Image {
     let (mut image, storage) = (Image::default(), StorageId(Uuid::from_u128(1)));
     let commands = [
@@ -24,16 +37,7 @@ pub(crate) fn cluster_with_topic() -> Image {
             cluster: ClusterId(CLUSTER),
             first_storage: storage,
         }),
-        Command::RegisterBroker(RegisterBroker {
-            storage,
-            incarnations: vec![IncarnationId(Uuid::from_u128(2))],
-            node_name: "broker-1".to_owned(),
-            version: String::new(),
-            feature_level_max: FEATURE_LEVEL,
-            addresses: BTreeMap::new(),
-            rack: String::new(),
-            lost_writes: LostWrites::None,
-        }),
+        register(1),
         Command::RaiseFeatureLevel {
             level: FEATURE_LEVEL,
         },
