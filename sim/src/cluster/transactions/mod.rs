@@ -117,18 +117,18 @@ impl Simulation {
     }
 
     fn create_jobs(&mut self) {
-        if self.phase != Phase::Faults {
-            return;
-        }
-        let Some(input) = self.random_partition() else {
+        let has_faults = self.phase == Phase::Faults;
+        let input = has_faults.then(|| self.random_partition()).flatten();
+        if has_faults && input.is_none() {
             return self.after_transaction_event(500, TransactionEvent::Create);
-        };
-        let scenario = self.transaction_scenario();
-        // Jobs outlive a disaster.
+        }
+        // Jobs outlive a disaster, even if the next cluster never gets a topic.
         let existing_count = self.transactions.jobs.len();
         for job in 0..existing_count {
             self.start_instance(job, 0);
         }
+        let Some(input) = input else { return };
+        let scenario = self.transaction_scenario();
         for job in existing_count..scenario.job_count as usize {
             let group = self.name_for_coordinator(|name| {
                 let key = GroupKey::new("sim", name).expect("the name is valid");
