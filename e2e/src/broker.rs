@@ -191,6 +191,16 @@ impl Broker {
         self.status_bytes("VmHWM:")
     }
 
+    /// The bytes that the current process has read so far, from the page cache or from a device.
+    pub fn read_bytes(&self) -> u64 {
+        let counters = std::fs::read_to_string(format!("/proc/{}/io", self.pid()))
+            .expect("the process is alive and this is Linux");
+        let count = counters
+            .lines()
+            .find_map(|line| line.strip_prefix("rchar: ")?.parse().ok());
+        count.expect("the kernel counts reads")
+    }
+
     fn status_bytes(&self, label: &str) -> u64 {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.pid()))
             .expect("the process is alive and this is Linux");

@@ -23,6 +23,21 @@ async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
     let client = forward.client().await;
     let name = format!("{NAMESPACE}/load");
     let load = Load::start_throttled(&client, &name, PARTITIONS, 2, Duration::from_millis(1));
+    let committed_count = async || {
+        let partitions = client.admin().list_partitions(&name).await.ok()?;
+        let ends = partitions.iter().map(|partition| partition.high_watermark);
+        Some(ends.sum::<i64>())
+    };
+    let await_more_records = async || {
+        let before = kube.eventually("the log ends", &committed_count).await;
+        let has_grown = async || {
+            committed_count()
+                .await
+                .filter(|count| *count > before + 1_000)
+        };
+        kube.eventually("more records are committed", has_grown)
+            .await;
+    };
 
     let graceful = DeleteParams::default();
     let immediate = DeleteParams::default().grace_period(0);
@@ -31,7 +46,7 @@ async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
         ("at once", &immediate),
         ("again", &immediate),
     ] {
-        tokio::time::sleep(Duration::from_secs(1)).await;
+        await_more_records().await;
         let old_uid = uid(&kube.broker("deleted").await);
         let start = Instant::now();
         kube.delete_with::<Pod>(NAMESPACE, "deleted-0", params)
@@ -42,7 +57,7 @@ async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
             start.elapsed()
         );
     }
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    await_more_records().await;
     let history = load.finish().await;
 
     eprintln!(

@@ -1,7 +1,5 @@
 //! The lifecycle of a Cluster resource. Its data is kept unless deletion is requested.
 
-use std::time::Duration;
-
 use headwater_crds::{Cluster, Reason, Topic};
 use headwater_e2e::History;
 use headwater_e2e::kubernetes::{
@@ -11,6 +9,7 @@ use headwater_e2e::kubernetes::{
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Secret, Service};
 use kube::ResourceExt as _;
+use serde_json::json;
 
 const PARTITIONS: u32 = 2;
 
@@ -29,6 +28,24 @@ async fn start_cluster_with_records(kube: &Kubernetes, name: &str, spec: &str) -
 async fn assert_intact(kube: &Kubernetes, name: &str, history: &History) {
     let forward = kube.forward(name).await;
     expect_intact(&forward.client().await, &full_name(name), history).await;
+}
+
+/// Waits for a whole reconciliation that starts after this call, by changing a field that no pod has.
+async fn reconcile_again(kube: &Kubernetes, name: &str) {
+    let before: Cluster = kube.get(NAMESPACE, name).await;
+    let seconds = before.spec.replace_after_seconds.unwrap_or(900) + 1;
+    let patch = json!({"spec": {"replaceAfterSeconds": seconds}});
+    kube.patch::<Cluster>(NAMESPACE, name, patch).await;
+    let is_reconciled = |cluster: &Cluster| cluster.ready_condition().is_some();
+    kube.await_condition(NAMESPACE, name, "is reconciled", is_reconciled)
+        .await;
+}
+
+async fn assert_not_restarted(kube: &Kubernetes, name: &str, before: &Pod) {
+    reconcile_again(kube, name).await;
+    let pod = kube.broker(name).await;
+    assert_eq!(pod.uid(), before.uid(), "the broker was restarted");
+    assert_eq!(pod.metadata.deletion_timestamp, None);
 }
 
 async fn discard(kube: &Kubernetes, name: &str) {
@@ -135,8 +152,7 @@ async fn a_changed_configuration_restarts_the_broker_once_and_announces_it() {
     assert!(file.contains("limits.connections_max: '500'"), "{file}");
 
     // Exactly one restart.
-    tokio::time::sleep(Duration::from_secs(3)).await;
-    assert_eq!(kube.broker("changed").await.uid(), after.uid());
+    assert_not_restarted(&kube, "changed", &after).await;
     let events = kube
         .events::<Cluster>(NAMESPACE, "changed", "BrokerRestarting")
         .await;
@@ -163,8 +179,7 @@ async fn paused_cluster_is_unchanged_until_resumed() {
         .await_not_ready::<Cluster>(NAMESPACE, "paused", Reason::Paused)
         .await;
     assert!(message.contains("set spec.paused to false"), "{message}");
-    tokio::time::sleep(Duration::from_secs(2)).await;
-    assert_eq!(kube.broker("paused").await.uid(), before.uid());
+    assert_not_restarted(&kube, "paused", &before).await;
     kube.apply(NAMESPACE, &spec(false)).await.unwrap();
     kube.await_replaced("paused", &uid(&before)).await;
     kube.await_ready::<Cluster>(NAMESPACE, "paused").await;
@@ -231,9 +246,7 @@ async fn larger_size_grows_the_claim_without_a_restart() {
         template_requests_2gi,
     )
     .await;
-    tokio::time::sleep(Duration::from_secs(1)).await;
-    let after = kube.broker("grown").await;
-    assert_eq!(after.uid(), before.uid(), "the broker was restarted");
+    assert_not_restarted(&kube, "grown", &before).await;
     assert_intact(&kube, "grown", &history).await;
 
     // Reapplying the old size keeps the larger volume and still applies the other changes.
@@ -242,7 +255,7 @@ async fn larger_size_grows_the_claim_without_a_restart() {
     kube.apply(NAMESPACE, &cluster("grown", &old))
         .await
         .unwrap();
-    kube.await_replaced("grown", &uid(&after)).await;
+    kube.await_replaced("grown", &uid(&before)).await;
     let ready: Cluster = kube.await_ready(NAMESPACE, "grown").await;
     let message = &ready.ready_condition().unwrap().message;
     assert!(
@@ -320,7 +333,7 @@ async fn lost_disk_is_reported_and_never_forms_a_new_cluster() {
     for part in [&id, "data-lost-0", "lost-internal"] {
         assert!(message.contains(part), "{message} lacks {part}");
     }
-    tokio::time::sleep(Duration::from_secs(3)).await;
+    reconcile_again(&kube, "lost").await;
     kube.await_not_ready::<Cluster>(NAMESPACE, "lost", Reason::StorageLost)
         .await;
     let secret = kube.secret("lost").await;

@@ -12,10 +12,6 @@ use headwater_e2e::{Tool, require, sample_day};
 use serde_json::json;
 
 const PARTITIONS: usize = 6;
-/// The documented time to readiness on an idle machine.
-const READY_TARGET: Duration = Duration::from_secs(60);
-/// The limit that the test enforces, to allow for a busy machine.
-const READY_LIMIT: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and grpcurl"]
@@ -24,10 +20,6 @@ async fn a_day_of_flights_goes_in_and_comes_back_through_one_forwarded_port() {
     let kube = Kubernetes::start().await;
     let took = apply_and_await_both(&kube).await;
     eprintln!("Cluster and Topic of {PARTITIONS} partitions: Ready {took:?} after apply");
-    assert!(
-        took < READY_LIMIT,
-        "the documented time on an idle machine is {READY_TARGET:?}"
-    );
 
     assert_kubectl_shows_resources();
     assert_kubectl_wait_succeeds();

@@ -1,7 +1,5 @@
 //! Tests that a topic follows its Topic resource, through valid changes and user mistakes.
 
-use std::time::Duration;
-
 use headwater_client::Client;
 use headwater_client::types::{Topic as ClusterTopic, TopicConfig};
 use headwater_crds::{Reason, Topic};
@@ -9,6 +7,7 @@ use headwater_e2e::History;
 use headwater_e2e::kubernetes::{
     Kubernetes, NAMESPACE, PortForward, SHARED_CLUSTER, cluster, expect_intact, produce, topic,
 };
+use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 
 /// A Kubernetes cluster with the shared Cluster, and a client for it.
@@ -340,7 +339,9 @@ async fn the_older_of_two_resources_for_one_topic_wins() {
         .apply_topic("older", "topicName: contested, partitions: 2")
         .await;
     // Creation timestamps have a resolution of one second.
-    tokio::time::sleep(Duration::from_millis(1_100)).await;
+    let second = older.creation_timestamp().unwrap().0.as_second();
+    let is_later = async || (second < Timestamp::now().as_second()).then_some(());
+    kube.eventually("the next second", is_later).await;
     let spec = format!(
         "{{clusterRef: {{name: {SHARED_CLUSTER}}}, topicName: contested, partitions: 3, \
          deletionPolicy: Delete}}"

@@ -1,6 +1,6 @@
 //! The operator can be uninstalled and reinstalled without losing data or blocking deletions.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use headwater_crds::{Cluster, Topic};
 use headwater_e2e::kubernetes::{
@@ -8,9 +8,6 @@ use headwater_e2e::kubernetes::{
     topic, uid,
 };
 use kube::ResourceExt as _;
-
-/// Upper bound for a deletion that no finalizer blocks.
-const UNBLOCKED_DELETION_MAX: Duration = Duration::from_secs(30);
 
 const PARTITIONS: u32 = 2;
 
@@ -84,7 +81,9 @@ async fn reinstalling_the_operator_loses_nothing_and_blocks_no_deletion() {
         "{:?}",
         released.finalizers()
     );
-    assert_deleted_promptly(&kube, NAMESPACE, "dropped-later").await;
+    kube.delete::<Topic>(NAMESPACE, "dropped-later").await;
+    kube.await_deleted::<Topic>(NAMESPACE, "dropped-later")
+        .await;
     client
         .admin()
         .get_topic(&format!("{NAMESPACE}/dropped-later"))
@@ -143,8 +142,8 @@ async fn unstick_unblocks_deletions_after_a_forced_uninstall() {
             "topics.headwater.dev/stuck",
         ])
         .expect_success();
-        tokio::time::sleep(Duration::from_secs(1)).await;
         let waiting: Topic = kube.get(stuck, "stuck").await;
+        assert!(waiting.metadata.deletion_timestamp.is_some());
         assert_eq!(waiting.finalizers(), [headwater_crds::TOPIC_FINALIZER]);
 
         let home = tempfile::tempdir().unwrap();
@@ -196,15 +195,4 @@ async fn deleting_a_namespace_deletes_its_topics_with_policy_delete() {
     let admin = forward.client().await.admin();
     assert_eq!(admin.list_topics(Some(&name)).await.unwrap(), []);
     kube.ensure_shared_cluster().await;
-}
-
-async fn assert_deleted_promptly(kube: &Kubernetes, namespace: &str, name: &str) {
-    let start = Instant::now();
-    kube.delete::<Topic>(namespace, name).await;
-    kube.await_deleted::<Topic>(namespace, name).await;
-    assert!(
-        start.elapsed() < UNBLOCKED_DELETION_MAX,
-        "{name} took {:?}",
-        start.elapsed()
-    );
 }

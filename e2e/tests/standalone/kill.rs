@@ -87,22 +87,22 @@ async fn kill_under_load(kills: u32, durability: Durability) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs 1 GiB of disk space and a release build"]
-async fn a_killed_broker_with_a_gibibyte_is_back_within_a_second() {
-    let took = restart_with_a_gibibyte(Durability::Fsync).await;
-    assert!(took < Duration::from_secs(1), "took {took:?}");
+#[ignore = "needs 1 GiB of disk space"]
+async fn a_killed_broker_does_not_reread_a_synced_gibibyte() {
+    let read_bytes = restart_with_a_gibibyte(Durability::Fsync).await;
+    assert!(read_bytes < 256 << 20, "it has read {read_bytes} bytes");
 }
 
 /// The whole gibibyte is above the sync mark, so recovery verifies it, syncs it and rereads it from
-/// the device before anything is served. The restart time therefore depends on the disk and is not
-/// asserted.
+/// the device before anything is served.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs 1 GiB of disk space"]
 async fn a_killed_broker_with_an_unsynced_gibibyte_comes_back() {
     restart_with_a_gibibyte(Durability::Replicated).await;
 }
 
-async fn restart_with_a_gibibyte(durability: Durability) -> Duration {
+/// Returns the number of bytes that the restarted broker has read.
+async fn restart_with_a_gibibyte(durability: Durability) -> u64 {
     let mut broker = Broker::start();
     let client = broker.client().await;
     let config = TopicConfig {
@@ -126,8 +126,9 @@ async fn restart_with_a_gibibyte(durability: Durability) -> Duration {
     broker.kill();
     broker.restart();
     eprintln!(
-        "restart with 1 GiB of class {durability:?}: {:?}",
-        broker.startup_time()
+        "restart with 1 GiB of class {durability:?}: {:?}, {} bytes read",
+        broker.startup_time(),
+        broker.read_bytes()
     );
     let partitions = admin.list_partitions("large").await.unwrap();
     let held: i64 = partitions
@@ -135,5 +136,5 @@ async fn restart_with_a_gibibyte(durability: Durability) -> Duration {
         .map(|partition| partition.high_watermark)
         .sum();
     assert_eq!(held, i64::from(records));
-    broker.startup_time()
+    broker.read_bytes()
 }
