@@ -123,6 +123,16 @@ impl Replica {
         }
     }
 
+    /// Finds the local copies that an abort may hide although the tier has them as committed. Call
+    /// it before the first step. Blocking.
+    pub(crate) fn recover_tier_outcomes(
+        &mut self,
+        tier_end: Offset,
+        loss_epoch: LeaderEpoch,
+    ) -> Result<(), LogError> {
+        self.local.recover_tier_outcomes(tier_end, loss_epoch)
+    }
+
     /// Applies the inputs in order and returns the resulting outputs.
     pub fn step(
         &mut self,

@@ -146,10 +146,46 @@ impl LocalLog {
         let (header, tier_end) = (batch.header(), self.tier_range.end);
         if let Some(first) = batch.marker().and_then(|marker| marker.first_offset)
             && first < tier_end
-            && self.log.epoch_at(first).unwrap_or_default() < loss_epoch.min(header.leader_epoch)
+            && self.may_replace_lost_marker(first, header.base_offset, loss_epoch)
         {
             self.add_tier_outcomes(first..tier_end.min(header.base_offset));
         }
+    }
+
+    /// Repeats [`LocalLog::prefer_tiered_outcome`] for the stored aborts, because a process may have
+    /// stopped between appending one and dropping its copies. Blocking.
+    pub(super) fn recover_tier_outcomes(
+        &mut self,
+        tier_end: Offset,
+        loss_epoch: LeaderEpoch,
+    ) -> Result<(), LogError> {
+        let copies = self.log.local_start()..tier_end.min(self.log.end());
+        let predates_loss = self.log.epoch_at(copies.start).unwrap_or_default() < loss_epoch;
+        if copies.is_empty() || !predates_loss || self.log.transactions().is_empty() {
+            return Ok(());
+        }
+        let aborted = match self.log.view().aborted(copies) {
+            // A damaged replica must still open, so that it can be repaired.
+            Err(LogError::DataLoss { .. }) => return Ok(()),
+            result => result?,
+        };
+        for abort in aborted.as_slice() {
+            if self.may_replace_lost_marker(abort.first_offset, abort.marker_offset, loss_epoch) {
+                // The marker may yet be truncated, so its offset may not remain the start of a batch.
+                self.add_tier_outcomes(abort.first_offset..tier_end);
+            }
+        }
+        Ok(())
+    }
+
+    fn may_replace_lost_marker(
+        &self,
+        first: Offset,
+        marker: Offset,
+        loss_epoch: LeaderEpoch,
+    ) -> bool {
+        let epoch_at = |offset| self.log.epoch_at(offset).unwrap_or_default();
+        epoch_at(first) < loss_epoch.min(epoch_at(marker))
     }
 
     fn add_tier_outcomes(&mut self, offsets: Range<Offset>) {

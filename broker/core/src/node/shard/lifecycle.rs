@@ -2,7 +2,7 @@
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::{Log, LogEnv, LogError, PartitionKey, RecoveryReport};
-use headwater_record::Offset;
+use headwater_record::{LeaderEpoch, Offset};
 
 use super::commit_wait::CommitWait;
 use super::{ReplicaSlot, Shard, ShardHost};
@@ -39,6 +39,8 @@ pub struct OpenReplica {
     pub config: ReplicaConfig,
     pub role: Role,
     pub tiered: Option<TieredRange>,
+    /// The leader epoch of the partition's last recorded loss.
+    pub loss_epoch: LeaderEpoch,
     /// Whether the broker shut down cleanly, so that no recovery is needed.
     pub was_clean_shutdown: bool,
 }
@@ -50,12 +52,12 @@ impl<H: ShardHost> Shard<H> {
         request: OpenReplica,
         publisher: H::Publisher,
     ) -> Result<RecoveryReport, LogError> {
-        let (log, report) = self
-            .open_log(&request)
+        let (replica, report) = self
+            .open_replica(&request)
             .inspect_err(|_| self.host.publish(&publisher, None))?;
         let key = request.key;
         let slot = ReplicaSlot {
-            replica: Replica::new(log, request.config),
+            replica,
             role: request.role.clone(),
             last_fetches: self.early_fetches.remove(&key).unwrap_or_default().1,
             publisher,
@@ -78,7 +80,7 @@ impl<H: ShardHost> Shard<H> {
         Ok(report)
     }
 
-    fn open_log(&self, request: &OpenReplica) -> Result<(Log, RecoveryReport), LogError> {
+    fn open_replica(&self, request: &OpenReplica) -> Result<(Replica, RecoveryReport), LogError> {
         let (env, now) = (self.storage.env(), self.host.now());
         let (key, config) = (request.key, &request.config.log);
         let open = || Log::open(env, key, config.clone(), now, request.was_clean_shutdown);
@@ -88,7 +90,11 @@ impl<H: ShardHost> Shard<H> {
             // than the local segments, so restore the log start from the tier.
             log.restore_start(tiered.start)?.run()?;
         }
-        Ok((log, report))
+        let mut replica = Replica::new(log, request.config.clone());
+        if let Some(tiered) = request.tiered {
+            replica.recover_tier_outcomes(tiered.end, request.loss_epoch)?;
+        }
+        Ok((replica, report))
     }
 
     /// Makes a replica leader or follower. The change is published immediately, because followers

@@ -553,7 +553,21 @@ fn follower_with_abort(config: ReplicaConfig, loss_epoch: u32, tier_end: u64) ->
         first_offset: Some(at(0)),
         oldest_open: None,
     };
+    let batches = vec![
+        records.stamped(at(0), LeaderEpoch(1)),
+        abort.to_batch(START_MS).stamped(at(3), LeaderEpoch(2)),
+    ];
     let mut follower = Harness::open(Arc::new(SimDisk::new(8)), config);
+    replicate_after_loss(&mut follower, loss_epoch, tier_end, batches);
+    follower
+}
+
+fn replicate_after_loss(
+    follower: &mut Harness,
+    loss_epoch: u32,
+    tier_end: u64,
+    batches: Vec<Batch>,
+) {
     follower.run(Input::Tiered {
         start: at(0),
         end: at(tier_end),
@@ -561,10 +575,6 @@ fn follower_with_abort(config: ReplicaConfig, loss_epoch: u32, tier_end: u64) ->
         eager_local_deletion: false,
     });
     follower.run(follow_after_loss(2, loss_epoch));
-    let batches = [
-        records.stamped(at(0), LeaderEpoch(1)),
-        abort.to_batch(START_MS).stamped(at(3), LeaderEpoch(2)),
-    ];
     follower.run(Input::Replicate(FetchedRecords {
         leader_epoch: LeaderEpoch(2),
         batches: batches.into(),
@@ -574,7 +584,6 @@ fn follower_with_abort(config: ReplicaConfig, loss_epoch: u32, tier_end: u64) ->
         log_start: at(0),
         tombstone_removal_offset: at(0),
     }));
-    follower
 }
 
 #[test]
@@ -598,6 +607,27 @@ fn batches_whose_outcome_is_in_the_tier_are_unstable_until_they_are_dropped() {
     follower.sync();
     assert_eq!(follower.replica.log().local_start(), at(3));
     assert_eq!(follower.replica.last_stable_offset(), at(4));
+}
+
+#[test]
+fn a_restart_before_the_drop_still_prefers_the_outcome_in_the_tier() {
+    let config = ReplicaConfig {
+        tiering: true,
+        ..config(Durability::Replicated)
+    };
+    for (loss_epoch, local_start) in [(2, 3), (1, 0)] {
+        let Harness { disk, replica, .. } = follower_with_abort(config.clone(), loss_epoch, 3);
+        drop(replica);
+        let mut restarted = Harness::open(disk, config.clone());
+        assert_eq!(restarted.replica.log().local_start(), at(0));
+        let replica = &mut restarted.replica;
+        replica
+            .recover_tier_outcomes(at(3), LeaderEpoch(loss_epoch))
+            .unwrap();
+        replicate_after_loss(&mut restarted, loss_epoch, 3, Vec::new());
+        assert_eq!(restarted.replica.log().local_start(), at(local_start));
+        assert_eq!(restarted.replica.last_stable_offset(), at(4));
+    }
 }
 
 #[cfg(feature = "planted")]

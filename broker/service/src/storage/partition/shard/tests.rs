@@ -82,6 +82,7 @@ impl Fixture {
                     absent: Vec::new(),
                 },
                 tiered: None,
+                loss_epoch: LeaderEpoch(0),
                 was_clean_shutdown: false,
             },
             done,
