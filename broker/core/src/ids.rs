@@ -7,6 +7,8 @@ use std::fmt;
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
+use crate::limits::RECOVERY_GAP;
+
 macro_rules! number {
     ($(#[$doc:meta])* $name:ident, $inner:ty) => {
         $(#[$doc])*
@@ -61,6 +63,14 @@ number! {
     /// of the command that last changed it.
     Revision, u64
 }
+
+impl Revision {
+    /// The number of quorum recoveries before this revision.
+    pub fn recovery_count(self) -> u64 {
+        self.0 / RECOVERY_GAP
+    }
+}
+
 number! {
     /// A producer's id, from 1. Allocated by the metadata, never reused.
     ProducerId, i64

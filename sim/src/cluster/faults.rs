@@ -18,7 +18,6 @@ pub(super) const GUARD_LIMITS: GuardLimits = GuardLimits {
     low_bytes: 256 << 10,
     high_bytes: 512 << 10,
 };
-const DISK_BYTES: u64 = 1 << 40;
 
 /// The kinds of fault, counted when they take effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
@@ -83,7 +82,7 @@ impl Fault {
 
 impl Machine {
     pub(super) fn heal_disk(&self) {
-        self.disk.set_capacity(DISK_BYTES);
+        self.disk.set_capacity(sim::DEFAULT_CAPACITY_BYTES);
         self.disk.clear_faults();
     }
 }
@@ -309,7 +308,7 @@ impl Simulation {
         for machine in &mut self.machines {
             let until_ms = machine.faults.disk_full_until_ms;
             if until_ms.is_some_and(|ms| ms <= self.now_ms) {
-                machine.disk.set_capacity(DISK_BYTES);
+                machine.disk.set_capacity(sim::DEFAULT_CAPACITY_BYTES);
                 machine.faults.disk_full_until_ms = None;
             }
         }

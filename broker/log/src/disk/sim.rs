@@ -30,7 +30,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tree::{NodeId, Tree};
 
 /// No simulation can fill this, because its pages are in memory.
-const DEFAULT_CAPACITY_BYTES: u64 = 1 << 40;
+pub const DEFAULT_CAPACITY_BYTES: u64 = 1 << 40;
 
 /// A simulated data directory. Clones share the same disk; `snapshot` and `crash` create
 /// independent ones.

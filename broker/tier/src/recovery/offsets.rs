@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::group::{Backup, GroupOffsets, LogEnds, PartitionEnd};
 use headwater_core::ids::{Revision, TopicId};
-use headwater_core::limits::{GROUPS_TOPIC_PARTITIONS, RECOVERY_GAP, RECOVERY_LEADER_EPOCH_GAP};
+use headwater_core::limits::{GROUPS_TOPIC_PARTITIONS, RECOVERY_LEADER_EPOCH_GAP};
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
 use headwater_record::{LeaderEpoch, Offset};
@@ -165,7 +165,7 @@ impl OffsetPlanner<'_> {
         let source = &self.scan.source;
         // An image from after a quorum recovery also lacks the topics that were lost in it.
         let shows_deletions = |later: Revision| {
-            revision <= later && revision.0 / RECOVERY_GAP == later.0 / RECOVERY_GAP
+            revision <= later && revision.recovery_count() == later.recovery_count()
         };
         // A survivor keeps its copy of a vanished topic, which must not rewind the groups further.
         source

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use headwater_core::group::RestoredOffsets;
 use headwater_core::ids::{BrokerId, Revision};
-use headwater_core::limits::RECOVERY_GAP;
 use headwater_core::metadata::{Digest, Durability, EffectiveConfig, Image, Partition, Topic};
 use headwater_core::quorum::Survivor;
 use headwater_log::planted::{self, Bug};
@@ -92,7 +91,7 @@ impl QuorumRecovery {
         let own_digest = own_digests.get(&source.complete_revision());
         let has_forked = own_digest.is_some_and(|own| Some(*own) != source.snapshot_digest);
         let was_recovered =
-            own.revision().0 / RECOVERY_GAP > source.image.revision().0 / RECOVERY_GAP;
+            own.revision().recovery_count() > source.image.revision().recovery_count();
         recovery.merge(own, &source, has_forked);
         source.image = recovery.image.clone();
         let options = ScanOptions {

@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use headwater_core::ids::{ClusterId, Revision, TopicId};
-use headwater_core::limits::RECOVERY_GAP;
 use headwater_core::metadata::{Digest, Image, Topic};
 use uuid::Uuid;
 
@@ -158,7 +157,7 @@ impl SourceMetadata {
     /// Whether a recovery that did not read the bucket has left this topic out. The snapshot would
     /// mark a deleted topic for as long as it has objects.
     fn was_missed_by_recovery(&self, topic: &Topic) -> bool {
-        topic.revision.0 / RECOVERY_GAP < self.image.revision().0 / RECOVERY_GAP
+        topic.revision.recovery_count() < self.image.revision().recovery_count()
             && self.image.topic(&topic.name).is_none()
             && self.image.deleted_topic(topic.id).is_none()
     }

@@ -12,7 +12,7 @@ use crate::shared_map::SharedMap;
 impl Image {
     /// Whether this cluster came from a restore or a recovery. Only the latter reaches such a revision.
     pub(in crate::metadata) fn is_rebuilt(&self) -> bool {
-        self.restored_from.is_some() || self.revision.0 >= RECOVERY_GAP
+        self.restored_from.is_some() || self.revision.recovery_count() > 0
     }
 
     /// Takes the cluster-wide state of another image of this cluster where that is newer: counters,
