@@ -37,9 +37,12 @@ impl Epochs {
 
     /// Returns the epoch of the batch at `offset`, or `None` before the first epoch.
     pub fn at(&self, offset: Offset) -> Option<LeaderEpoch> {
+        self.entry_at(offset).map(|(epoch, _)| epoch)
+    }
+
+    pub(crate) fn entry_at(&self, offset: Offset) -> Option<(LeaderEpoch, Offset)> {
         let next_index = self.entries.partition_point(|&(_, start)| start <= offset);
-        let (epoch, _) = self.entries.get(next_index.checked_sub(1)?)?;
-        Some(*epoch)
+        self.entries.get(next_index.checked_sub(1)?).copied()
     }
 
     /// Returns the epochs that overlap a range, with their start offsets. The first may start

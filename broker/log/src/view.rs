@@ -245,6 +245,14 @@ impl LogView {
         self.0.epochs.last()
     }
 
+    /// Returns the epoch of the batch at `offset`, and the start offset of that epoch.
+    pub fn epoch_at(&self, offset: Offset) -> Option<(LeaderEpoch, Offset)> {
+        self.0
+            .epochs
+            .entry_at(offset)
+            .filter(|_| offset < self.0.end)
+    }
+
     /// Returns the largest epoch at or below `epoch` and its end offset, with which a reader can
     /// detect divergence. Returns `None` if all epochs are higher.
     pub fn epoch_end(&self, epoch: LeaderEpoch) -> Option<(LeaderEpoch, Offset)> {

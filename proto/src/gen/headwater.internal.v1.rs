@@ -1420,7 +1420,7 @@ pub struct LogCopy {
     /// The partition.
     #[prost(message, optional, tag = "1")]
     pub key: ::core::option::Option<ReplicaKey>,
-    /// The last leader epoch in the log. Absent if nothing was ever written.
+    /// The leader epoch of the last record. Absent if nothing was ever written.
     #[prost(uint32, optional, tag = "2")]
     pub last_epoch: ::core::option::Option<u32>,
     /// The log end offset.
@@ -1429,6 +1429,15 @@ pub struct LogCopy {
     /// No damage is known.
     #[prost(bool, tag = "4")]
     pub intact: bool,
+    /// The first offset of `last_epoch`.
+    #[prost(int64, tag = "5")]
+    pub epoch_start_offset: i64,
+    /// The leader epoch of the last record below the commit mark. Absent if there is none.
+    #[prost(uint32, optional, tag = "6")]
+    pub committed_epoch: ::core::option::Option<u32>,
+    /// The offset after that record.
+    #[prost(int64, tag = "7")]
+    pub committed_offset: i64,
 }
 /// Selects all tiered partitions that the broker leads.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

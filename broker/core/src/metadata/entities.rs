@@ -252,8 +252,8 @@ impl Partition {
     }
 }
 
-/// The end of a replica's log. If one replica's `LogEnd` is greater than another's, the first
-/// replica has all committed records that the second has.
+/// The end of a replica's log. A log with a greater `LogEnd` has the other's committed records,
+/// except those that a still later leader has committed without appending any.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LogEnd {
     /// The last leader epoch in the log, or `None` if nothing was ever written.

@@ -13,6 +13,8 @@ pub struct PublishedState {
     pub view: LogView,
     /// Readers may see the records below this offset.
     pub high_watermark: Offset,
+    /// See [`Replica::commit_mark`].
+    pub commit_mark: Offset,
     /// Readers of committed records may see those below this offset.
     pub last_stable_offset: Offset,
     /// Whether the log remembers any transaction.
@@ -67,6 +69,7 @@ impl PublishedState {
         PublishedState {
             view: replica.view(),
             high_watermark: replica.high_watermark(),
+            commit_mark: replica.commit_mark(),
             last_stable_offset: replica.last_stable_offset(),
             has_transactions: !log.transactions().is_empty(),
             blocking_producer: log

@@ -7,29 +7,46 @@ use std::collections::BTreeMap;
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::{LogView, PartitionKey};
+use headwater_record::Offset;
 
 use crate::ids::BrokerId;
 use crate::metadata::{Image, LogEnd, RECOVERY_LEVEL};
 
-/// The log of a replica or a former replica. The greater copy is the better leader.
-///
-/// The end counts first. A shorter leader would truncate the other copy, whereas a damaged leader is
-/// repaired from its followers.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+/// The log of a replica or a former replica.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LogCopy {
+    /// Has the epoch of the last record. A deposed leader's log may end with an empty epoch.
     pub end: LogEnd,
+    /// The first offset of that epoch.
+    pub epoch_start: Offset,
+    /// The end of the last record below the commit mark.
+    pub committed: Option<LogEnd>,
     pub is_intact: bool,
 }
 
 impl LogCopy {
-    pub fn of(view: &LogView) -> LogCopy {
+    pub fn of(view: &LogView, commit_mark: Offset) -> LogCopy {
+        let epoch_before = |end: Offset| view.epoch_at(Offset::new(end.get().checked_sub(1)?));
+        let (last, committed) = (epoch_before(view.end()), commit_mark.min(view.end()));
         LogCopy {
             end: LogEnd {
-                leader_epoch: view.last_epoch(),
+                leader_epoch: last.map(|(epoch, _)| epoch).or(view.last_epoch()),
                 offset: view.end(),
             },
+            epoch_start: last.map_or(view.end(), |(_, start)| start),
+            committed: epoch_before(committed).map(|(epoch, _)| LogEnd {
+                leader_epoch: Some(epoch),
+                offset: committed,
+            }),
             is_intact: !view.is_damaged(),
         }
+    }
+
+    /// Whether this log ends before `committed`, or has a later epoch's record in place of its last.
+    fn lacks(&self, committed: LogEnd) -> bool {
+        self.end.offset < committed.offset
+            || (self.end.leader_epoch > committed.leader_epoch
+                && self.epoch_start < committed.offset)
     }
 }
 
@@ -59,10 +76,23 @@ impl Copies {
     }
 
     /// Returns the broker with the best copy: `preferred`, unless another one's is better.
+    ///
+    /// The commit marks count first: a leader commits records of earlier epochs without writing any
+    /// of its own, so a higher epoch does not imply them. The end counts next. A shorter leader would
+    /// truncate the other copy, whereas a damaged leader is repaired from its followers.
     pub fn best(&self, key: PartitionKey, preferred: Option<BrokerId>) -> Option<BrokerId> {
         let copies = planted::substitute(Bug::LiveCopiesIgnored, self.0.get(&key), None);
         let copies = copies.into_iter().flatten();
-        let best = copies.max_by_key(|(id, copy)| (**copy, Some(**id) == preferred));
+        let committed = copies.clone().filter_map(|(_, copy)| copy.committed).max();
+        let best = copies.max_by_key(|(id, copy)| {
+            let is_complete = committed.is_none_or(|committed| !copy.lacks(committed));
+            (
+                is_complete,
+                copy.end,
+                copy.is_intact,
+                Some(**id) == preferred,
+            )
+        });
         best.map(|(id, _)| *id).or(preferred)
     }
 }

@@ -463,6 +463,11 @@ impl Replica {
         self.local.high_watermark
     }
 
+    /// Returns the highest high watermark since the last recorded loss, also across restarts.
+    pub fn commit_mark(&self) -> Offset {
+        self.local.committed.end()
+    }
+
     /// Returns the offset below which all transactions have ended.
     pub fn last_stable_offset(&self) -> Offset {
         self.local.last_stable_offset()

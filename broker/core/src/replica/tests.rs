@@ -6,6 +6,7 @@ mod append_time;
 mod commit_mark;
 mod committed;
 mod compaction;
+mod copies;
 mod deadlines;
 mod deletion;
 mod duplicate;

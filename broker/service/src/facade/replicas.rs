@@ -88,7 +88,8 @@ impl LocalReplicas for Broker {
     }
 
     fn log_copy(&self, key: PartitionKey) -> Option<LogCopy> {
-        Some(LogCopy::of(&self.registry.get(key)?.published()?.view))
+        let state = self.registry.get(key)?.published()?;
+        Some(LogCopy::of(&state.view, state.commit_mark))
     }
 
     fn log_ends(&self) -> LogEnds {

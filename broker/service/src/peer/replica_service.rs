@@ -369,6 +369,9 @@ fn copy_to_wire(key: PartitionKey, copy: LogCopy) -> v1::LogCopy {
         last_epoch: copy.end.leader_epoch.map(|epoch| epoch.0),
         end_offset: copy.end.offset.to_i64(),
         intact: copy.is_intact,
+        epoch_start_offset: copy.epoch_start.to_i64(),
+        committed_epoch: copy.committed.and_then(|end| Some(end.leader_epoch?.0)),
+        committed_offset: copy.committed.map_or(0, |end| end.offset.to_i64()),
     }
 }
 
@@ -377,8 +380,17 @@ fn copy_from_wire(wire: v1::LogCopy) -> Option<(PartitionKey, LogCopy)> {
         leader_epoch: wire.last_epoch.map(LeaderEpoch),
         offset: Offset::from_i64(wire.end_offset)?,
     };
-    let is_intact = wire.intact;
-    Some((key_from_wire(wire.key)?, LogCopy { end, is_intact }))
+    let committed = LogEnd {
+        leader_epoch: wire.committed_epoch.map(LeaderEpoch),
+        offset: Offset::from_i64(wire.committed_offset)?,
+    };
+    let copy = LogCopy {
+        end,
+        epoch_start: Offset::from_i64(wire.epoch_start_offset)?,
+        committed: wire.committed_epoch.map(|_| committed),
+        is_intact: wire.intact,
+    };
+    Some((key_from_wire(wire.key)?, copy))
 }
 
 fn position_to_wire((key, offset): LogPosition) -> v1::RecordPosition {

@@ -98,7 +98,7 @@ impl Simulation {
             for broker in Copies::brokers_to_query(image) {
                 let id = self.machine_of(broker)?;
                 if let Some(state) = self.serving(id)?.replicas.state(key) {
-                    copies.insert(key, broker, LogCopy::of(&state.view));
+                    copies.insert(key, broker, LogCopy::of(&state.view, state.commit_mark));
                 }
             }
         }

@@ -23,7 +23,13 @@ fn run(
             leader_epoch: Some(LeaderEpoch(0)),
             offset: Offset::new(end),
         };
-        copies.insert(KEY, BrokerId(broker), LogCopy { end, is_intact });
+        let copy = LogCopy {
+            end,
+            epoch_start: Offset::ZERO,
+            committed: None,
+            is_intact,
+        };
+        copies.insert(KEY, BrokerId(broker), copy);
     }
     for command in operation.plan(image, &copies)?.commands {
         apply(image, &command);
