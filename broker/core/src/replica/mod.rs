@@ -340,6 +340,8 @@ impl Replica {
         is_electable: bool,
         outputs: &mut Vec<Output>,
     ) {
+        // The driver drops the fetch of the previous role, so even an equal one is sent again.
+        self.fetch = None;
         match &mut self.role {
             Role::Follower(follower) if follower.epoch == epoch => {
                 return follower.set_leaving(is_leaving);

@@ -345,6 +345,19 @@ fn a_transaction_that_is_open_at_a_loss_is_copied_from_the_leader() {
 }
 
 #[test]
+fn a_follower_with_a_transaction_in_doubt_fetches_again_when_it_is_removed() {
+    let (_, mut follower) = aborted_while_away();
+    let first = rejoin(&mut follower, 2);
+    let leave = Input::Follow {
+        epoch: LeaderEpoch(2),
+        loss_epoch: LeaderEpoch(2),
+        is_leaving: true,
+        is_electable: false,
+    };
+    assert_eq!(follower.run(leave).0, Some(first));
+}
+
+#[test]
 fn a_leader_that_resigns_after_a_loss_copies_its_open_transaction_again() {
     let (mut former, mut resigned) = aborted_while_away();
     let mut successor = unfinished_copy(&mut former);
