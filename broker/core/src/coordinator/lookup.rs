@@ -33,9 +33,10 @@ pub fn led_epoch(image: &Image, broker: BrokerId, partition: PartitionIdx) -> Op
     (partition.leader == Some(broker)).then_some(partition.leader_epoch)
 }
 
-/// Whether a fenced broker may have been the previous coordinator of a partition.
-pub fn has_fenced_replica(image: &Image, partition: PartitionIdx) -> bool {
-    let is_fenced = |id: &BrokerId| image.broker(*id).is_some_and(|it| it.fenced);
+/// Whether another broker may have been the previous coordinator of a partition. Even after a
+/// planned handover, it serves until it applies that entry or its lease ends.
+pub fn may_have_predecessor(image: &Image, partition: PartitionIdx) -> bool {
     let partition = partition_key(image, partition).and_then(|key| image.partition(key));
-    partition.is_some_and(|it| it.replicas.iter().any(is_fenced))
+    image.brokers().nth(1).is_some()
+        && partition.is_some_and(|partition| partition.leader_epoch > LeaderEpoch::default())
 }

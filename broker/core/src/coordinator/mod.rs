@@ -25,7 +25,7 @@ mod replay;
 mod rewrite;
 
 pub(crate) use ledger::{Ledger, SharedLedger};
-pub use lookup::{Route, coordinator_of, has_fenced_replica, led_epoch, partition_key};
+pub use lookup::{Route, coordinator_of, led_epoch, may_have_predecessor, partition_key};
 pub use memory::MemoryContext;
 pub(crate) use memory::{Account, MemoryPool};
 pub(crate) use outbox::{LogOutput, Outbox, Writer};

@@ -205,7 +205,7 @@ impl DriverTask {
                 within_lease_grace_period: parts.session.is_within_grace(now.monotonic_ms),
             },
             led_epoch,
-            has_fenced_replica: coordinator::has_fenced_replica(&image, self.partition),
+            may_have_predecessor: coordinator::may_have_predecessor(&image, self.partition),
             replica: status,
             damage_end: replica
                 .as_ref()

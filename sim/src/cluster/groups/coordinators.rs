@@ -297,7 +297,7 @@ impl Simulation {
                 within_lease_grace_period: process.session.is_within_grace(now.monotonic_ms),
             },
             led_epoch: coordinator::led_epoch(image, serving.registration.broker, partition),
-            has_fenced_replica: coordinator::has_fenced_replica(image, partition),
+            may_have_predecessor: coordinator::may_have_predecessor(image, partition),
             replica,
             damage_end: state
                 .as_ref()

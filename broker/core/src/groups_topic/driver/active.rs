@@ -55,9 +55,9 @@ impl ActiveCoordinator {
             is_restoring: context.is_restoring,
         });
         self.coordinator.rewrite.damage_end = context.damage_end;
-        // A fenced predecessor serves its old offsets until its lease ends. A job outside the group
+        // A predecessor serves its old offsets until its lease ends. A job outside the group
         // could resume there and repeat a transaction, so its offsets must not advance until then.
-        let may_have_rival = context.has_fenced_replica
+        let may_have_rival = context.may_have_predecessor
             && context.step.now.monotonic_ms < self.loaded_at_ms + QUORUM_SESSION_MS;
         let mut rejections = Vec::new();
         let inputs = inputs.into_iter().filter(|input| match input {

@@ -18,8 +18,8 @@ pub struct DriverContext {
     pub step: StepContext,
     /// From [`led_epoch`](crate::coordinator::led_epoch). The image may be ahead of the replica.
     pub led_epoch: Option<LeaderEpoch>,
-    /// From [`has_fenced_replica`](crate::coordinator::has_fenced_replica).
-    pub has_fenced_replica: bool,
+    /// From [`may_have_predecessor`](crate::coordinator::may_have_predecessor).
+    pub may_have_predecessor: bool,
     pub replica: ReplicaStatus,
     /// From [`LogView::damage_end`](headwater_log::LogView::damage_end). A rewrite removes the damage.
     pub damage_end: Offset,

@@ -29,7 +29,7 @@ impl Fixture {
             context: DriverContext {
                 step: Harness::new(&[]).context,
                 led_epoch: None,
-                has_fenced_replica: false,
+                may_have_predecessor: false,
                 replica: ReplicaStatus::NotServing,
                 damage_end: Offset::ZERO,
                 is_restoring: false,
@@ -148,14 +148,14 @@ fn a_committed_response_is_withheld_without_a_lease() {
 }
 
 #[test]
-fn transactional_offsets_without_a_member_wait_for_the_lease_of_a_fenced_predecessor() {
-    for (has_fenced_replica, elapsed_ms, expected) in [
+fn transactional_offsets_without_a_member_wait_for_the_lease_of_a_predecessor() {
+    for (may_have_predecessor, elapsed_ms, expected) in [
         (true, QUORUM_SESSION_MS - 1, "reject 1"),
         (true, QUORUM_SESSION_MS, "append at 0"),
         (false, 0, "append at 0"),
     ] {
         let mut fixture = Fixture::follower();
-        fixture.context.has_fenced_replica = has_fenced_replica;
+        fixture.context.may_have_predecessor = may_have_predecessor;
         fixture.lead(1, 0);
         fixture.step([]);
         fixture.step([loaded()]);

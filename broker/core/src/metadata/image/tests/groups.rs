@@ -6,7 +6,7 @@ use super::elections::{fence, unfence};
 use super::moves::set_admin_state;
 use super::reassignments::{apply, ids};
 use super::*;
-use crate::coordinator::ReplayContext;
+use crate::coordinator::{self, ReplayContext};
 use crate::ids::PartitionIdx;
 use crate::metadata::command::CreateGroupsTopic;
 use crate::metadata::entities::AdminState;
@@ -272,4 +272,15 @@ fn a_damaged_coordinator_yields_to_an_intact_replica_and_the_last_one_skips_the_
         image.apply(&reclaim).unwrap();
         assert_eq!(image.partition(key).unwrap().leader, Some(replicas[1]));
     }
+}
+
+#[test]
+fn a_coordinator_has_a_predecessor_after_a_handover_without_a_fenced_broker() {
+    let (mut image, partition) = (cluster_with_groups_topic(3), PartitionIdx(0));
+    assert!(!coordinator::may_have_predecessor(&image, partition));
+    let broker = coordinator::coordinator_of(&image, partition).unwrap();
+    set_admin_state(&mut image, broker.0, AdminState::Drained);
+    assert_ne!(coordinator::coordinator_of(&image, partition), Some(broker));
+    assert!(image.brokers().all(|broker| !broker.fenced));
+    assert!(coordinator::may_have_predecessor(&image, partition));
 }
