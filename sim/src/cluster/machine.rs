@@ -89,6 +89,7 @@ impl Simulation {
             self.check.counts.count_fault(Fault::ClockDrift);
         }
         let id = MachineId(self.machines.len());
+        self.note(format_args!("{id} counts {rate} ms per second"));
         let address = self.new_address();
         self.machines.push(Machine {
             address,

@@ -25,6 +25,13 @@ impl TableReader {
         self.values.clear();
     }
 
+    /// Counts the values as older, because a new leader's clock may be ahead by `skew_ms`.
+    pub(super) fn allow_clock_skew(&mut self, skew_ms: u64) {
+        for (_, read_ms) in self.values.values_mut() {
+            *read_ms = read_ms.saturating_sub(skew_ms);
+        }
+    }
+
     /// Checks that the batch lacks no tombstone for a value that was read less than the delete
     /// retention time ago. `sent_ms` is `None` if that time does not count for this batch's values.
     pub(super) fn apply(
