@@ -77,10 +77,10 @@ pub(crate) struct MoveArgs {
 pub(crate) struct ElectArgs {
     #[command(flatten)]
     partition: PartitionArgs,
-    /// Id of a live broker that holds a copy. A live broker with a longer log leads instead
+    /// Id of a live broker that holds a copy. A live broker with a more complete log leads instead
     #[arg(long, value_name = "ID")]
     broker: i32,
-    /// Accept the loss of records that no live broker holds
+    /// Accept the loss of the records that the new leader lacks
     #[arg(long, required = true)]
     accept_loss: bool,
     #[command(flatten)]
@@ -163,7 +163,7 @@ pub(super) async fn elect(args: ElectArgs, session: &Session) -> Outcome {
     let broker = args.broker;
     let topic = target.qualify_name(topic);
     let action = format!(
-        "have broker {broker}, or a live one with a longer log, lead {topic}/{partition} and lose the records that it lacks"
+        "have broker {broker}, or a live one with a more complete log, lead {topic}/{partition} and lose the records that it lacks"
     );
     let elect = async |dry_run| {
         admin
