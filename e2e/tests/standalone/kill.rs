@@ -11,6 +11,7 @@ use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 
 const PARTITIONS: u32 = 3;
+const DEFAULT_SEGMENT_BYTES: u64 = 128 << 20;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_few_kills_under_load_lose_and_duplicate_nothing() {
@@ -88,9 +89,10 @@ async fn kill_under_load(kills: u32, durability: Durability) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs 1 GiB of disk space"]
-async fn a_killed_broker_does_not_reread_a_synced_gibibyte() {
+async fn a_killed_broker_rereads_only_the_active_segments_of_a_synced_gibibyte() {
     let read_bytes = restart_with_a_gibibyte(Durability::Fsync).await;
-    assert!(read_bytes < 256 << 20, "it has read {read_bytes} bytes");
+    let bytes_max = u64::from(PARTITIONS) * DEFAULT_SEGMENT_BYTES;
+    assert!(read_bytes < bytes_max, "it has read {read_bytes} bytes");
 }
 
 /// The whole gibibyte is above the sync mark, so recovery verifies it, syncs it and rereads it from
