@@ -343,14 +343,12 @@ impl Simulation {
             consumer.broker = response.next_broker.unwrap_or(other);
             return;
         };
-        // In the tier, one leader's clock records a pass, and its successor's clock ages it.
         if let Some(table) = &mut consumer.table
-            && self.tier.is_some()
             && consumer.epoch < fetched.epoch
         {
             let clocks = || self.machines.iter().map(|machine| machine.clock.wall_ms());
             let extremes = clocks().min().zip(clocks().max());
-            table.allow_clock_skew(extremes.map_or(0, |(min, max)| max.abs_diff(min)));
+            table.on_leader_change(extremes.map_or(0, |(min, max)| max.abs_diff(min)));
         }
         consumer.epoch = fetched.epoch;
         let (position, end) = (consumer.position, fetched.high_watermark);

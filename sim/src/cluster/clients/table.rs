@@ -9,8 +9,15 @@ use crate::cluster::check::{CompactionHistory, records_of};
 
 pub(super) struct TableReader {
     pub(super) fetch_bytes_max: usize,
-    /// The offset of each key's last value, and a time before it was read.
-    values: BTreeMap<Bytes, (Offset, u64)>,
+    values: BTreeMap<Bytes, LastValue>,
+}
+
+struct LastValue {
+    offset: Offset,
+    /// A time before it was read.
+    read_ms: u64,
+    /// The largest difference between the brokers' clocks at a leader change since then.
+    skew_ms: u64,
 }
 
 impl TableReader {
@@ -25,10 +32,9 @@ impl TableReader {
         self.values.clear();
     }
 
-    /// Counts the values as older, because a new leader's clock may be ahead by `skew_ms`.
-    pub(super) fn allow_clock_skew(&mut self, skew_ms: u64) {
-        for (_, read_ms) in self.values.values_mut() {
-            *read_ms = read_ms.saturating_sub(skew_ms);
+    pub(super) fn on_leader_change(&mut self, skew_ms: u64) {
+        for value in self.values.values_mut() {
+            value.skew_ms = value.skew_ms.max(skew_ms);
         }
     }
 
@@ -46,7 +52,14 @@ impl TableReader {
                 continue;
             };
             match stored.record.value.and(sent_ms) {
-                Some(sent_ms) => self.values.insert(key, (stored.offset, sent_ms)),
+                Some(read_ms) => {
+                    let value = LastValue {
+                        offset: stored.offset,
+                        read_ms,
+                        skew_ms: 0,
+                    };
+                    self.values.insert(key, value)
+                }
                 None => self.values.remove(&key),
             };
         }
@@ -54,9 +67,13 @@ impl TableReader {
         let retention_ms = history.delete_retention_ms_min.unwrap_or(0) * 9 / 10;
         let offsets = batch.header().base_offset..batch.header().end_offset();
         for (tombstone, key) in history.final_tombstones(offsets) {
-            if let Some((offset, read_ms)) = self.values.remove(key) {
+            if let Some(value) = self.values.remove(key) {
+                // In the tier, one leader's clock records a pass, and its successor's clock ages it.
+                let is_removed_in_tier = tombstone < history.tier_tombstone_removal_offset;
+                let skew_ms = if is_removed_in_tier { value.skew_ms } else { 0 };
+                let (offset, read_ms) = (value.offset, value.read_ms);
                 assert!(
-                    now_ms - read_ms >= retention_ms,
+                    now_ms - read_ms + skew_ms >= retention_ms,
                     "a consumer has read {offset} at {read_ms} ms, and misses its tombstone at {tombstone}"
                 );
             }
