@@ -246,7 +246,7 @@ impl LogView {
     }
 
     /// Returns the epoch of the batch at `offset`, and the start offset of that epoch.
-    pub fn epoch_at(&self, offset: Offset) -> Option<(LeaderEpoch, Offset)> {
+    pub fn epoch_entry_at(&self, offset: Offset) -> Option<(LeaderEpoch, Offset)> {
         self.0
             .epochs
             .entry_at(offset)

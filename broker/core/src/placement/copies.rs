@@ -26,7 +26,8 @@ pub struct LogCopy {
 
 impl LogCopy {
     pub fn of(view: &LogView, commit_mark: Offset) -> LogCopy {
-        let epoch_before = |end: Offset| view.epoch_at(Offset::new(end.get().checked_sub(1)?));
+        let epoch_before =
+            |end: Offset| view.epoch_entry_at(Offset::new(end.get().checked_sub(1)?));
         let (last, committed) = (epoch_before(view.end()), commit_mark.min(view.end()));
         LogCopy {
             end: LogEnd {
