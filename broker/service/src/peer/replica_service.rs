@@ -418,3 +418,29 @@ fn key_from_wire(wire: Option<v1::ReplicaKey>) -> Option<PartitionKey> {
         index: wire.partition,
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_log_copy_keeps_its_fields_on_the_wire() {
+        let key = PartitionKey {
+            topic: Uuid::from_u128(7),
+            index: 3,
+        };
+        let end = |epoch, offset| LogEnd {
+            leader_epoch: Some(LeaderEpoch(epoch)),
+            offset: Offset::new(offset),
+        };
+        for committed in [None, Some(end(0, 20)), Some(end(4, 20))] {
+            let copy = LogCopy {
+                end: end(5, 40),
+                epoch_start: Offset::new(30),
+                committed,
+                is_intact: true,
+            };
+            assert_eq!(copy_from_wire(copy_to_wire(key, copy)), Some((key, copy)));
+        }
+    }
+}
