@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use futures::{StreamExt as _, stream};
 use headwater_broker_service::facade::key_of;
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
@@ -41,6 +42,8 @@ const GROUP_ERROR_SINCE: i16 = 2;
 const GROUP_NOT_FOUND_SINCE: i16 = 9;
 /// In both OffsetCommit and OffsetFetch.
 const TOPIC_IDS_SINCE: i16 = 10;
+/// The groups of one OffsetFetch that are read at a time, and so share a confirmation by the quorum.
+const CONCURRENT_GROUPS_MAX: usize = 64;
 
 /// Commits offsets. Each partition has its own result.
 pub(super) async fn commit(
@@ -279,21 +282,18 @@ pub(super) async fn fetch(
     request: OffsetFetchRequest,
 ) -> OffsetFetchResponse {
     if version >= MULTI_GROUP_SINCE {
-        let mut groups = Vec::new();
-        for group in distinct(request.groups, |group| group.group_id.clone()) {
-            groups.push(
-                fetch_group(
-                    caller,
-                    version,
-                    group.group_id,
-                    group.topics,
-                    request.require_stable,
-                )
-                .await,
-            );
-        }
+        let groups = distinct(request.groups, |group| group.group_id.clone());
+        let fetches = stream::iter(groups).map(|group| {
+            fetch_group(
+                caller,
+                version,
+                group.group_id,
+                group.topics,
+                request.require_stable,
+            )
+        });
         return OffsetFetchResponse {
-            groups,
+            groups: fetches.buffered(CONCURRENT_GROUPS_MAX).collect().await,
             ..Default::default()
         };
     }

@@ -17,7 +17,7 @@ use crate::no_loss::produce;
 use crate::remedies::tier::wait_for_file;
 
 /// Returns names of groups or transactional ids in partition 0 of the groups topic.
-fn names() -> [String; 2] {
+pub(crate) fn names() -> [String; 2] {
     let is_first = |name: &String| partition_for_key(format!("default/{name}").as_bytes(), 16) == 0;
     let mut names = (0..1_000)
         .map(|number| format!("name-{number}"))
@@ -35,7 +35,7 @@ fn replica(broker: &Broker) -> PathBuf {
         .join("0")
 }
 
-fn move_to(broker: &Broker, replicas: &str) {
+pub(crate) fn move_to(broker: &Broker, replicas: &str) {
     run(
         broker,
         &format!("cluster move headwater/__headwater_groups 0 --to {replicas} --yes --wait"),
@@ -59,7 +59,7 @@ fn committed(broker: &Broker, group: &str) -> Value {
 }
 
 /// Commits 7 for the first group, and then 1 to 3 for the second.
-fn commit_both(broker: &Broker) {
+pub(crate) fn commit_both(broker: &Broker) {
     run(broker, "topic create t --partitions 1");
     produce(broker, "one", 10, "");
     let [first, second] = names();

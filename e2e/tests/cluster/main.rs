@@ -42,6 +42,7 @@ mod replicas;
 mod reports;
 mod requiring_logins;
 mod sessions;
+mod stable_offsets;
 mod stale_isr;
 mod tier_owners;
 mod tls;

@@ -68,7 +68,6 @@ impl ForwardHandler for Broker {
         partition: PartitionIdx,
         request: CoordinatorRequest,
     ) -> Result<Response, Rejection> {
-        let input = move |ticket| request.input(ticket);
-        self.groups.query_partition(partition, input).await
+        self.query_local_coordinator(partition, request).await
     }
 }

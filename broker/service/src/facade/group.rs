@@ -2,6 +2,7 @@
 
 mod classic;
 mod consumer;
+mod local;
 mod offsets;
 mod poll;
 mod reset;
@@ -120,8 +121,7 @@ impl Broker {
         // The local coordinator rejects the query itself if it is not running.
         let response = match self.router().route(leader, true, principal.is_direct()) {
             Destination::Local | Destination::Offline => {
-                let make_input = move |ticket| query.input(ticket);
-                self.groups.query_partition(partition, make_input).await
+                self.query_local_coordinator(partition, query).await
             }
             Destination::Forward(leader) => {
                 let forwarding = self.forwarding();

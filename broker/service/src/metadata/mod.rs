@@ -2,6 +2,7 @@
 //! or through the quorum. A second thread opens and closes partitions to match the newest image.
 //! All other code reads images and proposes commands.
 
+mod barriers;
 mod driver;
 mod failure;
 pub mod in_sync;
@@ -34,13 +35,14 @@ use tokio::runtime::Handle;
 use tokio::sync::{Mutex, mpsc, oneshot, watch};
 use tokio::time::{Instant, sleep_until};
 
+use self::barriers::SharedBarriers;
 use self::driver::MetadataThread;
 use self::failure::{Failure, PanicGuard};
 pub use self::link::StartTransport;
 pub(crate) use self::link::{Outgoing, QuorumLink};
 use crate::runtime::clock::{Clock, wall_ms};
 use crate::runtime::error::BrokerError;
-use crate::runtime::limits::{CATCH_UP_TIMEOUT, SHARED_BARRIER_INTERVAL};
+use crate::runtime::limits::CATCH_UP_TIMEOUT;
 use crate::runtime::net::INTERNAL_LISTENER;
 use crate::runtime::task::spawn;
 use crate::storage::data_dir::Storage;
@@ -62,8 +64,7 @@ pub struct MetadataHandle {
     metadata_log_addresses: Arc<BTreeSet<String>>,
     /// The unused producer ids of this broker's current block.
     producer_ids: Arc<Mutex<Range<i64>>>,
-    /// The start of the last shared barrier that the quorum has committed.
-    last_barrier: Arc<Mutex<Option<Instant>>>,
+    barriers: Arc<Mutex<SharedBarriers>>,
 }
 
 /// The freshness of this broker's copy of the metadata, and whether this broker leads the quorum.
@@ -233,7 +234,7 @@ impl MetadataHandle {
             failure: failure.clone(),
             metadata_log_addresses,
             producer_ids: Arc::default(),
-            last_barrier: Arc::default(),
+            barriers: Arc::default(),
         };
         Ok((handle, PendingReconciler { failure, link }))
     }
@@ -385,11 +386,12 @@ impl MetadataHandle {
             return true;
         }
         let confirm = async {
-            let mut last = self.last_barrier.lock().await;
-            match *last {
-                Some(started_at) if started_at > requested_at => return true,
-                Some(started_at) => sleep_until(started_at + SHARED_BARRIER_INTERVAL).await,
-                None => {}
+            let mut barriers = self.barriers.lock().await;
+            if barriers.has_one_since(requested_at) {
+                return true;
+            }
+            if let Some(deadline) = barriers.throttled_until(Instant::now()) {
+                sleep_until(deadline).await;
             }
             let started_at = Instant::now();
             // A cancelled proposal stays queued, so callers that are about to time out start none.
@@ -397,7 +399,7 @@ impl MetadataHandle {
                 && self.quorum.borrow().leader.is_some()
                 && self.confirm_image().await;
             if is_confirmed {
-                *last = Some(started_at);
+                barriers.record(started_at);
             }
             is_confirmed
         };

@@ -516,8 +516,10 @@ pub const RETIREMENT_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 /// milliseconds.
 pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Minimum time between the metadata entries with which a broker confirms its leaderships for readers.
+/// Minimum average time between the metadata entries with which a broker confirms its leaderships for readers.
 pub const SHARED_BARRIER_INTERVAL: Duration = Duration::from_millis(100);
+/// Number of those entries without a pause, for a client that fetches its offsets one partition at a time.
+pub const SHARED_BARRIER_BURST: u32 = 200;
 /// Timeout for retrying a change that keeps conflicting with other changes of the same topic. Below
 /// the 30 s that Kafka clients wait.
 pub const CONFLICT_RETRY_TIMEOUT: Duration = Duration::from_secs(20);

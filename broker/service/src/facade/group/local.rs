@@ -1,0 +1,41 @@
+//! Queries this broker's own coordinators, for its clients and for brokers that forward.
+
+use headwater_core::group::{Progress, Rejection, Request, Response};
+use headwater_core::ids::PartitionIdx;
+
+use crate::facade::Broker;
+use crate::peer::forward::CoordinatorRequest;
+
+impl Broker {
+    /// A deposed coordinator lacks its successor's commits, and an exactly-once job that rewinds to
+    /// its offsets repeats transactions. Its lease may still be valid, so stable offsets need a
+    /// current image. A coordinator stops once the image has another leader epoch.
+    pub(in crate::facade) async fn query_local_coordinator(
+        &self,
+        partition: PartitionIdx,
+        query: CoordinatorRequest,
+    ) -> Result<Response, Rejection> {
+        let requires_stable = matches!(
+            query,
+            CoordinatorRequest::Group(
+                _,
+                Request::FetchOffsets {
+                    requires_stable: true,
+                    ..
+                }
+            )
+        );
+        let is_unconfirmed =
+            requires_stable && !Box::pin(self.metadata.confirm_image_shared()).await;
+        let input = move |ticket| query.input(ticket);
+        match self.groups.query_partition(partition, input).await? {
+            response if !is_unconfirmed => Ok(response),
+            // Clients retry pending offsets, but librdkafka can hang after `NotCoordinator`.
+            Response::Offsets(offsets) if !offsets.is_empty() => {
+                let pending = offsets.into_iter().map(|(key, _)| (key, Progress::Pending));
+                Ok(Response::Offsets(pending.collect()))
+            }
+            _ => Err(Rejection::NotCoordinator),
+        }
+    }
+}

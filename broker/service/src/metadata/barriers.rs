@@ -1,0 +1,65 @@
+//! Limits the rate of the metadata entries that readers cause.
+
+use tokio::time::Instant;
+
+use crate::runtime::limits::{SHARED_BARRIER_BURST, SHARED_BARRIER_INTERVAL};
+
+/// The shared barriers that the quorum has committed.
+#[derive(Default)]
+pub(super) struct SharedBarriers {
+    last_started_at: Option<Instant>,
+    /// The time at which a full burst is available again.
+    refilled_at: Option<Instant>,
+}
+
+impl SharedBarriers {
+    pub(super) fn has_one_since(&self, requested_at: Instant) -> bool {
+        self.last_started_at > Some(requested_at)
+    }
+
+    /// Returns `None` if the next barrier may start now.
+    pub(super) fn throttled_until(&self, now: Instant) -> Option<Instant> {
+        let burst = SHARED_BARRIER_INTERVAL * (SHARED_BARRIER_BURST - 1);
+        let start = self.refilled_at?.checked_sub(burst)?;
+        (start > now).then_some(start)
+    }
+
+    pub(super) fn record(&mut self, started_at: Instant) {
+        self.last_started_at = Some(started_at);
+        let refilled_at = self.refilled_at.max(Some(started_at));
+        self.refilled_at = refilled_at.map(|at| at + SHARED_BARRIER_INTERVAL);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_burst_is_followed_by_one_barrier_per_interval() {
+        let (mut barriers, mut now) = (SharedBarriers::default(), Instant::now());
+        for _ in 0..2 {
+            for _ in 0..SHARED_BARRIER_BURST {
+                assert_eq!(barriers.throttled_until(now), None);
+                barriers.record(now);
+            }
+            for _ in 0..3 {
+                let next = now + SHARED_BARRIER_INTERVAL;
+                assert_eq!(barriers.throttled_until(now), Some(next));
+                now = next;
+                barriers.record(now);
+            }
+            now += SHARED_BARRIER_INTERVAL * SHARED_BARRIER_BURST * 10;
+        }
+    }
+
+    #[test]
+    fn a_barrier_confirms_only_earlier_requests() {
+        let (mut barriers, earlier) = (SharedBarriers::default(), Instant::now());
+        assert!(!barriers.has_one_since(earlier));
+        let started_at = earlier + SHARED_BARRIER_INTERVAL;
+        barriers.record(started_at);
+        assert!(barriers.has_one_since(earlier));
+        assert!(!barriers.has_one_since(started_at));
+    }
+}
