@@ -173,7 +173,7 @@ async fn kubectl_scale_enforces_the_limit(kube: &Kubernetes) {
         "{rejection}"
     );
     let demo: Cluster = kube.get(NAMESPACE, "demo").await;
-    assert_eq!(demo.spec.replicas, Some(1));
+    assert_eq!(demo.spec.replicas, None);
     // Scaling to the current size succeeds, so the subresource works.
     let scale = [
         "scale",
