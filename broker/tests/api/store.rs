@@ -281,6 +281,17 @@ async fn persistent_faults_are_reported_with_their_kind() {
 }
 
 #[tokio::test]
+async fn stat_distinguishes_a_missing_bucket_from_a_missing_object() {
+    let harness = Harness::start().await;
+    let store = harness.open("p");
+    let kind = async || store.stat("k").await.unwrap_err().kind;
+    assert_eq!(kind().await, StoreErrorKind::NotFound);
+    let gone = FaultKind::ErrorCode("NoSuchBucket");
+    harness.server.inject(Fault::every(gone));
+    assert_eq!(kind().await, StoreErrorKind::NoStore);
+}
+
+#[tokio::test]
 async fn requests_to_a_hanging_server_time_out() {
     let harness = Harness::start().await;
     let options = StoreOptions {

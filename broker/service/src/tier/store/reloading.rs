@@ -237,7 +237,18 @@ impl Store for ReloadingStore {
 
     async fn stat(&self, key: &str) -> Result<ObjectMeta, StoreError> {
         let store = self.current("stat", key).await?;
-        self.opener.annotate(store.stat(key).await)
+        let result = match store.stat(key).await {
+            // S3's response to HEAD has no body, so only a read tells a missing bucket from a missing object.
+            Err(error) if error.kind == StoreErrorKind::NotFound => {
+                match store.read(key, 0..1).await {
+                    Ok(_) => store.stat(key).await,
+                    Err(cause) if cause.kind == StoreErrorKind::NotFound => Err(error),
+                    Err(cause) => Err(cause),
+                }
+            }
+            result => result,
+        };
+        self.opener.annotate(result)
     }
 
     async fn list(
