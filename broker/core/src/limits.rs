@@ -348,3 +348,11 @@ pub const COMPACTION_INSTALL_POLL_MS: u64 = 1;
 pub const CURSOR_BYTES_MAX: usize = 1 << 20;
 /// Maximum partitions of a polling member, as for a stream. Each call visits all of them.
 pub const POLL_PARTITIONS_MAX: usize = 20_000;
+
+/// Maximum mirrors per cluster. Each has its own connections from every broker to its source.
+pub const MIRRORS_MAX: usize = 32;
+/// Maximum entries in each list of a mirror's configuration. Every source name is matched with each.
+pub const MIRROR_PATTERNS_MAX: usize = 1_000;
+/// Maximum size of a pattern, a principal or a cause in a mirror. It keeps a configuration below
+/// [`COMMAND_BYTES_MAX`].
+pub const MIRROR_TEXT_BYTES_MAX: usize = 512;

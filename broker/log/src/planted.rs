@@ -236,6 +236,20 @@ pub enum Bug {
     CommitConditionIgnored,
     /// A `Poll` releases partitions before its client knows that they are revoked.
     PollReleasesEarly,
+    /// A mirrored batch keeps the source's producer id.
+    MirrorKeepsProducer,
+    /// A mirror copies aborted batches.
+    MirrorIgnoresAborts,
+    /// A checkpoint clamps offsets to the copied records, instead of waiting for all topics.
+    MirrorClampsOffsets,
+    /// A mirror resumes without comparing its last record with the source.
+    MirrorSkipsOverlap,
+    /// A read-only partition writes the marker of a transaction that has no batch in it.
+    ReadOnlyWritesMarker,
+    /// A leader accepts mirrored batches in any state of the topic.
+    MirrorAppendsAfterPromotion,
+    /// A checkpoint replaces an offset that a client has committed.
+    MirrorOverwritesCommit,
 }
 
 #[cfg(feature = "planted")]

@@ -170,6 +170,16 @@ reasons! {
         "another topic has or had this id", "";
     PartitionsShrink "PARTITIONS_SHRINK" Precondition No,
         "a topic cannot have fewer partitions than before", "";
+    TopicReadOnly "TOPIC_READ_ONLY" Precondition No,
+        "the topic is read-only, or a mirror writes it", "";
+    TopicMirrored "TOPIC_MIRRORED" Precondition No,
+        "a mirror owns this property of the topic until its promotion", "";
+    MirrorExists "MIRROR_EXISTS" AlreadyExists No,
+        "a mirror of that name exists", "";
+    MirrorNotFound "MIRROR_NOT_FOUND" NotFound No,
+        "there is no mirror of that name", "";
+    MirrorUnavailable "MIRROR_UNAVAILABLE" Precondition After("once both clusters respond"),
+        "the mirror's source, or a part of this cluster, failed to serve a request", "";
     RevisionMismatch "REVISION_MISMATCH" Conflict After("after a refresh"),
         "the object was modified concurrently", "";
     LimitExceeded "LIMIT_EXCEEDED" Limit No,

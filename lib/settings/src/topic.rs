@@ -15,6 +15,21 @@ pub const MESSAGE_BYTES_MAX: u64 = 16 << 20;
 /// Size of the base offset and length fields at the start of a batch.
 pub const BATCH_PREFIX_BYTES: u32 = 12;
 
+/// The settings whose effective values a mirror copies, by Kafka's keys.
+pub const MIRRORED_KEYS: [&str; 11] = [
+    "cleanup.policy",
+    "delete.retention.ms",
+    "max.compaction.lag.ms",
+    "max.message.bytes",
+    "message.timestamp.after.max.ms",
+    "message.timestamp.before.max.ms",
+    "message.timestamp.type",
+    "min.cleanable.dirty.ratio",
+    "min.compaction.lag.ms",
+    "retention.bytes",
+    "retention.ms",
+];
+
 /// A setting of a topic.
 #[derive(Debug)]
 pub struct Setting {

@@ -4,7 +4,7 @@ use bytes::{Buf, BufMut};
 
 use crate::{Compression, LeaderEpoch, Offset, RecordError};
 
-const MAGIC: u8 = 2;
+pub(crate) const MAGIC: u8 = 2;
 
 /// Kafka's `batchLength` excludes the base offset and the length field itself.
 const LENGTH_EXCLUDES_BYTES: usize = 12;
@@ -253,7 +253,7 @@ impl BatchHeader {
 }
 
 /// Returns the total size of a batch whose length field is `length`.
-fn size_from_length(length: i32) -> Result<usize, RecordError> {
+pub(crate) fn size_from_length(length: i32) -> Result<usize, RecordError> {
     usize::try_from(length)
         .ok()
         .map(|length| length + LENGTH_EXCLUDES_BYTES)

@@ -245,6 +245,21 @@ findings! {
     GroupRestless "GROUP_RESTLESS" Warning,
         "Members of a consumer group keep joining and leaving.",
         "check why members exit; if they are slow, raise their session timeout";
+    MirrorSourceUnavailable "MIRROR_SOURCE_UNAVAILABLE" Warning,
+        "A mirror cannot reach its source, cannot log in, or has reached another cluster. Its lag is unknown.",
+        "check the source and its file in mirror.sources_dir; the mirror resumes automatically";
+    MirrorStalled "MIRROR_STALLED" Warning,
+        "A mirror cannot copy some partitions, settings, ACLs or group offsets. It keeps retrying.",
+        "remove the cause; `headwater mirror describe` shows the progress";
+    MirrorTopicFailed "MIRROR_TOPIC_FAILED" Critical,
+        "A mirrored topic was recreated or truncated at the source. The copy stays readable, and no longer grows.",
+        "promote the topic to keep this copy, or delete it to copy it again; `headwater mirror describe` lists the topics";
+    MirrorRecordsMissed "MIRROR_RECORDS_MISSED" Warning,
+        "The source deleted records before the mirror had copied them. Clears after a day.",
+        "raise the source's retention or the mirror's rate limit; consumers of the copy never get these records";
+    MirrorSourceWritten "MIRROR_SOURCE_WRITTEN" Critical,
+        "The source of a promoted topic has offsets that were not copied.",
+        "move the remaining producers to this cluster and produce those records again; `headwater mirror delete` ends this check";
     Draining "DRAINING" Info,
         "The broker is shutting down.",
         "";

@@ -87,6 +87,8 @@ pub enum Applied {
     /// The pause of cleanup has an end time now, or has ended.
     CleanupPauseChanged,
     GroupSettingsChanged,
+    /// A mirror, a link or a read-only flag changed.
+    MirrorChanged,
 }
 
 /// The result of a broker's registration.

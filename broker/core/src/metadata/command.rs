@@ -21,6 +21,7 @@ use super::impairment::Impairment;
 use super::in_sync::AlterIsr;
 use super::kafka_config::AlterGroupSettings;
 use super::log_ends::ReportLogEnds;
+use super::mirror::{ChangeMirror, MirrorConfig};
 use super::moves::MoveReplicas;
 use super::repair::ReportReplicas;
 use super::tier::CommitTierHeads;
@@ -167,6 +168,17 @@ pub enum Command {
     ResumeCleanup,
     /// Changes the named settings of a group, which need not exist. Idempotent.
     AlterGroupSettings(AlterGroupSettings),
+    CreateMirror {
+        name: String,
+        config: MirrorConfig,
+    },
+    /// Changes or deletes a mirror, or changes its topics.
+    ChangeMirror(ChangeMirror),
+    /// Rejects or allows clients' writes to a topic that no mirror owns. Idempotent.
+    SetReadOnly {
+        id: TopicId,
+        is_read_only: bool,
+    },
 }
 
 impl Command {
@@ -227,7 +239,10 @@ impl Command {
             Command::ChangeSecurity(change) => change.feature_level(),
             Command::ScheduleCleanup { .. }
             | Command::ResumeCleanup
-            | Command::AlterGroupSettings(_) => RECOVERY_LEVEL,
+            | Command::AlterGroupSettings(_)
+            | Command::CreateMirror { .. }
+            | Command::ChangeMirror(_)
+            | Command::SetReadOnly { .. } => RECOVERY_LEVEL,
             Command::SetImpairment { .. } | Command::ReclaimLeadership(_) => SAFETY_LEVEL,
             Command::FormCluster(_)
             | Command::RegisterBroker(_)

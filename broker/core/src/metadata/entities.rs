@@ -1,11 +1,13 @@
 //! The entities in a metadata image: cluster, brokers, topics, partitions and producers.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use headwater_log::{Log, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::impairment::Impairment;
+use super::mirror::MirrorLink;
 use super::tier::TierHead;
 use super::topic_config::{Durability, TopicConfig};
 use crate::ids::{
@@ -122,6 +124,9 @@ pub struct Topic {
     pub revision: Revision,
     /// Revision at which the durability last changed from `replicated` to `fsync`, or 0.
     pub fsync_revision: Revision,
+    /// Whether clients' writes are rejected. Always set while a link is not promoted.
+    pub is_read_only: bool,
+    pub link: Option<Arc<MirrorLink>>,
 }
 
 impl Topic {

@@ -15,6 +15,7 @@ mod last_copies;
 mod leadership;
 mod live;
 mod log_ends;
+mod mirrors;
 mod moves;
 mod placement;
 mod producers;
@@ -43,12 +44,13 @@ use super::entities::{
 };
 use super::feature_level::{FEATURE_LEVEL, KAFKA_LEVEL};
 use super::kafka_config::GroupSettings;
+use super::mirror::Mirror;
 use super::rejected::Rejected;
 use super::tier::RestoredFrom;
 use super::topic_config::EffectiveConfig;
 use super::wire::Digest;
 use crate::ids::{BrokerId, ProducerId, Revision, StorageId, TopicId};
-use crate::names::{GroupKey, ProducerName, TopicName};
+use crate::names::{GroupKey, NameError, ProducerName, TopicName};
 use crate::security::Security;
 use crate::shared_map::SharedMap;
 
@@ -73,6 +75,7 @@ pub struct Image {
     pub(super) deleted_topics: SharedMap<TopicId, Arc<DeletedTopic>>,
     pub(super) named_producers: SharedMap<ProducerName, NamedProducer>,
     pub(crate) group_settings: SharedMap<GroupKey, GroupSettings>,
+    pub(super) mirrors: SharedMap<String, Arc<Mirror>>,
     pub(super) next_broker_id: BrokerId,
     pub(super) next_producer_id: ProducerId,
     /// The initial leader epoch of new partitions. It exceeds the epochs of deleted topics, because
@@ -106,6 +109,7 @@ impl Default for Image {
             deleted_topics: SharedMap::default(),
             named_producers: SharedMap::default(),
             group_settings: SharedMap::default(),
+            mirrors: SharedMap::default(),
             next_broker_id: BrokerId(1),
             next_producer_id: ProducerId(1),
             first_leader_epoch: LeaderEpoch(0),
@@ -136,7 +140,10 @@ impl Image {
             }
             Command::ConfirmIncarnation(confirm) => self.confirm_incarnation(confirm)?,
             Command::CreateTopic(create) => self.create_topic(create)?,
-            Command::UpdateTopic(update) => self.update_topic(update)?,
+            Command::UpdateTopic(update) => {
+                self.check_not_mirrored(update)?;
+                self.update_topic(update)?
+            }
             Command::DeleteTopic(delete) => self.delete_topic(delete)?,
             Command::ConfirmTopicDeleted { id, broker } => self.confirm_topic_deleted(*id, *broker),
             Command::AllocateProducerIds(allocate) => {
@@ -180,6 +187,9 @@ impl Image {
             Command::ScheduleCleanup { time_ms } => self.schedule_cleanup(*time_ms),
             Command::ResumeCleanup => self.resume_cleanup(),
             Command::AlterGroupSettings(alter) => self.alter_group_settings(alter)?,
+            Command::CreateMirror { name, config } => self.create_mirror(name, config)?,
+            Command::ChangeMirror(change) => self.change_mirror(change)?,
+            Command::SetReadOnly { id, is_read_only } => self.set_read_only(*id, *is_read_only)?,
         };
         if applied.changes_image() {
             self.revision = self.next_revision();
@@ -268,6 +278,30 @@ impl Image {
 
     pub fn topic(&self, name: &TopicName) -> Option<&Topic> {
         self.topics.get(name).map(Arc::as_ref)
+    }
+
+    /// Resolves a Kafka topic name. A missing `a.b` is in the namespace `a` if that is a tenant, and
+    /// otherwise in the default one.
+    pub fn resolve_kafka_name(
+        &self,
+        name: &str,
+        default_namespace: &str,
+        is_tenant: impl FnOnce(&str) -> bool,
+    ) -> Result<TopicName, NameError> {
+        let parse =
+            |namespace, name| TopicName::parse(&format!("{namespace}/{name}"), default_namespace);
+        let unqualified = parse(default_namespace, name)?;
+        let split = name
+            .split_once('.')
+            .filter(|(namespace, _)| *namespace != default_namespace);
+        let (None, Some((namespace, rest))) = (self.topic(&unqualified), split) else {
+            return Ok(unqualified);
+        };
+        let is_meant = |it: &TopicName| self.topic(it).is_some() || is_tenant(namespace);
+        Ok(parse(namespace, rest)
+            .ok()
+            .filter(is_meant)
+            .unwrap_or(unqualified))
     }
 
     /// Looks up a topic by id, including the groups topic.

@@ -21,6 +21,7 @@ mod kafka_config;
 mod local;
 mod log;
 mod log_ends;
+mod mirror;
 mod moves;
 mod racks;
 mod rejected;
@@ -66,6 +67,10 @@ pub(crate) use log::{
 };
 pub use log::{Format, MetadataReport};
 pub use log_ends::ReportLogEnds;
+pub use mirror::{
+    ChangeMirror, CopyPhase, LinkState, LinkUpdate, Mirror, MirrorChange, MirrorConfig, MirrorLink,
+    NameFilter, matches_pattern,
+};
 pub use moves::{MoveReplicas, Reassignment, ReplicaMove};
 pub(crate) use racks::Racks;
 pub use rejected::Rejected;

@@ -172,6 +172,18 @@ pub enum Rejected {
     /// The author of a security change does not own the entry that it changes.
     #[error("cannot change {what}: {remedy}")]
     NotOwner { what: String, remedy: String },
+    #[error("mirror {name} exists already")]
+    MirrorExists { name: String },
+    #[error("there is no mirror {name:?}; `headwater mirror list` shows the mirrors")]
+    MirrorNotFound { name: String },
+    #[error(
+        "mirror {mirror} sets {what} of topic {name}; promote the topic, or change it at the source"
+    )]
+    TopicMirrored {
+        name: TopicName,
+        mirror: String,
+        what: Cow<'static, str>,
+    },
     /// The command hit a bug, or a newer leader rejected it for a reason that is unknown here.
     #[error("{message}")]
     Internal { message: String },
@@ -232,6 +244,9 @@ impl Rejected {
             Rejected::FeatureLevelUnsupported { .. } => Reason::FeatureLevelUnknown,
             Rejected::NotRestoredFrom { .. } => Reason::NotRestoredFrom,
             Rejected::NotOwner { .. } => Reason::NotOwner,
+            Rejected::MirrorExists { .. } => Reason::MirrorExists,
+            Rejected::MirrorNotFound { .. } => Reason::MirrorNotFound,
+            Rejected::TopicMirrored { .. } => Reason::TopicMirrored,
             Rejected::Internal { .. } => Reason::ChangeFailed,
         }
     }
@@ -338,6 +353,12 @@ impl Rejected {
                 ]
             }
             Rejected::NotRestoredFrom { cluster } => vec![("cluster_id", cluster.to_string())],
+            Rejected::MirrorExists { name } | Rejected::MirrorNotFound { name } => {
+                vec![("mirror", name.clone())]
+            }
+            Rejected::TopicMirrored { name, mirror, .. } => {
+                vec![("topic", name.to_string()), ("mirror", mirror.clone())]
+            }
             Rejected::NotFormed | Rejected::NotOwner { .. } | Rejected::Internal { .. } => {
                 Vec::new()
             }

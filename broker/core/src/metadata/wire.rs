@@ -14,6 +14,7 @@ mod digest;
 #[cfg(test)]
 mod golden;
 mod image;
+mod mirror;
 mod outcome;
 mod rejected;
 mod security;

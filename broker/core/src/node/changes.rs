@@ -4,6 +4,7 @@ use headwater_log::PartitionKey;
 
 use crate::ids::{BrokerId, PartitionIdx, TopicId};
 use crate::metadata::{Broker, COMPACTION_LEVEL, Image, KAFKA_LEVEL, Partition, Topic};
+use crate::replica::ReadOnly;
 use crate::role::Role;
 
 /// The difference between two images, as it affects one broker.
@@ -71,7 +72,10 @@ impl Changes {
         for (previous, topic) in topics {
             let configured = previous.is_some_and(|previous| {
                 let in_sync = (previous.min_in_sync(), topic.min_in_sync());
-                !same_defaults || previous.config != topic.config || in_sync.0 != in_sync.1
+                !same_defaults
+                    || previous.config != topic.config
+                    || in_sync.0 != in_sync.1
+                    || ReadOnly::of(previous) != ReadOnly::of(topic)
             });
             if configured {
                 if previous.is_some_and(|it| topic.min_in_sync() < it.min_in_sync()) {

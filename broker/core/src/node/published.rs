@@ -4,6 +4,7 @@ use headwater_log::LogView;
 use headwater_record::{LeaderEpoch, Offset};
 
 use crate::group::PartitionEnd;
+use crate::ids::Revision;
 use crate::replica::{CompactionStatus, LogMatch, Replica, UnverifiedLeader};
 use crate::role::Role;
 
@@ -47,6 +48,8 @@ pub struct PublishedState {
     /// All records below this offset are in sealed segments.
     pub sealed_end: Offset,
     pub compaction: CompactionStatus,
+    /// See [`Replica::stopped_revision`].
+    pub stopped_revision: Option<Revision>,
 }
 
 impl PublishedState {
@@ -90,6 +93,7 @@ impl PublishedState {
             segment_count: log.segment_count(),
             sealed_end: log.sealed_end(),
             compaction: replica.compaction_status(),
+            stopped_revision: replica.stopped_revision(),
         }
     }
 }

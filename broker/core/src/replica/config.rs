@@ -2,12 +2,15 @@
 
 use headwater_log::LogConfig;
 
-use crate::metadata::Durability;
+use crate::ids::Revision;
+use crate::metadata::{Durability, LinkState, Topic};
 
 /// The topic settings that a replica needs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReplicaConfig {
     pub durability: Durability,
+    /// `None` if clients may write.
+    pub read_only: Option<ReadOnly>,
     /// Maximum batch size, as stored.
     pub message_bytes_max: usize,
     /// Whether the leader replaces the records' timestamps with its append time. The two limits on
@@ -38,4 +41,31 @@ pub struct ReplicaConfig {
     pub local_retention_bytes: Option<u64>,
     /// Settings for segments, retention and indexes.
     pub log: LogConfig,
+}
+
+/// The state of a partition that clients may not write.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ReadOnly {
+    /// The mirror that owns the topic, or empty.
+    pub mirror: String,
+    /// The topic's revision if no mirror may append either. A log end that is reported with this
+    /// revision is final, once no transaction is open.
+    pub stopped_revision: Option<Revision>,
+}
+
+impl ReadOnly {
+    pub fn of(topic: &Topic) -> Option<ReadOnly> {
+        let link = topic.unpromoted_link();
+        let is_mirroring = link.is_some_and(|link| link.state == LinkState::Mirroring);
+        topic.is_read_only.then(|| ReadOnly {
+            mirror: link.map(|link| link.mirror.clone()).unwrap_or_default(),
+            stopped_revision: (!is_mirroring).then_some(topic.revision),
+        })
+    }
+}
+
+impl ReplicaConfig {
+    pub(super) fn stopped_revision(&self) -> Option<Revision> {
+        self.read_only.as_ref()?.stopped_revision
+    }
 }

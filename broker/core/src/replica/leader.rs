@@ -14,6 +14,7 @@ mod lease;
 mod marker;
 mod order;
 mod orphans;
+mod read_only;
 mod receipts;
 mod resignation;
 mod tombstone_removal;
@@ -334,6 +335,8 @@ impl Leader {
         let before = before.unwrap_or(high_watermark);
         let rejection = if local.failed {
             Some(Rejection::StorageFailed)
+        } else if let Some(rejection) = read_only::rejection(local) {
+            Some(rejection)
         } else if before > high_watermark {
             Some(Rejection::AboveHighWatermark {
                 requested: before,

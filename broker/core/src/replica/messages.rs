@@ -5,6 +5,7 @@ use headwater_log::{AppendedBatch, EpochJob, LogError, StartJob};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 
 use super::fetch::{Diverged, Fetch, FetchedRecords};
+use super::rejection::read_only_remedy;
 use super::{PipelinePosition, ReplicaConfig};
 use crate::ids::{BrokerId, Peer};
 use crate::step::Ticket;
@@ -66,12 +67,23 @@ pub enum TransactionRole {
     OrphanMarker(Offset, Option<Receipt>),
 }
 
+/// The writer of a batch.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Origin {
+    /// A producer or a coordinator of this cluster.
+    Local,
+    /// The batch keeps its base offset, and may be a filler or have gaps. The source has applied the
+    /// rules on sizes, keys and timestamps.
+    Mirror,
+}
+
 /// A verified batch to be appended.
 #[derive(Debug)]
 pub struct Append {
     pub ticket: Ticket,
-    /// Checked by `Batch::verify_produced`.
+    /// A producer's batch is checked by `Batch::verify_produced`.
     pub batch: Batch,
+    pub origin: Origin,
     pub acks: Acks,
     /// Append only if the log ends here.
     pub expected_offset: Option<Offset>,
@@ -86,12 +98,28 @@ pub struct Append {
 }
 
 impl Append {
+    /// Builds the append of a batch that a mirror has converted.
+    pub fn mirrored(batch: Batch) -> Append {
+        Append {
+            ticket: Ticket(0),
+            batch,
+            origin: Origin::Mirror,
+            acks: Acks::All,
+            expected_offset: None,
+            order: None,
+            duplicate_match: DuplicateMatch::SameBytes,
+            pipeline: PipelinePosition::Unknown,
+            transaction: None,
+        }
+    }
+
     /// Builds the append of a transaction's marker.
     pub fn marker(decision: &Decision, previous: Option<Receipt>) -> Append {
         Append {
             ticket: Ticket(0),
             // The leader sets the time.
             batch: decision.marker().to_batch(0),
+            origin: Origin::Local,
             acks: Acks::All,
             expected_offset: None,
             order: None,
@@ -281,6 +309,11 @@ pub enum Rejection {
         got: usize,
         /// The topic's `message_bytes_max`.
         max: usize,
+    },
+    #[error("the topic is read-only{}", read_only_remedy(mirror))]
+    ReadOnly {
+        /// The mirror that owns the topic, or empty.
+        mirror: String,
     },
     /// Clients cannot write control batches.
     #[error("control batches are written by brokers only")]

@@ -37,14 +37,14 @@ mod tests;
 mod tier;
 
 pub use compaction::{CompactionStatus, Obstacle};
-pub use config::ReplicaConfig;
+pub use config::{ReadOnly, ReplicaConfig};
 pub use disposal::Disposal;
 pub use fetch::{Diverged, Fetch, FetchedRecords};
 use headwater_log::compact::{Pass, PassRequest, Progress};
 use headwater_log::{Log, LogError, LogView, Now, SyncJob};
 use headwater_record::{LeaderEpoch, Offset};
 pub use messages::{
-    Acks, Append, DuplicateMatch, Input, IsrProposal, Order, OrderStream, Outcome, Output,
+    Acks, Append, DuplicateMatch, Input, IsrProposal, Order, OrderStream, Origin, Outcome, Output,
     Rejection, TransactionRole, UncleanElection,
 };
 
@@ -57,8 +57,8 @@ use self::local::LocalLog;
 pub use self::pipeline::{Pipeline, PipelinePosition};
 pub use self::stream_order::StreamOrder;
 pub use self::tier::TierView;
-use crate::ids::BrokerId;
 pub use crate::ids::Peer;
+use crate::ids::{BrokerId, Revision};
 use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
 use crate::step::StepContext;
@@ -83,6 +83,7 @@ struct PublishedState {
     /// The log's `swap_count`.
     swap_count: u64,
     progress: Progress,
+    stopped_revision: Option<Revision>,
 }
 
 /// One partition on this broker. The module documentation lists the invariants.
@@ -480,6 +481,11 @@ impl Replica {
         self.role.leader_epoch(&self.local)
     }
 
+    /// See [`ReadOnly::stopped_revision`].
+    pub fn stopped_revision(&self) -> Option<Revision> {
+        self.local.config.stopped_revision()
+    }
+
     pub fn log(&self) -> &Log {
         &self.local.log
     }
@@ -544,6 +550,7 @@ impl PublishedState {
             sealed_end: local.log.sealed_end(),
             swap_count: local.log.swap_count(),
             progress: local.log.compaction().clone(),
+            stopped_revision: local.config.stopped_revision(),
         }
     }
 }

@@ -9,6 +9,7 @@ impl Rejection {
     pub fn reason(&self) -> Reason {
         match self {
             Rejection::NotLeader => Reason::NotLeader,
+            Rejection::ReadOnly { .. } => Reason::TopicReadOnly,
             Rejection::TooLarge { .. } => Reason::RecordTooLarge,
             Rejection::ControlBatch => Reason::ControlBatch,
             Rejection::Transactional => Reason::TransactionalBatch,
@@ -77,7 +78,19 @@ impl Rejection {
             Rejection::AboveHighWatermark { high_watermark, .. } => {
                 vec![("high_watermark", high_watermark.to_string())]
             }
+            Rejection::ReadOnly { mirror } if !mirror.is_empty() => {
+                vec![("mirror", mirror.clone())]
+            }
             _ => Vec::new(),
         }
+    }
+}
+
+pub(super) fn read_only_remedy(mirror: &str) -> String {
+    match mirror {
+        "" => "; `headwater topic edit --read-only=false` allows writes".to_owned(),
+        _ => format!(
+            " while mirror {mirror} copies it; write to the source, or promote it with `headwater mirror promote`"
+        ),
     }
 }

@@ -127,7 +127,7 @@ impl Driver {
     fn policy(&self, image: &Image, topic: &Topic) -> Policy {
         let settings = &self.parts.settings;
         let effective = image.effective_config(topic, &settings.defaults);
-        let (ms, bytes) = effective.retention_limits();
+        let (ms, bytes) = topic.retention_limits(&effective);
         Policy {
             tiering: effective.tiering,
             retention: Retention { ms, bytes },

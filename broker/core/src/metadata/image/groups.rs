@@ -46,6 +46,8 @@ impl Image {
             replication_factor,
             default_min_in_sync_is_two: self.default_min_in_sync_is_two(replication_factor),
             fsync_revision: Revision::default(),
+            is_read_only: false,
+            link: None,
             partitions: partitions.into(),
             create_time_ms: create.create_time_ms,
             revision: self.next_revision(),

@@ -55,12 +55,13 @@ impl Image {
         self.rebuild_derived();
     }
 
-    /// Replaces the security state, the topic defaults and the group settings. Use it only before a
-    /// metadata backend owns the image.
+    /// Replaces the security state, the topic defaults, the group settings and the mirrors. Use it
+    /// only before a metadata backend owns the image.
     pub fn import_cluster_settings(&mut self, other: &Image) {
         self.security.clone_from(&other.security);
         self.topic_defaults.clone_from(&other.topic_defaults);
         self.group_settings.clone_from(&other.group_settings);
+        self.mirrors.clone_from(&other.mirrors);
         self.rebuild_derived();
     }
 

@@ -70,6 +70,7 @@ impl Image {
             restored_from,
             security: snapshot.security,
             group_settings: snapshot.group_settings,
+            mirrors: snapshot.mirrors,
             ..Image::default()
         };
         for topic in image.all_topics_mut() {

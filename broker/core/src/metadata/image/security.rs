@@ -1,11 +1,12 @@
 //! The image's security state, and the quota of partitions.
 
 use super::Image;
+use super::brokers::invalid;
 use crate::metadata::applied::Applied;
 use crate::metadata::entities::Topic;
 use crate::metadata::rejected::Rejected;
 use crate::names::TopicName;
-use crate::security::{ChangeSecurity, PrincipalName, QuotaKind, Security};
+use crate::security::{ChangeSecurity, Owner, PrincipalName, QuotaKind, Security};
 
 impl Image {
     pub fn security(&self) -> &Security {
@@ -13,13 +14,29 @@ impl Image {
     }
 
     pub(super) fn change_security(&mut self, change: &ChangeSecurity) -> Result<Applied, Rejected> {
-        let after = self.security.with_changes(change)?;
+        // The command may have been proposed just before the mirror released its rules.
+        if let Some(name) = change.owner.mirror_name()
+            && !self.mirror(name)?.config.copies_acls
+        {
+            return Err(invalid("mirror", name, "it does not copy ACLs"));
+        }
+        Ok(self.set_security(self.security.with_changes(change)?))
+    }
+
+    /// Hands a mirror's rules over to the administrator.
+    pub(super) fn release_rules(&mut self, mirror: &str) -> Result<(), Rejected> {
+        let owner = Owner::of_mirror(mirror);
+        self.set_security(self.security.with_rules_released(&owner)?);
+        Ok(())
+    }
+
+    fn set_security(&mut self, after: Security) -> Applied {
         if after == self.security {
-            return Ok(Applied::NoChange);
+            return Applied::NoChange;
         }
         self.security = after;
         self.security.revision = self.next_revision();
-        Ok(Applied::SecurityChanged)
+        Applied::SecurityChanged
     }
 
     /// Checks that `topic` may have `added` more partitions. A topic `shop.orders` of the default

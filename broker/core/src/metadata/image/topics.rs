@@ -134,6 +134,8 @@ impl Image {
             partitions: partitions.into(),
             default_min_in_sync_is_two: self.default_min_in_sync_is_two(replication_factor),
             fsync_revision: Revision::default(),
+            is_read_only: false,
+            link: None,
             create_time_ms: create.create_time_ms,
             revision: self.next_revision(),
         };

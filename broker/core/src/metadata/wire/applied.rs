@@ -37,7 +37,8 @@ results! {
     effects: NoChange ClusterFormed IncarnationConfirmed TierAdopted TopicDefaultsSet BrokerFenced
         BrokerUnfenced AdminStateChanged BrokerRetired ReplicasReassigned UncleanLeaderElected
         LogEndsReported ReplicasReported ImpairmentSet LeadershipReclaimed LeadersElected RackSet
-        DisruptionTokenChanged SecurityChanged CleanupPauseChanged GroupSettingsChanged;
+        DisruptionTokenChanged SecurityChanged CleanupPauseChanged GroupSettingsChanged
+        MirrorChanged;
     details:
     Err(rejected) => Kind::Rejection(rejected.into()),
     Ok(Applied::BrokerRegistered(registration)) => Kind::BrokerRegistered(registration.to_proto()),

@@ -73,6 +73,9 @@ oneof!(Command => Body {
     ScheduleCleanup { time_ms } => ScheduleCleanup(pb::ScheduleCleanup { time_ms }),
     ResumeCleanup => ResumeCleanup(pb::ResumeCleanup {}),
     AlterGroupSettings(alter) => AlterGroupSettings(alter),
+    CreateMirror { name, config } => CreateMirror(pb::CreateMirror { name, config }),
+    ChangeMirror(change) => ChangeMirror(change),
+    SetReadOnly { id, is_read_only: read_only } => SetReadOnly(pb::SetReadOnly { id, read_only }),
 });
 
 message!(FormCluster => FormCluster { cluster => cluster, first_storage => first_storage });

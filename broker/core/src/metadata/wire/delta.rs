@@ -55,6 +55,12 @@ impl pb::Delta {
             let settings = after.group_settings(group);
             upserts.group_settings.push((group, &settings).into());
         }
+        for (name, _, mirror) in after.mirrors.changes_since(&before.mirrors) {
+            match mirror {
+                Some(mirror) => upserts.mirrors.push(mirror.to_proto()),
+                None => delta.removed_mirrors.push(name.clone()),
+            }
+        }
         let (old, new) = (&before.security, &after.security);
         for (name, _, account) in new.accounts.changes_since(&old.accounts) {
             match account {
@@ -106,6 +112,9 @@ impl pb::Delta {
         }
         for name in &self.removed_issuers {
             image.security.issuers.remove(name);
+        }
+        for name in &self.removed_mirrors {
+            image.mirrors.remove(name);
         }
         image.update_derived(before);
         Ok(image)

@@ -13,6 +13,7 @@ use super::topic::topic_header;
 use crate::ids::PartitionIdx;
 use crate::metadata::entities::{Broker, Partition};
 use crate::metadata::image::Image;
+use crate::metadata::mirror::Mirror;
 use crate::pb::metadata as pb;
 use crate::security::Issuer;
 
@@ -34,6 +35,7 @@ enum Kind {
     Account = 7,
     Issuer = 8,
     GroupSettings = 9,
+    Mirror = 10,
 }
 
 impl Image {
@@ -74,6 +76,10 @@ impl Digest {
         for (group, old, new) in after.group_settings.changes_since(&before.group_settings) {
             let messages = [old, new].map(|it| Some(pb::GroupSettings::from((group, it?))));
             self.replace(Kind::GroupSettings, &[], messages);
+        }
+        for (_, old, new) in after.mirrors.changes_since(&before.mirrors) {
+            let messages = [old, new].map(|it| Some(Mirror::to_proto(it?)));
+            self.replace(Kind::Mirror, &[], messages);
         }
         let (before, after) = (&before.security, &after.security);
         for (name, old, new) in after.accounts.changes_since(&before.accounts) {

@@ -321,6 +321,8 @@ fn topic(number: u128, name: TopicName) -> Arc<Topic> {
         replication_factor: 3,
         default_min_in_sync_is_two: true,
         fsync_revision: Revision(0),
+        is_read_only: false,
+        link: None,
         partitions: vec![partition].into(),
         create_time_ms: TIME_MS,
         revision: Revision(40),

@@ -14,6 +14,7 @@ use crate::limits::COUNTER_MAX;
 use crate::metadata::entities::{Broker, Cluster, DisruptionToken, NamedProducer, Topic};
 use crate::metadata::image::{CleanupPause, Image};
 use crate::metadata::kafka_config::GroupSettings;
+use crate::metadata::mirror::Mirror;
 use crate::metadata::tier::RestoredFrom;
 use crate::names::{GroupKey, ProducerName, TopicName};
 use crate::pb::metadata as pb;
@@ -43,6 +44,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         accounts: image.security.accounts().map(Into::into).collect(),
         issuers: image.security.issuers().map(Issuer::to_proto).collect(),
         group_settings: image.group_settings.iter().map(Into::into).collect(),
+        mirrors: image.mirrors().map(|it| Mirror::to_proto(it)).collect(),
         ..scalars(image)
     };
     message.encode_to_vec()
@@ -176,6 +178,10 @@ pub(super) fn merge(image: &mut Image, mut message: pb::Image) -> Result<(), Wir
             Proto::from_proto(group)?,
             parsed(GroupSettings::new(values))?,
         );
+    }
+    for mirror in message.mirrors {
+        let mirror = Arc::new(Mirror::from_proto(mirror)?);
+        image.mirrors.insert(mirror.name.clone(), mirror);
     }
     for mut account in message.accounts {
         let name = take(&mut account.principal);

@@ -63,6 +63,9 @@ rejections! {
     24 => FeatureLevelUnsupported { requested, known }: requested known,
     25 => NotRestoredFrom { cluster }: cluster,
     26 => NotOwner { what, remedy }: what remedy,
+    27 => MirrorExists { name }: name,
+    28 => MirrorNotFound { name }: name,
+    29 => TopicMirrored { name, mirror, what }: name mirror what,
 }
 
 impl pb::Rejection {

@@ -33,6 +33,8 @@ pub(super) fn topic_header(topic: &Topic) -> pb::Topic {
         create_time_ms: topic.create_time_ms,
         revision: topic.revision.0,
         fsync_revision: topic.fsync_revision.0,
+        read_only: topic.is_read_only,
+        link: topic.link.to_proto(),
         default_min_isr_is_two: topic.default_min_in_sync_is_two,
     }
 }
@@ -51,6 +53,8 @@ impl pb::Topic {
             create_time_ms: self.create_time_ms,
             revision: Revision(self.revision),
             fsync_revision: Revision(self.fsync_revision),
+            is_read_only: self.read_only,
+            link: Proto::from_proto(self.link)?,
         })
     }
 }

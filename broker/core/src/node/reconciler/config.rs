@@ -8,7 +8,7 @@ use headwater_record::Offset;
 
 use crate::metadata::{EffectiveConfig, Image, KAFKA_LEVEL, Partition, Topic};
 use crate::node::TieredRange;
-use crate::replica::ReplicaConfig;
+use crate::replica::{ReadOnly, ReplicaConfig};
 use crate::security::TenantCache;
 
 /// The location of a broker's tier.
@@ -63,13 +63,14 @@ impl ReconcilerConfig {
     ) -> ReplicaConfig {
         let has_tier = |tier: TierPlacement| partition.may_use_tier(tier.is_private);
         let effective = image.effective_config(topic, &self.defaults);
-        let (retention_ms, retention_bytes) = effective.retention_limits();
+        let (retention_ms, retention_bytes) = topic.retention_limits(&effective);
         let cleans_up = !image.is_cleanup_paused();
         let tier = self.tier.filter(|it| has_tier(*it) && effective.tiering);
         let segment_ms_max = tier.and_then(|it| it.segment_ms_max);
         let tenants = self.tenants.update(image.security());
         ReplicaConfig {
             durability: effective.durability,
+            read_only: ReadOnly::of(topic),
             message_bytes_max: effective.message_bytes_max as usize,
             stamps_append_time: image.stamps_append_time(topic),
             timestamp_ahead_ms_max: effective.timestamp_ahead_ms_max,

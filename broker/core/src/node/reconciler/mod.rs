@@ -22,7 +22,7 @@ use super::storage::Storage;
 use crate::ids::{BrokerId, PartitionIdx, TopicId};
 use crate::limits::TRASH_FILES_PER_STEP;
 use crate::metadata::{Image, Partition, TopicChange};
-use crate::replica::Input;
+use crate::replica::{Input, ReadOnly};
 use crate::role::Role;
 
 /// The state of a broker's replicas relative to the last reconciled image.
@@ -140,12 +140,15 @@ impl Reconciler {
         for (_, before, after) in changed_topics.flat_map(TopicChange::partitions) {
             self.leader_count = self.leader_count + leads(after) - leads(before);
         }
-        self.image = image;
+        let before = std::mem::replace(&mut self.image, image);
         // A leader must never combine an ISR with a minimum size below that of the same image: it
         // would commit records that the eligible replicas lack. So a higher minimum applies before
         // the roles, and a lower one after them.
         for topic in &changes.reconfigured_topics {
             self.configure(host, *topic);
+        }
+        for topic in &changes.lowered_min_in_sync {
+            self.configure_read_only(host, &before, *topic);
         }
         // Tiered ranges are also sent before roles, because a new leader must continue after the
         // tier's end offset, and tiered records need not stay on the local disk.
@@ -237,6 +240,20 @@ impl Reconciler {
         };
         for index in 0..topic.partitions.len() {
             self.send_config(host, topic.id.partition(PartitionIdx(index as u32)));
+        }
+    }
+
+    /// Applies a topic's new read-only state with its previous minimum ISR size. A new leader must
+    /// not append under the previous state.
+    fn configure_read_only(&self, host: &mut impl ReplicaHost, before: &Image, topic: TopicId) {
+        if let Some((old, new)) = before.topic_by_id(topic).zip(self.image.topic_by_id(topic))
+            && ReadOnly::of(old) != ReadOnly::of(new)
+        {
+            for (key, partition) in new.keyed_partitions() {
+                let mut config = self.config.replica_config(&self.image, new, partition);
+                config.min_in_sync = old.min_in_sync() as usize;
+                host.send(key, Input::Configure(config));
+            }
         }
     }
 

@@ -3,13 +3,13 @@
 use headwater_log::{AppendedBatch, ProducerCheck};
 use headwater_record::Batch;
 
-use super::Leader;
 use super::age::{check_age, check_ahead};
 use super::duplicate::{check_resume, duplicate_of, follows_acknowledged, is_ahead, match_retry};
 use super::verification::{Verification, check_transaction, claim};
+use super::{Leader, read_only};
 use crate::limits::{APPEND_WAIT_MS_MAX, PRODUCER_BATCHES_UNACKED_MAX};
 use crate::replica::local::LocalLog;
-use crate::replica::messages::{Acks, Append, Outcome, Output, Rejection, TransactionRole};
+use crate::replica::messages::{Acks, Append, Origin, Outcome, Output, Rejection, TransactionRole};
 use crate::step::StepContext;
 
 impl Leader {
@@ -49,7 +49,12 @@ impl Leader {
             self.appends_awaiting_epoch = Some([append].into());
             return;
         }
-        if verification.is_none() {
+        if let Some(result) = read_only::skip_marker(local, context, &append) {
+            outputs.push(Output::Complete(append.ticket, result));
+            return;
+        }
+        // A read-only partition joins no transaction.
+        if verification.is_none() && local.config.read_only.is_none() {
             let Some(ready) = self
                 .verifications
                 .defer(local, self.epoch, context, append, outputs)
@@ -120,6 +125,14 @@ impl Leader {
         ) = append.transaction
         {
             return self.append_marker(local, context, append, previous, outputs);
+        }
+        if append.origin == Origin::Mirror {
+            return self.append_mirrored(local, context, append, outputs);
+        }
+        if let Some(rejection) = read_only::rejection(local) {
+            // The retry of a batch that was stored earlier must not report a failure.
+            let duplicate = self.check_sequence(local, context, append);
+            return duplicate.ok().flatten().ok_or(rejection);
         }
         check_batch(local, append)?;
         // This precedes the sequence check, so that all waiting batches get the same error.
@@ -192,7 +205,7 @@ impl Leader {
     }
 
     /// Returns a temporary condition that blocks this append, if any.
-    fn transient_error(
+    pub(super) fn transient_error(
         &self,
         local: &LocalLog,
         context: &StepContext,

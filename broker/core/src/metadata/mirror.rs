@@ -1,0 +1,177 @@
+//! Mirrors, and the links between their topics and the source's.
+
+use std::collections::BTreeMap;
+
+use headwater_record::Offset;
+
+use super::command::{Command, CreateTopic, UpdateTopic};
+use super::entities::Topic;
+use super::topic_config::EffectiveConfig;
+use crate::ids::{Revision, TopicId};
+
+/// A copy of another cluster's topics and group offsets.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Mirror {
+    pub name: String,
+    /// The revision of its creation, which distinguishes it from a deleted mirror of the same name.
+    pub id: Revision,
+    pub config: MirrorConfig,
+    /// Pinned at the first contact.
+    pub source_cluster: Option<String>,
+    pub is_paused: bool,
+    /// Unix time at which a completed checkpoint read the source. Later ones may not be recorded yet.
+    pub checkpoint_time_ms: Option<i64>,
+}
+
+impl Mirror {
+    pub fn command(&self, change: MirrorChange) -> Command {
+        Command::ChangeMirror(ChangeMirror {
+            name: self.name.clone(),
+            id: self.id,
+            change: Box::new(change),
+        })
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct MirrorConfig {
+    /// Names a file on the brokers. Address and credentials thus stay out of the metadata.
+    pub source: String,
+    pub topics: NameFilter,
+    pub groups: NameFilter,
+    pub copies_acls: bool,
+    /// From the source's principals to this cluster's.
+    pub principals: BTreeMap<String, String>,
+    /// Per broker.
+    pub bytes_per_second_max: Option<u64>,
+}
+
+/// Patterns in which `*` matches any text.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct NameFilter {
+    pub include: Vec<String>,
+    pub exclude: Vec<String>,
+}
+
+impl NameFilter {
+    pub fn matches(&self, name: &str) -> bool {
+        let matches = |pattern: &String| matches_pattern(pattern, name);
+        self.include.iter().any(matches) && !self.exclude.iter().any(matches)
+    }
+}
+
+/// Matches a whole name against a pattern of a [`NameFilter`].
+pub fn matches_pattern(pattern: &str, name: &str) -> bool {
+    let Some((prefix, pattern)) = pattern.split_once('*') else {
+        return pattern == name;
+    };
+    let (middle, suffix) = pattern.rsplit_once('*').unwrap_or(("", pattern));
+    let name = name.strip_prefix(prefix);
+    name.and_then(|rest| rest.strip_suffix(suffix))
+        .and_then(|rest| {
+            let mut parts = middle.split('*');
+            parts.try_fold(rest, |rest, part| Some(rest.split_once(part)?.1))
+        })
+        .is_some()
+}
+
+/// A topic's relation to its source.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct MirrorLink {
+    pub mirror: String,
+    pub source_name: String,
+    /// `None` if the source has no topic ids.
+    pub source_id: Option<TopicId>,
+    pub state: LinkState,
+    pub phase: CopyPhase,
+    /// No tombstone that the source had by this Unix time was missed.
+    pub complete_time_ms: i64,
+}
+
+impl MirrorLink {
+    pub fn is_promoted(&self) -> bool {
+        matches!(self.state, LinkState::Promoted { .. })
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum LinkState {
+    Mirroring,
+    Paused,
+    /// The source was recreated, truncated or has diverged. Only a promotion can follow.
+    Failed(String),
+    /// Final. Has the log end of each partition at the promotion.
+    Promoted {
+        ends: Vec<Offset>,
+    },
+}
+
+/// The progress of a topic towards its first checkpoint.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum CopyPhase {
+    FirstCopy,
+    /// The topic had records before the link. Its first checkpoint replaces clients' own offsets.
+    Adopted,
+    Checkpointed,
+}
+
+/// See [`Command::ChangeMirror`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ChangeMirror {
+    pub name: String,
+    /// The command is rejected unless the mirror has this [`Mirror::id`].
+    pub id: Revision,
+    pub change: Box<MirrorChange>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum MirrorChange {
+    /// Unlinks the topics that no longer match.
+    Configure(MirrorConfig),
+    SetPaused(bool),
+    /// Sets [`Mirror::source_cluster`], once.
+    PinSource(String),
+    RecordCheckpoint(i64),
+    CreateTopic {
+        topic: CreateTopic,
+        link: MirrorLink,
+    },
+    /// Copies partitions and settings, which [`Command::UpdateTopic`] may not change.
+    UpdateTopic(UpdateTopic),
+    /// Adopts read-only topics, or changes their states. Applies to all or to none.
+    SetLinks {
+        updates: Vec<LinkUpdate>,
+    },
+    /// Unlinks all topics. Those that were not promoted stay read-only.
+    Delete,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct LinkUpdate {
+    pub topic: TopicId,
+    pub expected_revision: Revision,
+    pub link: MirrorLink,
+}
+
+impl Topic {
+    /// Returns the link while a mirror owns the records, the partition count and the copied settings.
+    pub fn unpromoted_link(&self) -> Option<&MirrorLink> {
+        self.link.as_deref().filter(|link| !link.is_promoted())
+    }
+
+    /// Returns the limits on age and size. A mirrored log's start follows the source's instead.
+    pub fn retention_limits(&self, effective: &EffectiveConfig) -> (Option<u64>, Option<u64>) {
+        match self.unpromoted_link() {
+            Some(_) => (None, None),
+            None => effective.retention_limits(),
+        }
+    }
+
+    pub fn link_update(&self, link: MirrorLink) -> LinkUpdate {
+        LinkUpdate {
+            topic: self.id,
+            expected_revision: self.revision,
+            link,
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! A read-only partition, whose offsets only its mirror may use.
+
+use headwater_log::planted::{self, Bug};
+
+use super::Leader;
+use crate::replica::local::LocalLog;
+use crate::replica::messages::{Append, Outcome, Output, Rejection, TransactionRole};
+use crate::step::StepContext;
+
+impl Leader {
+    pub(super) fn append_mirrored(
+        &self,
+        local: &mut LocalLog,
+        context: &StepContext,
+        append: &Append,
+        outputs: &mut Vec<Output>,
+    ) -> Result<Outcome, Rejection> {
+        let is_mirroring =
+            local.config.read_only.is_some() && local.config.stopped_revision().is_none();
+        if !planted::substitute(Bug::MirrorAppendsAfterPromotion, is_mirroring, true) {
+            return Err(Rejection::NotLeader);
+        }
+        if let Some(transient_error) = self.transient_error(local, context, append) {
+            return Err(transient_error);
+        }
+        let (expected, actual) = (append.batch.header().base_offset, local.log.end());
+        if expected != actual {
+            return Err(Rejection::OffsetMismatch { expected, actual });
+        }
+        Ok(Outcome::Appended {
+            appended: self.write(local, context, &append.batch, outputs)?,
+            duplicate: false,
+            has_append_time: false,
+        })
+    }
+}
+
+/// Returns the error for a client's write, if the partition is read-only.
+pub(super) fn rejection(local: &LocalLog) -> Option<Rejection> {
+    let mirror = local.config.read_only.as_ref()?.mirror.clone();
+    Some(Rejection::ReadOnly { mirror })
+}
+
+/// Returns the response to a marker that is not written, because its transaction has no batch here
+/// and it would take an offset of the source.
+pub(super) fn skip_marker(
+    local: &LocalLog,
+    context: &StepContext,
+    append: &Append,
+) -> Option<Result<Outcome, Rejection>> {
+    local.config.read_only.as_ref()?;
+    let Some(TransactionRole::Marker(receipt)) = append.transaction else {
+        return None;
+    };
+    let (marker, state) = (append.batch.marker()?, local.log.transactions());
+    let last = state.last_marker(marker.producer_id);
+    let is_needed = state.open(marker.producer_id).is_some()
+        || last.is_some_and(|last| last.serial >= marker.serial);
+    if planted::substitute(Bug::ReadOnlyWritesMarker, is_needed, true) {
+        return None;
+    }
+    // A successor, or a damaged part of this log, may have batches of the transaction.
+    if context.lease_expired || local.log.unreplayed().is_some() {
+        return Some(Err(Rejection::NotLeader));
+    }
+    let offset = local.log.end();
+    Some(Ok(Outcome::Marked { offset, receipt }))
+}
