@@ -1,6 +1,7 @@
 //! The admin client: topics, cluster information and tiered storage.
 
 mod groups;
+mod mirrors;
 mod operations;
 mod partitions;
 mod reporter;
@@ -16,6 +17,10 @@ use tokio::time::{sleep, timeout};
 use tonic::{Response, Status};
 
 pub use groups::ResetTo;
+pub use mirrors::{
+    Mirror, MirrorConfig, MirrorState, MirrorVerification, MirroredPartition, MirroredTopic,
+    PromoteOptions, Promotion, TopicReadOnly,
+};
 pub use operations::ResumedCleanup;
 pub use security_options::{ClaimMapping, SecurityOptions};
 pub use settings::{BrokerSettings, EffectiveSetting, RetentionPreview};

@@ -104,7 +104,7 @@
 //!
 //! # Administration
 //!
-//! [`Admin`] manages topics, consumer groups and brokers.
+//! [`Admin`] manages topics, consumer groups, mirrors and brokers.
 //!
 //! ```no_run
 //! use headwater_client::types::TopicConfig;
@@ -152,8 +152,9 @@ mod transport;
 mod wire;
 
 pub use admin::{
-    Admin, BrokerSettings, ClaimMapping, EffectiveSetting, ResetTo, ResumedCleanup,
-    RetentionPreview, SecurityOptions,
+    Admin, BrokerSettings, ClaimMapping, EffectiveSetting, Mirror, MirrorConfig, MirrorState,
+    MirrorVerification, MirroredPartition, MirroredTopic, PromoteOptions, Promotion, ResetTo,
+    ResumedCleanup, RetentionPreview, SecurityOptions, TopicReadOnly,
 };
 pub use client::Client;
 pub use config::{

@@ -81,3 +81,7 @@ pub(crate) const TOPICS_MAX: usize = 1_000;
 /// Retries of a first join or a leave, [`LEADER_LOOKUP_INTERVAL`] apart, while a group has no
 /// coordinator. They outlast a handover, but not an outage.
 pub(crate) const HANDOVER_RETRIES_MAX: u32 = 30;
+
+/// Deadline of a mirror's verification or promotion, which can read whole partitions from both
+/// clusters. Keepalive pings detect a dead broker meanwhile.
+pub(crate) const MIRROR_SCAN_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);

@@ -7,6 +7,7 @@ use futures::Stream;
 use headwater_proto::framing::{self, Receiving};
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
 use headwater_proto::v1::group_service_client::GroupServiceClient;
+use headwater_proto::v1::mirror_service_client::MirrorServiceClient;
 use headwater_proto::v1::producer_service_client::ProducerServiceClient;
 use headwater_proto::v1::security_service_client::SecurityServiceClient;
 use headwater_proto::v1::tier_service_client::TierServiceClient;
@@ -110,6 +111,14 @@ impl Transport {
         let mut transport = self.clone();
         transport.metadata.is_direct = true;
         transport
+    }
+
+    /// Returns a handle to the same connection with another request timeout.
+    pub(crate) fn with_timeout(&self, request_timeout: Duration) -> Transport {
+        Transport {
+            request_timeout,
+            ..self.clone()
+        }
     }
 
     /// Whether forwarding is enabled.
@@ -216,6 +225,11 @@ impl Transport {
 
     pub(crate) fn security_service(&self) -> SecurityServiceClient<ClientChannel> {
         SecurityServiceClient::new(self.service())
+            .max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
+    }
+
+    pub(crate) fn mirror_service(&self) -> MirrorServiceClient<ClientChannel> {
+        MirrorServiceClient::new(self.service())
             .max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
     }
 
