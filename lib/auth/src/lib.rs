@@ -9,6 +9,7 @@ mod error;
 mod keys;
 pub mod sasl;
 pub mod scram;
+mod scram_client;
 #[cfg(test)]
 mod tests;
 #[cfg(feature = "tokens")]
@@ -18,6 +19,7 @@ mod verifier;
 pub use error::AuthError;
 #[cfg(feature = "tokens")]
 pub use keys::{Algorithm, KEY_SET_BYTES_MAX, PublicKey, parse_key_set};
+pub use scram_client::{ScramClient, ScramProof};
 #[cfg(feature = "tokens")]
 pub use token::{Claims, Expected, Token};
 pub use verifier::{ITERATIONS, Mechanism, SALT_BYTES, Verifier};

@@ -124,7 +124,7 @@ fn is_proof(verifier: &Verifier, signed: &str, proof: &[u8]) -> bool {
     proof.len() == signature.len() && is_equal.into()
 }
 
-fn attribute<'a>(part: Option<&'a str>, prefix: &str) -> Result<&'a str, AuthError> {
+pub(crate) fn attribute<'a>(part: Option<&'a str>, prefix: &str) -> Result<&'a str, AuthError> {
     part.and_then(|it| it.strip_prefix(prefix))
         .ok_or(Malformed("a SCRAM attribute is missing or out of order"))
 }

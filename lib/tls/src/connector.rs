@@ -1,4 +1,4 @@
-//! The client side of a gRPC connection with TLS.
+//! The client side of a connection with TLS.
 
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
@@ -61,6 +61,14 @@ impl Connector {
             #[cfg(feature = "server")]
             verifier,
         })
+    }
+
+    /// Stops offering HTTP/2, for connections that carry another protocol.
+    pub fn without_alpn(mut self) -> Connector {
+        let mut config = ClientConfig::clone(self.connector.config());
+        config.alpn_protocols.clear();
+        self.connector = Arc::new(config).into();
+        self
     }
 
     /// Runs the handshake with the server at `address`, which is `host:port`.

@@ -1,4 +1,4 @@
-//! Errors of decoding requests and encoding responses.
+//! Errors of decoding and encoding messages.
 
 use crate::ApiKey;
 
@@ -22,6 +22,16 @@ pub enum RequestError {
         version: i16,
         error: CodecError,
     },
+}
+
+/// A frame that is not the response to a request. The connection must be closed.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum ResponseError {
+    #[error("the correlation id is {actual} instead of {expected}")]
+    CorrelationId { expected: i32, actual: i32 },
+    #[error(transparent)]
+    Malformed(#[from] CodecError),
 }
 
 /// An error in decoding or encoding a message.

@@ -2,6 +2,7 @@
 //!
 //! A connection carries frames. [`frame_bytes`] validates the first bytes of one, [`Request::read`]
 //! decodes it, and [`Response::write`] encodes the response. [`ApiKey`] lists the supported APIs.
+//! A client uses [`Request::write`] and [`Response::read`].
 //!
 //! The strings and bytes of a request are slices of its frame. Copy any that are kept for long, or
 //! the whole frame stays in memory. Large values in a response, especially record batches, become
@@ -23,7 +24,7 @@ mod wire;
 mod writer;
 
 pub use bytes_utils::Str;
-pub use error::{CodecError, CodecErrorKind, RequestError};
+pub use error::{CodecError, CodecErrorKind, RequestError, ResponseError};
 pub use error_code::ErrorCode;
 pub use frame::{FrameError, HEAD_BYTES, frame_bytes};
 pub use messages::{ApiKey, Request, Response};

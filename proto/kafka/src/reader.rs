@@ -21,18 +21,25 @@ pub(crate) struct Reader {
     is_flexible: bool,
     /// Remaining memory budget for lists and for copied strings.
     list_budget_bytes: usize,
+    list_bytes_max: usize,
 }
 
 impl Reader {
     /// Creates a reader at the start of a frame. It begins in the non-flexible encoding, which the
     /// first fields of the request header use in all versions.
     pub(crate) fn new(frame: Bytes) -> Reader {
+        let by_size = (LIST_BYTES_PER_BYTE * frame.len()).min(LIST_BYTES_MAX);
+        Reader::with_limit(frame, by_size + LIST_BYTES_BASE)
+    }
+
+    pub(crate) fn with_limit(frame: Bytes, list_bytes_max: usize) -> Reader {
         Reader {
             position: 0,
             end: frame.len(),
             version: 0,
             is_flexible: false,
-            list_budget_bytes: list_bytes_max(&frame),
+            list_budget_bytes: list_bytes_max,
+            list_bytes_max,
             frame,
         }
     }
@@ -59,7 +66,7 @@ impl Reader {
 
     fn reserve(&mut self, bytes: usize) -> Result<(), CodecError> {
         let Some(left) = self.list_budget_bytes.checked_sub(bytes) else {
-            let max = list_bytes_max(&self.frame);
+            let max = self.list_bytes_max;
             return Err(self.error(CodecErrorKind::MemoryLimitExceeded { max }));
         };
         self.list_budget_bytes = left;
@@ -104,10 +111,6 @@ impl Reader {
         }
         Ok(usize::try_from(read::<i32>(self)?).ok())
     }
-}
-
-fn list_bytes_max(frame: &Bytes) -> usize {
-    (LIST_BYTES_PER_BYTE * frame.len()).min(LIST_BYTES_MAX) + LIST_BYTES_BASE
 }
 
 impl Wire for Reader {

@@ -1,4 +1,4 @@
-//! Decodes a request from a frame.
+//! Decodes and encodes the frame of a request.
 
 use bytes::Bytes;
 use bytes_utils::Str;
@@ -6,6 +6,7 @@ use bytes_utils::Str;
 use crate::error::{CodecError, RequestError};
 use crate::reader::Reader;
 use crate::wire::Wire;
+use crate::writer::Writer;
 use crate::{ApiKey, Request};
 
 /// The header of a request, which also determines the encoding of its response.
@@ -51,6 +52,31 @@ impl Request {
                 error,
             }),
         }
+    }
+
+    /// Encodes the request as buffers to send in order. Omits fields that its version does not have.
+    ///
+    /// # Panics
+    ///
+    /// If the header names another API, or an unsupported version.
+    pub fn write(mut self, header: &RequestHeader) -> Result<Vec<Bytes>, CodecError> {
+        let (api, body) = self.body();
+        let mut header = header.clone();
+        assert!(
+            api == header.api && api.versions().contains(&header.version),
+            "{header:?} does not fit a {api:?} request"
+        );
+        let mut writer = Writer::new(header.version, false);
+        writer.begin_frame();
+        let wire: &mut dyn Wire = &mut writer;
+        wire.field("api_key", &mut (api as i16))?;
+        wire.field("api_version", &mut header.version)?;
+        wire.field("correlation_id", &mut header.correlation_id)?;
+        wire.field("client_id", &mut header.client_id)?;
+        writer.set_flexible(api.is_flexible(header.version));
+        writer.tags(&mut [])?;
+        body.visit(&mut writer)?;
+        writer.frame()
     }
 }
 

@@ -1,8 +1,9 @@
-//! Encodes a response into a frame.
+//! Encodes and decodes the frame of a response.
 
 use bytes::Bytes;
 
-use crate::error::CodecError;
+use crate::error::{CodecError, ResponseError};
+use crate::reader::Reader;
 use crate::wire::Wire;
 use crate::writer::Writer;
 use crate::{ApiKey, RequestHeader, Response};
@@ -40,5 +41,26 @@ impl Response {
         body.visit(wire)?;
 
         writer.frame()
+    }
+
+    /// Decodes the response to a request from a frame without its length prefix. The caller bounds
+    /// the frame. The decoded lists take at most `list_bytes_max` bytes of memory.
+    pub fn read(
+        header: &RequestHeader,
+        frame: Bytes,
+        list_bytes_max: usize,
+    ) -> Result<Response, ResponseError> {
+        let mut reader = Reader::with_limit(frame, list_bytes_max);
+        reader.set_version(header.version, header.api.is_flexible(header.version));
+        let wire: &mut dyn Wire = &mut reader;
+        let (expected, mut actual) = (header.correlation_id, 0);
+        wire.field("correlation_id", &mut actual)?;
+        if actual != expected {
+            return Err(ResponseError::CorrelationId { expected, actual });
+        }
+        if header.api != ApiKey::ApiVersions {
+            wire.tags(&mut [])?;
+        }
+        Ok(Response::read_body(header.api, wire)?)
     }
 }

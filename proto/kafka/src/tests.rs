@@ -1,5 +1,6 @@
 //! Properties of all messages, and one full round trip from request frame to response.
 
+mod client;
 mod generate;
 mod malformed;
 mod oracle;

@@ -30,6 +30,11 @@ impl Writer {
         }
     }
 
+    /// Switches the encoding after the first fields of a request header, which are never flexible.
+    pub(crate) fn set_flexible(&mut self, is_flexible: bool) {
+        self.is_flexible = is_flexible;
+    }
+
     /// Returns the number of bytes written.
     pub(crate) fn len(&self) -> usize {
         self.bytes.len()

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use super::mutated;
 use crate::AuthError::{self, Impersonation, Malformed, WrongPassword};
 use crate::scram::{Challenge, ClientFirst};
-use crate::{Mechanism, SALT_BYTES, Verifier};
+use crate::{Mechanism, SALT_BYTES, ScramClient, Verifier};
 
 // RFC 7677, section 3.
 const SALT: &str = "W22ZaJ0SNY7soEsUEjb6gQ==";
@@ -64,6 +64,35 @@ fn finish(challenge: &Challenge, message: impl AsRef<[u8]>) -> Result<(), AuthEr
 
 fn user(message: &str) -> Result<String, AuthError> {
     ClientFirst::parse(message.as_bytes()).map(|it| it.user().to_owned())
+}
+
+#[test]
+fn the_client_follows_rfc_7677_and_checks_the_signature() {
+    let client = ScramClient::new(Mechanism::Sha256, "user", CLIENT_NONCE);
+    assert_eq!(client.message(), CLIENT_FIRST);
+    let proof = client.prove("pencil", SERVER_FIRST.as_bytes()).unwrap();
+    assert_eq!(proof.message(), CLIENT_FINAL);
+    assert_eq!(proof.finish(SERVER_FINAL.as_bytes()), Ok(()));
+    for wrong in ["", "v=", "e=other-error", &SERVER_FINAL.replace('6', "7")] {
+        assert!(proof.finish(wrong.as_bytes()).is_err(), "{wrong}");
+    }
+}
+
+#[test]
+fn the_client_rejects_a_weak_costly_or_replayed_challenge() {
+    let client = ScramClient::new(Mechanism::Sha512, "a=,b", CLIENT_NONCE);
+    assert_eq!(user(&client.message()).unwrap(), "a=,b");
+    for (from, to) in [
+        ("i=4096", "i=4095"),
+        ("i=4096", "i=16385"),
+        (CLIENT_NONCE, "other"),
+        (SERVER_NONCE, ""),
+        (SALT, "?"),
+    ] {
+        let challenge = SERVER_FIRST.replace(from, to);
+        let proof = client.prove("pencil", challenge.as_bytes());
+        assert!(proof.is_err(), "{challenge}");
+    }
 }
 
 #[test]

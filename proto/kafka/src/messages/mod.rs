@@ -435,68 +435,7 @@ pub enum Request {
     ListConfigResources(ListConfigResourcesRequest),
 }
 
-/// The body of a response.
-#[derive(Debug, Clone, PartialEq)]
-pub enum Response {
-    Produce(ProduceResponse),
-    Fetch(FetchResponse),
-    ListOffsets(ListOffsetsResponse),
-    Metadata(MetadataResponse),
-    OffsetCommit(OffsetCommitResponse),
-    OffsetFetch(OffsetFetchResponse),
-    FindCoordinator(FindCoordinatorResponse),
-    JoinGroup(JoinGroupResponse),
-    Heartbeat(HeartbeatResponse),
-    LeaveGroup(LeaveGroupResponse),
-    SyncGroup(SyncGroupResponse),
-    DescribeGroups(DescribeGroupsResponse),
-    ListGroups(ListGroupsResponse),
-    SaslHandshake(SaslHandshakeResponse),
-    ApiVersions(ApiVersionsResponse),
-    CreateTopics(CreateTopicsResponse),
-    DeleteTopics(DeleteTopicsResponse),
-    DeleteRecords(DeleteRecordsResponse),
-    InitProducerId(InitProducerIdResponse),
-    OffsetForLeaderEpoch(OffsetForLeaderEpochResponse),
-    AddPartitionsToTxn(AddPartitionsToTxnResponse),
-    AddOffsetsToTxn(AddOffsetsToTxnResponse),
-    EndTxn(EndTxnResponse),
-    TxnOffsetCommit(TxnOffsetCommitResponse),
-    DescribeAcls(DescribeAclsResponse),
-    CreateAcls(CreateAclsResponse),
-    DeleteAcls(DeleteAclsResponse),
-    DescribeConfigs(DescribeConfigsResponse),
-    AlterConfigs(AlterConfigsResponse),
-    AlterReplicaLogDirs(AlterReplicaLogDirsResponse),
-    DescribeLogDirs(DescribeLogDirsResponse),
-    SaslAuthenticate(SaslAuthenticateResponse),
-    CreatePartitions(CreatePartitionsResponse),
-    CreateDelegationToken(CreateDelegationTokenResponse),
-    RenewDelegationToken(RenewDelegationTokenResponse),
-    ExpireDelegationToken(ExpireDelegationTokenResponse),
-    DescribeDelegationToken(DescribeDelegationTokenResponse),
-    DeleteGroups(DeleteGroupsResponse),
-    ElectLeaders(ElectLeadersResponse),
-    IncrementalAlterConfigs(IncrementalAlterConfigsResponse),
-    AlterPartitionReassignments(AlterPartitionReassignmentsResponse),
-    ListPartitionReassignments(ListPartitionReassignmentsResponse),
-    OffsetDelete(OffsetDeleteResponse),
-    DescribeClientQuotas(DescribeClientQuotasResponse),
-    AlterClientQuotas(AlterClientQuotasResponse),
-    DescribeUserScramCredentials(DescribeUserScramCredentialsResponse),
-    AlterUserScramCredentials(AlterUserScramCredentialsResponse),
-    DescribeQuorum(DescribeQuorumResponse),
-    DescribeCluster(DescribeClusterResponse),
-    DescribeProducers(DescribeProducersResponse),
-    DescribeTransactions(DescribeTransactionsResponse),
-    ListTransactions(ListTransactionsResponse),
-    ConsumerGroupHeartbeat(ConsumerGroupHeartbeatResponse),
-    ConsumerGroupDescribe(ConsumerGroupDescribeResponse),
-    ListConfigResources(ListConfigResourcesResponse),
-}
-
 impl Request {
-    /// Reads the body of a request.
     pub(crate) fn read_body(api: ApiKey, wire: &mut dyn Wire) -> Result<Request, CodecError> {
         Ok(match api {
             ApiKey::Produce => Request::Produce(read(wire)?),
@@ -560,10 +499,197 @@ impl Request {
             ApiKey::ListConfigResources => Request::ListConfigResources(read(wire)?),
         })
     }
+
+    pub(crate) fn body(&mut self) -> (ApiKey, &mut dyn Field) {
+        match self {
+            Request::Produce(body) => (ApiKey::Produce, body),
+            Request::Fetch(body) => (ApiKey::Fetch, body),
+            Request::ListOffsets(body) => (ApiKey::ListOffsets, body),
+            Request::Metadata(body) => (ApiKey::Metadata, body),
+            Request::OffsetCommit(body) => (ApiKey::OffsetCommit, body),
+            Request::OffsetFetch(body) => (ApiKey::OffsetFetch, body),
+            Request::FindCoordinator(body) => (ApiKey::FindCoordinator, body),
+            Request::JoinGroup(body) => (ApiKey::JoinGroup, body),
+            Request::Heartbeat(body) => (ApiKey::Heartbeat, body),
+            Request::LeaveGroup(body) => (ApiKey::LeaveGroup, body),
+            Request::SyncGroup(body) => (ApiKey::SyncGroup, body),
+            Request::DescribeGroups(body) => (ApiKey::DescribeGroups, body),
+            Request::ListGroups(body) => (ApiKey::ListGroups, body),
+            Request::SaslHandshake(body) => (ApiKey::SaslHandshake, body),
+            Request::ApiVersions(body) => (ApiKey::ApiVersions, body),
+            Request::CreateTopics(body) => (ApiKey::CreateTopics, body),
+            Request::DeleteTopics(body) => (ApiKey::DeleteTopics, body),
+            Request::DeleteRecords(body) => (ApiKey::DeleteRecords, body),
+            Request::InitProducerId(body) => (ApiKey::InitProducerId, body),
+            Request::OffsetForLeaderEpoch(body) => (ApiKey::OffsetForLeaderEpoch, body),
+            Request::AddPartitionsToTxn(body) => (ApiKey::AddPartitionsToTxn, body),
+            Request::AddOffsetsToTxn(body) => (ApiKey::AddOffsetsToTxn, body),
+            Request::EndTxn(body) => (ApiKey::EndTxn, body),
+            Request::TxnOffsetCommit(body) => (ApiKey::TxnOffsetCommit, body),
+            Request::DescribeAcls(body) => (ApiKey::DescribeAcls, body),
+            Request::CreateAcls(body) => (ApiKey::CreateAcls, body),
+            Request::DeleteAcls(body) => (ApiKey::DeleteAcls, body),
+            Request::DescribeConfigs(body) => (ApiKey::DescribeConfigs, body),
+            Request::AlterConfigs(body) => (ApiKey::AlterConfigs, body),
+            Request::AlterReplicaLogDirs(body) => (ApiKey::AlterReplicaLogDirs, body),
+            Request::DescribeLogDirs(body) => (ApiKey::DescribeLogDirs, body),
+            Request::SaslAuthenticate(body) => (ApiKey::SaslAuthenticate, body),
+            Request::CreatePartitions(body) => (ApiKey::CreatePartitions, body),
+            Request::CreateDelegationToken(body) => (ApiKey::CreateDelegationToken, body),
+            Request::RenewDelegationToken(body) => (ApiKey::RenewDelegationToken, body),
+            Request::ExpireDelegationToken(body) => (ApiKey::ExpireDelegationToken, body),
+            Request::DescribeDelegationToken(body) => (ApiKey::DescribeDelegationToken, body),
+            Request::DeleteGroups(body) => (ApiKey::DeleteGroups, body),
+            Request::ElectLeaders(body) => (ApiKey::ElectLeaders, body),
+            Request::IncrementalAlterConfigs(body) => (ApiKey::IncrementalAlterConfigs, body),
+            Request::AlterPartitionReassignments(body) => {
+                (ApiKey::AlterPartitionReassignments, body)
+            }
+            Request::ListPartitionReassignments(body) => (ApiKey::ListPartitionReassignments, body),
+            Request::OffsetDelete(body) => (ApiKey::OffsetDelete, body),
+            Request::DescribeClientQuotas(body) => (ApiKey::DescribeClientQuotas, body),
+            Request::AlterClientQuotas(body) => (ApiKey::AlterClientQuotas, body),
+            Request::DescribeUserScramCredentials(body) => {
+                (ApiKey::DescribeUserScramCredentials, body)
+            }
+            Request::AlterUserScramCredentials(body) => (ApiKey::AlterUserScramCredentials, body),
+            Request::DescribeQuorum(body) => (ApiKey::DescribeQuorum, body),
+            Request::DescribeCluster(body) => (ApiKey::DescribeCluster, body),
+            Request::DescribeProducers(body) => (ApiKey::DescribeProducers, body),
+            Request::DescribeTransactions(body) => (ApiKey::DescribeTransactions, body),
+            Request::ListTransactions(body) => (ApiKey::ListTransactions, body),
+            Request::ConsumerGroupHeartbeat(body) => (ApiKey::ConsumerGroupHeartbeat, body),
+            Request::ConsumerGroupDescribe(body) => (ApiKey::ConsumerGroupDescribe, body),
+            Request::ListConfigResources(body) => (ApiKey::ListConfigResources, body),
+        }
+    }
+}
+
+/// The body of a response.
+#[derive(Debug, Clone, PartialEq)]
+pub enum Response {
+    Produce(ProduceResponse),
+    Fetch(FetchResponse),
+    ListOffsets(ListOffsetsResponse),
+    Metadata(MetadataResponse),
+    OffsetCommit(OffsetCommitResponse),
+    OffsetFetch(OffsetFetchResponse),
+    FindCoordinator(FindCoordinatorResponse),
+    JoinGroup(JoinGroupResponse),
+    Heartbeat(HeartbeatResponse),
+    LeaveGroup(LeaveGroupResponse),
+    SyncGroup(SyncGroupResponse),
+    DescribeGroups(DescribeGroupsResponse),
+    ListGroups(ListGroupsResponse),
+    SaslHandshake(SaslHandshakeResponse),
+    ApiVersions(ApiVersionsResponse),
+    CreateTopics(CreateTopicsResponse),
+    DeleteTopics(DeleteTopicsResponse),
+    DeleteRecords(DeleteRecordsResponse),
+    InitProducerId(InitProducerIdResponse),
+    OffsetForLeaderEpoch(OffsetForLeaderEpochResponse),
+    AddPartitionsToTxn(AddPartitionsToTxnResponse),
+    AddOffsetsToTxn(AddOffsetsToTxnResponse),
+    EndTxn(EndTxnResponse),
+    TxnOffsetCommit(TxnOffsetCommitResponse),
+    DescribeAcls(DescribeAclsResponse),
+    CreateAcls(CreateAclsResponse),
+    DeleteAcls(DeleteAclsResponse),
+    DescribeConfigs(DescribeConfigsResponse),
+    AlterConfigs(AlterConfigsResponse),
+    AlterReplicaLogDirs(AlterReplicaLogDirsResponse),
+    DescribeLogDirs(DescribeLogDirsResponse),
+    SaslAuthenticate(SaslAuthenticateResponse),
+    CreatePartitions(CreatePartitionsResponse),
+    CreateDelegationToken(CreateDelegationTokenResponse),
+    RenewDelegationToken(RenewDelegationTokenResponse),
+    ExpireDelegationToken(ExpireDelegationTokenResponse),
+    DescribeDelegationToken(DescribeDelegationTokenResponse),
+    DeleteGroups(DeleteGroupsResponse),
+    ElectLeaders(ElectLeadersResponse),
+    IncrementalAlterConfigs(IncrementalAlterConfigsResponse),
+    AlterPartitionReassignments(AlterPartitionReassignmentsResponse),
+    ListPartitionReassignments(ListPartitionReassignmentsResponse),
+    OffsetDelete(OffsetDeleteResponse),
+    DescribeClientQuotas(DescribeClientQuotasResponse),
+    AlterClientQuotas(AlterClientQuotasResponse),
+    DescribeUserScramCredentials(DescribeUserScramCredentialsResponse),
+    AlterUserScramCredentials(AlterUserScramCredentialsResponse),
+    DescribeQuorum(DescribeQuorumResponse),
+    DescribeCluster(DescribeClusterResponse),
+    DescribeProducers(DescribeProducersResponse),
+    DescribeTransactions(DescribeTransactionsResponse),
+    ListTransactions(ListTransactionsResponse),
+    ConsumerGroupHeartbeat(ConsumerGroupHeartbeatResponse),
+    ConsumerGroupDescribe(ConsumerGroupDescribeResponse),
+    ListConfigResources(ListConfigResourcesResponse),
 }
 
 impl Response {
-    /// Returns the response's API key and body.
+    pub(crate) fn read_body(api: ApiKey, wire: &mut dyn Wire) -> Result<Response, CodecError> {
+        Ok(match api {
+            ApiKey::Produce => Response::Produce(read(wire)?),
+            ApiKey::Fetch => Response::Fetch(read(wire)?),
+            ApiKey::ListOffsets => Response::ListOffsets(read(wire)?),
+            ApiKey::Metadata => Response::Metadata(read(wire)?),
+            ApiKey::OffsetCommit => Response::OffsetCommit(read(wire)?),
+            ApiKey::OffsetFetch => Response::OffsetFetch(read(wire)?),
+            ApiKey::FindCoordinator => Response::FindCoordinator(read(wire)?),
+            ApiKey::JoinGroup => Response::JoinGroup(read(wire)?),
+            ApiKey::Heartbeat => Response::Heartbeat(read(wire)?),
+            ApiKey::LeaveGroup => Response::LeaveGroup(read(wire)?),
+            ApiKey::SyncGroup => Response::SyncGroup(read(wire)?),
+            ApiKey::DescribeGroups => Response::DescribeGroups(read(wire)?),
+            ApiKey::ListGroups => Response::ListGroups(read(wire)?),
+            ApiKey::SaslHandshake => Response::SaslHandshake(read(wire)?),
+            ApiKey::ApiVersions => Response::ApiVersions(read(wire)?),
+            ApiKey::CreateTopics => Response::CreateTopics(read(wire)?),
+            ApiKey::DeleteTopics => Response::DeleteTopics(read(wire)?),
+            ApiKey::DeleteRecords => Response::DeleteRecords(read(wire)?),
+            ApiKey::InitProducerId => Response::InitProducerId(read(wire)?),
+            ApiKey::OffsetForLeaderEpoch => Response::OffsetForLeaderEpoch(read(wire)?),
+            ApiKey::AddPartitionsToTxn => Response::AddPartitionsToTxn(read(wire)?),
+            ApiKey::AddOffsetsToTxn => Response::AddOffsetsToTxn(read(wire)?),
+            ApiKey::EndTxn => Response::EndTxn(read(wire)?),
+            ApiKey::TxnOffsetCommit => Response::TxnOffsetCommit(read(wire)?),
+            ApiKey::DescribeAcls => Response::DescribeAcls(read(wire)?),
+            ApiKey::CreateAcls => Response::CreateAcls(read(wire)?),
+            ApiKey::DeleteAcls => Response::DeleteAcls(read(wire)?),
+            ApiKey::DescribeConfigs => Response::DescribeConfigs(read(wire)?),
+            ApiKey::AlterConfigs => Response::AlterConfigs(read(wire)?),
+            ApiKey::AlterReplicaLogDirs => Response::AlterReplicaLogDirs(read(wire)?),
+            ApiKey::DescribeLogDirs => Response::DescribeLogDirs(read(wire)?),
+            ApiKey::SaslAuthenticate => Response::SaslAuthenticate(read(wire)?),
+            ApiKey::CreatePartitions => Response::CreatePartitions(read(wire)?),
+            ApiKey::CreateDelegationToken => Response::CreateDelegationToken(read(wire)?),
+            ApiKey::RenewDelegationToken => Response::RenewDelegationToken(read(wire)?),
+            ApiKey::ExpireDelegationToken => Response::ExpireDelegationToken(read(wire)?),
+            ApiKey::DescribeDelegationToken => Response::DescribeDelegationToken(read(wire)?),
+            ApiKey::DeleteGroups => Response::DeleteGroups(read(wire)?),
+            ApiKey::ElectLeaders => Response::ElectLeaders(read(wire)?),
+            ApiKey::IncrementalAlterConfigs => Response::IncrementalAlterConfigs(read(wire)?),
+            ApiKey::AlterPartitionReassignments => {
+                Response::AlterPartitionReassignments(read(wire)?)
+            }
+            ApiKey::ListPartitionReassignments => Response::ListPartitionReassignments(read(wire)?),
+            ApiKey::OffsetDelete => Response::OffsetDelete(read(wire)?),
+            ApiKey::DescribeClientQuotas => Response::DescribeClientQuotas(read(wire)?),
+            ApiKey::AlterClientQuotas => Response::AlterClientQuotas(read(wire)?),
+            ApiKey::DescribeUserScramCredentials => {
+                Response::DescribeUserScramCredentials(read(wire)?)
+            }
+            ApiKey::AlterUserScramCredentials => Response::AlterUserScramCredentials(read(wire)?),
+            ApiKey::DescribeQuorum => Response::DescribeQuorum(read(wire)?),
+            ApiKey::DescribeCluster => Response::DescribeCluster(read(wire)?),
+            ApiKey::DescribeProducers => Response::DescribeProducers(read(wire)?),
+            ApiKey::DescribeTransactions => Response::DescribeTransactions(read(wire)?),
+            ApiKey::ListTransactions => Response::ListTransactions(read(wire)?),
+            ApiKey::ConsumerGroupHeartbeat => Response::ConsumerGroupHeartbeat(read(wire)?),
+            ApiKey::ConsumerGroupDescribe => Response::ConsumerGroupDescribe(read(wire)?),
+            ApiKey::ListConfigResources => Response::ListConfigResources(read(wire)?),
+        })
+    }
+
     pub(crate) fn body(&mut self) -> (ApiKey, &mut dyn Field) {
         match self {
             Response::Produce(body) => (ApiKey::Produce, body),
@@ -629,7 +755,9 @@ impl Response {
             Response::ListConfigResources(body) => (ApiKey::ListConfigResources, body),
         }
     }
+}
 
+impl Response {
     /// Tells the client to pause, if the response has a field for that.
     pub fn set_throttle_time_ms(&mut self, ms: i32) {
         match self {

@@ -8,7 +8,7 @@ use super::frame;
 use super::oracle::generate_request;
 use crate::{ApiKey, Request, RequestError};
 
-fn every_version() -> impl Iterator<Item = (ApiKey, i16)> {
+pub(super) fn every_version() -> impl Iterator<Item = (ApiKey, i16)> {
     ApiKey::ALL
         .into_iter()
         .flat_map(|api| api.versions().map(move |version| (api, version)))

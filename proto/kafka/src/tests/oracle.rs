@@ -12,7 +12,7 @@ use super::generate::generate_message;
 use crate::reader::Reader;
 use crate::wire::{Field, read};
 use crate::writer::Writer;
-use crate::{ApiKey, messages as ours};
+use crate::{ApiKey, Response, messages as ours};
 
 /// Asserts that a message has the same bytes, fields and values as in the kafka-protocol crate, in
 /// both directions.
@@ -87,6 +87,12 @@ macro_rules! messages {
                     compare::<ours::$request, reference::$request>(api, version, entropy);
                     compare::<ours::$response, reference::$response>(api, version, entropy);
                 })*
+            }
+        }
+
+        pub(super) fn generate_response(api: ApiKey, version: i16, entropy: &[u8]) -> Response {
+            match api {
+                $(ApiKey::$api => Response::$api(generate_message(api, version, entropy)),)*
             }
         }
 

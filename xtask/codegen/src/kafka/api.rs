@@ -68,17 +68,28 @@ pub(super) fn module(apis: &[Api]) -> String {
         ("Response", "The body of a response."),
     ] {
         let variants = for_each_api(&|api| format!("{0}({0}{name}),", api.name));
+        let reads =
+            for_each_api(&|api| format!("ApiKey::{0} => {name}::{0}(read(wire)?),", api.name));
+        let fields =
+            for_each_api(&|api| format!("{name}::{0}(body) => (ApiKey::{0}, body),", api.name));
         let _ = write!(
             code,
             "/// {about}
             #[derive(Debug, Clone, PartialEq)]
-            pub enum {name} {{ {variants} }}\n\n"
+            pub enum {name} {{ {variants} }}
+
+            impl {name} {{
+                pub(crate) fn read_body(api: ApiKey, wire: &mut dyn Wire) -> Result<{name}, CodecError> {{
+                    Ok(match api {{ {reads} }})
+                }}
+
+                pub(crate) fn body(&mut self) -> (ApiKey, &mut dyn Field) {{
+                    match self {{ {fields} }}
+                }}
+            }}\n\n"
         );
     }
 
-    let reads = for_each_api(&|api| format!("ApiKey::{0} => Request::{0}(read(wire)?),", api.name));
-    let fields =
-        for_each_api(&|api| format!("Response::{0}(body) => (ApiKey::{0}, body),", api.name));
     let throttle_times = for_each_api(&|api| {
         let mut fields = api.response.fields.iter();
         if fields.any(|it| it.name == "ThrottleTimeMs") {
@@ -92,19 +103,7 @@ pub(super) fn module(apis: &[Api]) -> String {
     });
     let _ = write!(
         code,
-        "impl Request {{
-            /// Reads the body of a request.
-            pub(crate) fn read_body(api: ApiKey, wire: &mut dyn Wire) -> Result<Request, CodecError> {{
-                Ok(match api {{ {reads} }})
-            }}
-        }}
-
-        impl Response {{
-            /// Returns the response's API key and body.
-            pub(crate) fn body(&mut self) -> (ApiKey, &mut dyn Field) {{
-                match self {{ {fields} }}
-            }}
-
+        "impl Response {{
             /// Tells the client to pause, if the response has a field for that.
             pub fn set_throttle_time_ms(&mut self, ms: i32) {{
                 match self {{ {throttle_times} _ => {{}} }}
