@@ -1,0 +1,85 @@
+//! All requests that the client can send, with their versions. None of them writes.
+
+use std::ops::RangeInclusive;
+
+use headwater_kafka::{ApiKey, Request, Response, messages};
+
+/// `FindCoordinator` takes several groups from this version on (Kafka 3.0).
+pub(crate) const BATCHED_LOOKUP: i16 = 4;
+/// `OffsetFetch` takes several groups from this version on (Kafka 3.0).
+pub(crate) const BATCHED_OFFSETS: i16 = 8;
+/// Headwater hides fillers from older versions.
+pub(crate) const FETCH_MIN: i16 = 11;
+
+/// A request with the type of its response.
+pub(crate) trait Call: Send + Sync {
+    type Response: Send;
+    const API: ApiKey;
+
+    /// Returns the versions that can carry the fields that are set.
+    fn versions(&self) -> RangeInclusive<i16>;
+
+    fn to_request(&self) -> Request;
+
+    /// Returns the body and its throttle time in milliseconds.
+    fn unpack(response: Response) -> (Self::Response, i32);
+}
+
+macro_rules! calls {
+    ($($api:ident: $request:ident, $response:ident $(.$throttle:ident)?, |$it:pat_param| $versions:expr;)*) => {
+        $(impl Call for messages::$request {
+            type Response = messages::$response;
+            const API: ApiKey = ApiKey::$api;
+
+            fn versions(&self) -> RangeInclusive<i16> {
+                let $it = self;
+                $versions
+            }
+
+            fn to_request(&self) -> Request {
+                Request::$api(self.clone())
+            }
+
+            fn unpack(response: Response) -> (Self::Response, i32) {
+                let Response::$api(body) = response else {
+                    unreachable!("a response is decoded with the API of its request");
+                };
+                let throttle_ms = 0_i32 $(.max(body.$throttle))?;
+                (body, throttle_ms)
+            }
+        })*
+    };
+}
+
+calls! {
+    // Every broker accepts version 0, and later ones add nothing that is needed.
+    ApiVersions: ApiVersionsRequest, ApiVersionsResponse, |_| 0..=0;
+    SaslHandshake: SaslHandshakeRequest, SaslHandshakeResponse, |_| 1..=1;
+    SaslAuthenticate: SaslAuthenticateRequest, SaslAuthenticateResponse, |_| 1..=2;
+    // Older versions cannot forbid the creation of topics.
+    Metadata: MetadataRequest, MetadataResponse.throttle_time_ms, |_| 4..=12;
+    // Version 13 replaces names with ids.
+    Fetch: FetchRequest, FetchResponse.throttle_time_ms,
+        |it| FETCH_MIN..=if it.topics.iter().any(|it| it.topic_id.is_nil()) { 12 } else { 15 };
+    // From version 5 on, a new leader fails instead of returning a stale high watermark.
+    ListOffsets: ListOffsetsRequest, ListOffsetsResponse.throttle_time_ms, |_| 5..=7;
+    DescribeConfigs: DescribeConfigsRequest, DescribeConfigsResponse.throttle_time_ms, |_| 1..=4;
+    DescribeAcls: DescribeAclsRequest, DescribeAclsResponse.throttle_time_ms, |_| 1..=3;
+    ListGroups: ListGroupsRequest, ListGroupsResponse.throttle_time_ms, |_| 1..=5;
+    FindCoordinator: FindCoordinatorRequest, FindCoordinatorResponse.throttle_time_ms,
+        |it| if it.coordinator_keys.is_empty() { 1..=3 } else { BATCHED_LOOKUP..=4 };
+    // Version 10 replaces names with ids.
+    OffsetFetch: OffsetFetchRequest, OffsetFetchResponse.throttle_time_ms,
+        |it| if it.groups.is_empty() { 3..=7 } else { BATCHED_OFFSETS..=9 };
+    // Up to version 5, a group that is not classic has the state `Dead`.
+    DescribeGroups: DescribeGroupsRequest, DescribeGroupsResponse.throttle_time_ms, |_| 1..=5;
+    ConsumerGroupDescribe: ConsumerGroupDescribeRequest,
+        ConsumerGroupDescribeResponse.throttle_time_ms, |_| 0..=1;
+    DescribeLogDirs: DescribeLogDirsRequest, DescribeLogDirsResponse.throttle_time_ms, |_| 1..=4;
+    DescribeProducers: DescribeProducersRequest,
+        DescribeProducersResponse.throttle_time_ms, |_| 0..=0;
+    DescribeClientQuotas: DescribeClientQuotasRequest,
+        DescribeClientQuotasResponse.throttle_time_ms, |_| 0..=1;
+    DescribeUserScramCredentials: DescribeUserScramCredentialsRequest,
+        DescribeUserScramCredentialsResponse.throttle_time_ms, |_| 0..=0;
+}

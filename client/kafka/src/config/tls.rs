@@ -1,0 +1,107 @@
+//! The `ssl.*` keys, in librdkafka's and in Java's spelling.
+
+use std::path::Path;
+
+use headwater_tls::{Connector, Pem};
+
+use super::properties::Properties;
+
+/// The keys that can provide one PEM text, in order of precedence.
+struct Keys {
+    file: &'static str,
+    inline: [&'static str; 2],
+    java_store: &'static str,
+}
+
+const CA: Keys = Keys {
+    file: "ssl.ca.location",
+    inline: ["ssl.ca.pem", "ssl.truststore.certificates"],
+    java_store: "ssl.truststore",
+};
+const CERTIFICATE: Keys = Keys {
+    file: "ssl.certificate.location",
+    inline: ["ssl.certificate.pem", "ssl.keystore.certificate.chain"],
+    java_store: "ssl.keystore",
+};
+const KEY: Keys = Keys {
+    file: "ssl.key.location",
+    inline: ["ssl.key.pem", "ssl.keystore.key"],
+    java_store: "ssl.keystore",
+};
+
+/// The TLS settings of a source.
+pub struct Tls {
+    pub(crate) connector: Connector,
+    /// Without a CA, the operating system's roots are trusted.
+    pub has_ca: bool,
+    pub has_client_certificate: bool,
+}
+
+impl Tls {
+    pub(super) fn read(properties: &Properties, directory: &Path) -> Result<Tls, String> {
+        let read = |keys: Keys| keys.read(properties, directory);
+        let ca = read(CA)?;
+        let client = match (read(CERTIFICATE)?, read(KEY)?) {
+            (Some(certificate), Some(key)) => Some((certificate, key)),
+            (None, None) => None,
+            _ => return Err(format!("set both {} and {}", CERTIFICATE.file, KEY.file)),
+        };
+        let connector = Connector::from_pem(ca.as_ref(), client.as_ref());
+        Ok(Tls {
+            connector: connector.map_err(|it| it.to_string())?.without_alpn(),
+            has_ca: ca.is_some(),
+            has_client_certificate: client.is_some(),
+        })
+    }
+}
+
+impl Keys {
+    fn read(&self, properties: &Properties, directory: &Path) -> Result<Option<Pem>, String> {
+        if let Some(path) = properties.get(self.file) {
+            return read_file(self.file, &directory.join(path)).map(Some);
+        }
+        for key in self.inline {
+            if let Some(text) = properties.get(key) {
+                let pem = Pem::new(key, with_line_breaks(text).as_bytes());
+                return pem.map(Some).map_err(|it| it.to_string());
+            }
+        }
+        let (store, file) = (self.java_store, self.file);
+        let key = format!("{store}.location");
+        let Some(path) = properties.get(&key) else {
+            return Ok(None);
+        };
+        let kind = properties.get(&format!("{store}.type"));
+        if !kind.is_some_and(|it| it.eq_ignore_ascii_case("PEM")) {
+            return Err(format!(
+                "{key}: JKS and PKCS#12 are not supported; convert the store with `keytool \
+                 -importkeystore -srckeystore STORE -destkeystore store.p12 -deststoretype PKCS12` \
+                 and `openssl pkcs12 -in store.p12 -nodes -out store.pem`, then set {file}, or \
+                 {store}.type=PEM"
+            ));
+        }
+        read_file(&key, &directory.join(path)).map(Some)
+    }
+}
+
+/// Quotes only the path of an existing file, because a misplaced private key would be quoted too.
+fn read_file(key: &str, path: &Path) -> Result<Pem, String> {
+    if !path.is_file() {
+        return Err(format!(
+            "{key} names no readable file; a relative path starts at this file's directory"
+        ));
+    }
+    Pem::read(path).map_err(|error| format!("{key}: {error}"))
+}
+
+/// Restores the lines of a PEM text that continuation lines have joined.
+fn with_line_breaks(text: &str) -> String {
+    let parts = text.split("-----").map(|part| {
+        if part.starts_with("BEGIN ") || part.starts_with("END ") {
+            format!("-----{part}-----\n")
+        } else {
+            part.split_whitespace().flat_map(|it| [it, "\n"]).collect()
+        }
+    });
+    parts.collect()
+}
