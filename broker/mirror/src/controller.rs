@@ -1,0 +1,169 @@
+//! Copies topics, settings, group offsets and ACLs. It runs on the quorum's leader.
+//!
+//! A former leader may run it a little longer. That is safe: commands name the revision that they
+//! expect, and offsets carry a serial.
+
+mod adoption;
+mod checkpoint;
+pub(crate) mod topics;
+
+use headwater_core::health::FindingReason;
+use headwater_core::metadata::{LinkState, Mirror, MirrorChange};
+
+use self::adoption::Adoptions;
+use self::checkpoint::Checkpoints;
+use crate::acls;
+use crate::ends::{of_topic, source_offsets};
+use crate::error::MirrorError;
+use crate::host::Host;
+use crate::limits::{CHECKPOINT_INTERVAL_MS, SYNC_INTERVAL_MS};
+use crate::source::{Position, Source, SourceError};
+use crate::state::{Duty, Notes, SharedState};
+
+/// A mirror with its two clusters.
+#[derive(Clone, Copy)]
+pub(crate) struct Context<'a> {
+    pub(crate) host: &'a dyn Host,
+    pub(crate) source: &'a dyn Source,
+    pub(crate) mirror: &'a Mirror,
+}
+
+/// Returns once it has pinned the source, and never afterwards.
+pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
+    let source = host.connect(mirror);
+    let context = Context {
+        host,
+        source: &*source,
+        mirror,
+    };
+    let record = |duty, result| state.lock().record(duty, result, host.now().monotonic_ms);
+    if mirror.source_cluster.is_none() {
+        while let Err(error) = pin_source(context).await {
+            record(Duty::Discovery, Err(error));
+            host.sleep(CHECKPOINT_INTERVAL_MS).await;
+        }
+        return;
+    }
+    // Separate loops, because an adoption can take hours, and a checkpoint waits for records.
+    let discover = async {
+        loop {
+            record(Duty::Discovery, topics::discover(context).await);
+            record(Duty::PromotedEnds, check_promoted_ends(context).await);
+            host.sleep(CHECKPOINT_INTERVAL_MS).await;
+        }
+    };
+    let synchronize = async {
+        loop {
+            record(Duty::Acls, copy_acls(context).await);
+            // The first topics exist after this time.
+            host.sleep(CHECKPOINT_INTERVAL_MS).await;
+            let image = host.image();
+            let linked = image.linked_topics(&mirror.name);
+            let linked: Vec<_> = linked
+                .filter(|it| it.1.state == LinkState::Mirroring)
+                .collect();
+            record(
+                Duty::Settings,
+                topics::copy_settings(context, &linked).await,
+            );
+            host.sleep(SYNC_INTERVAL_MS - CHECKPOINT_INTERVAL_MS).await;
+        }
+    };
+    let adopt = async {
+        let mut adoptions = Adoptions::default();
+        loop {
+            record(Duty::Adoption, adoptions.run(context).await);
+            host.sleep(CHECKPOINT_INTERVAL_MS).await;
+        }
+    };
+    let checkpoint = async {
+        let mut checkpoints = Checkpoints::default();
+        loop {
+            host.sleep(CHECKPOINT_INTERVAL_MS).await;
+            record(Duty::Checkpoint, checkpoints.run(context, state).await);
+        }
+    };
+    futures::join!(discover, synchronize, adopt, checkpoint);
+}
+
+async fn pin_source(
+    Context {
+        host,
+        source,
+        mirror,
+    }: Context<'_>,
+) -> Result<(), MirrorError> {
+    let cluster = source.metadata().await?.cluster_id;
+    if cluster == host.cluster_id() {
+        let message = "the source is this cluster itself; correct bootstrap.servers".to_owned();
+        return Err(SourceError::Unavailable(message).into());
+    }
+    host.propose(mirror.command(MirrorChange::PinSource(cluster)))
+        .await
+}
+
+async fn copy_acls(
+    Context {
+        host,
+        source,
+        mirror,
+    }: Context<'_>,
+) -> Result<Notes, MirrorError> {
+    if !mirror.config.copies_acls {
+        return Ok(Notes::default());
+    }
+    let acls = source.acls().await?;
+    let plan = acls::plan(
+        &host.image(),
+        mirror,
+        host.default_namespace(),
+        &acls,
+        host.now().wall_ms,
+    );
+    for command in plan.commands {
+        host.propose(command).await?;
+    }
+    Ok(Notes {
+        problems: Vec::new(),
+        ignored: plan.ignored,
+    })
+}
+
+/// Finds producers that still write to the source of a promoted topic.
+async fn check_promoted_ends(
+    Context {
+        host,
+        source,
+        mirror,
+    }: Context<'_>,
+) -> Result<Notes, MirrorError> {
+    let (image, mut notes) = (host.image(), Notes::default());
+    let mut promoted: Vec<_> = image
+        .linked_topics(&mirror.name)
+        .filter(|it| it.1.is_promoted())
+        .collect();
+    if promoted.is_empty() {
+        return Ok(notes);
+    }
+    let metadata = source.metadata().await?;
+    promoted.retain(|(_, link)| metadata.topic(&link.source_name, link.source_id).is_ok());
+    let source_ends = source_offsets(source, &metadata, &promoted, Position::HighWatermark).await?;
+    for (topic, link) in promoted {
+        let LinkState::Promoted { ends } = &link.state else {
+            continue;
+        };
+        for (key, source_end) in of_topic(&source_ends, topic.id) {
+            let end = ends.get(key.index as usize).copied().unwrap_or_default();
+            if *source_end > end {
+                let message = format!(
+                    "partition {}/{} was promoted at offset {end}, and its source ends at {source_end}",
+                    topic.name, key.index
+                );
+                notes
+                    .problems
+                    .push((FindingReason::MirrorSourceWritten, message));
+            }
+        }
+    }
+    Ok(notes)
+}

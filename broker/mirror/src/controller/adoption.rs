@@ -1,0 +1,167 @@
+//! Links existing topics whose records are a prefix of the source's.
+
+use std::collections::BTreeMap;
+
+use headwater_core::ids::{Revision, TopicId};
+use headwater_core::metadata::{Command, CopyPhase, MirrorChange, Rejected, Topic};
+use headwater_record::Offset;
+
+use super::Context;
+use super::topics::{Unlinked, copied_config, unlinked, update};
+use crate::ends::leaders;
+use crate::error::MirrorError;
+use crate::limits::ADOPTION_RETRY_MS;
+use crate::promote::wait_until_stopped;
+use crate::source::SourceMetadata;
+use crate::state::Notes;
+use crate::verify::Comparison;
+
+/// The topics that differ from their sources, with the monotonic time of the next comparison.
+#[derive(Default)]
+pub(super) struct Adoptions(BTreeMap<(TopicId, Revision), (MirrorError, u64)>);
+
+impl Adoptions {
+    pub(super) async fn run(&mut self, context: Context<'_>) -> Result<Notes, MirrorError> {
+        let (host, mut notes) = (context.host, Notes::default());
+        let image = host.image();
+        let metadata = context.source.metadata().await?;
+        self.0
+            .retain(|_, (_, until_ms)| host.now().monotonic_ms < *until_ms);
+        for candidate in unlinked(context, &image, &metadata) {
+            let Some(topic) = candidate.local else {
+                continue;
+            };
+            let key = (topic.id, topic.revision);
+            if let Some((error, _)) = self.0.get(&key) {
+                notes.add_topic_error(candidate.name, error);
+            } else if let Err(error) = adopt(context, &metadata, &candidate, topic).await {
+                notes.add_topic_error(candidate.name, &error);
+                if topic.is_read_only && matches!(error, MirrorError::Mismatch(_)) {
+                    self.0
+                        .insert(key, (error, host.now().monotonic_ms + ADOPTION_RETRY_MS));
+                }
+            }
+        }
+        Ok(notes)
+    }
+}
+
+async fn adopt(
+    context: Context<'_>,
+    metadata: &SourceMetadata,
+    candidate: &Unlinked<'_>,
+    topic: &Topic,
+) -> Result<(), MirrorError> {
+    let (host, id) = (context.host, topic.id);
+    if let Some(link) = topic.unpromoted_link() {
+        return Err(MirrorError::Mismatch(format!(
+            "mirror {} copies a topic of this name; exclude it from one mirror",
+            link.mirror
+        )));
+    }
+    if topic.partitions.len() > candidate.source.leaders.len() {
+        return Err(differs("it has more partitions than the source"));
+    }
+    if topic.is_read_only {
+        return link(context, metadata, candidate, id).await;
+    }
+    let reports = leaders(host.reports(&context.mirror.name, &[id]).await);
+    if reports.len() < topic.partitions.len() {
+        return Err(MirrorError::Local(
+            "a local partition has no leader".to_owned(),
+        ));
+    }
+    // A promoted topic was made writable on purpose.
+    if topic.link.is_some() || reports.values().any(|it| it.leader.log_end > Offset::ZERO) {
+        let message = "a local topic of this name is in use; delete it, exclude it, or make it read-only to continue it";
+        return Err(MirrorError::Mismatch(message.to_owned()));
+    }
+    host.propose(Command::SetReadOnly {
+        id,
+        is_read_only: true,
+    })
+    .await?;
+    let result = link(context, metadata, candidate, id).await;
+    if matches!(result, Err(MirrorError::Mismatch(_))) {
+        // A producer was faster.
+        host.propose(Command::SetReadOnly {
+            id,
+            is_read_only: false,
+        })
+        .await?;
+    }
+    result
+}
+
+async fn link(
+    context: Context<'_>,
+    metadata: &SourceMetadata,
+    candidate: &Unlinked<'_>,
+    id: TopicId,
+) -> Result<(), MirrorError> {
+    let Context {
+        host,
+        source,
+        mirror,
+    } = context;
+    let (image, reports) = wait_until_stopped(host, mirror, &[id]).await?;
+    let topic = image
+        .topic_by_id(id)
+        .ok_or(Rejected::TopicNotFound { id })?;
+    let settings = source
+        .topic_settings(&[candidate.name.to_owned()])
+        .await?
+        .pop();
+    let config = copied_config(&topic.config, settings.unwrap_or(Ok(Vec::new())))?;
+    let mut link = candidate.link(context);
+    for (key, report) in &reports {
+        let (start, end) = (report.leader.log_start, report.leader.log_end);
+        if end == Offset::ZERO {
+            continue;
+        }
+        link.phase = CopyPhase::Adopted;
+        let comparison = Comparison::new(
+            context,
+            metadata,
+            &link,
+            *key,
+            config.has_compacting_policy(),
+        )?;
+        let result = comparison.run(Offset::ZERO..end).await?;
+        let problem = match result.difference {
+            Some((offset, difference)) => format!("at offset {offset}, {difference}"),
+            None if result.offsets.end < end => {
+                format!("the source lacks its offsets from {}", result.offsets.end)
+            }
+            // The log start would follow the source's, and delete records that may be unrelated.
+            None if result.offsets.is_empty() && start < end => {
+                "the source has deleted all of its offsets".to_owned()
+            }
+            None => continue,
+        };
+        return Err(differs(&format!("partition {}: {problem}", key.index)));
+    }
+    let updates = vec![topic.link_update(link)];
+    host.propose(mirror.command(MirrorChange::SetLinks { updates }))
+        .await?;
+    // The source's retention must not apply before the link has suspended it.
+    let image = host.image();
+    match image.topic_by_id(id).filter(|it| it.config == topic.config) {
+        Some(topic) => {
+            update(
+                context,
+                topic,
+                Some(candidate.source.leaders.len() as u32),
+                config,
+            )
+            .await
+        }
+        None => Ok(()),
+    }
+}
+
+fn differs(problem: &str) -> MirrorError {
+    MirrorError::Mismatch(format!(
+        "the local topic cannot be continued ({problem}); export the records that you need, and delete it to copy it again"
+    ))
+}

@@ -1,0 +1,203 @@
+//! Copies group offsets once all records that the source had at their commit are copied.
+//!
+//! Clamping each offset to its own partition is not enough: a job's input offset could arrive
+//! before its output, which a failover would then lose.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_core::health::FindingReason;
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::{CopyPhase, MirrorChange};
+use headwater_log::PartitionKey;
+use headwater_log::planted::{self, Bug};
+use headwater_record::Offset;
+
+use super::Context;
+use crate::ends::{Leaders, Offsets, leaders, of_topic, source_offsets};
+use crate::error::MirrorError;
+use crate::host::MirroredOffset;
+use crate::limits::{
+    CHECKPOINT_INTERVAL_MS, CHECKPOINT_RECORD_INTERVAL_MS, CHECKPOINT_WAIT_MS_MAX,
+    OFFSET_REFRESH_MS, POLL_INTERVAL_MS,
+};
+use crate::links::{self, Linked};
+use crate::offsets::GroupOffsets;
+use crate::source::Position;
+use crate::state::{Duty, Notes, SharedState};
+
+#[derive(Default)]
+pub(super) struct Checkpoints {
+    /// The source's ends at which the first copies are complete.
+    first_ends: Offsets,
+    /// The offsets that need no commit.
+    committed: BTreeMap<String, Vec<MirroredOffset>>,
+    /// Monotonic time.
+    refresh_at_ms: u64,
+}
+
+impl Checkpoints {
+    pub(super) async fn run(
+        &mut self,
+        context: Context<'_>,
+        state: &SharedState,
+    ) -> Result<Notes, MirrorError> {
+        let Context {
+            host,
+            source,
+            mirror,
+        } = context;
+        let (image, started) = (host.image(), host.now());
+        let linked = image.linked_topics(&mirror.name);
+        let mut topics: Vec<_> = linked
+            .filter(|it| links::mirroring(it.0, mirror).is_some())
+            .collect();
+        if topics.is_empty() {
+            return Ok(Notes::default());
+        }
+        let mut offsets = GroupOffsets::read(source, mirror, &topics, false).await?;
+        // Read after the offsets, so that it has every partition to which their jobs have written.
+        let metadata = source.metadata().await?;
+        topics.retain(|(_, link)| metadata.topic(&link.source_name, link.source_id).is_ok());
+        let mut ends = source_offsets(source, &metadata, &topics, Position::HighWatermark).await?;
+        let included = self.without_first_copies(context, &topics, &ends).await;
+        ends.retain(|key, _| included.contains(&TopicId(key.topic)));
+        offsets.groups.retain(|_, offsets| {
+            offsets.retain(|it| ends.contains_key(&it.partition));
+            !offsets.is_empty()
+        });
+        let included: Vec<_> = included.into_iter().collect();
+        if included.is_empty() || !wait_for_records(context, state, &included, &ends).await? {
+            return Ok(Notes::default());
+        }
+        let mut committed = std::mem::take(&mut self.committed);
+        if self.refresh_at_ms <= started.monotonic_ms {
+            self.refresh_at_ms = started.monotonic_ms + OFFSET_REFRESH_MS;
+            committed.clear();
+        }
+        let has_changed =
+            |group: &str, offsets: &[_]| committed.get(group).is_none_or(|it| it != offsets);
+        let ignored = offsets.commit(host, image.revision(), has_changed).await;
+        self.committed = offsets.groups;
+        if offsets.errors.is_empty() {
+            state.lock().checkpoint_time_ms = Some(started.wall_ms);
+            record(context, &included, started.wall_ms).await?;
+        }
+        let problems = offsets
+            .errors
+            .into_iter()
+            .map(|it| (FindingReason::MirrorStalled, it));
+        Ok(Notes {
+            problems: problems.collect(),
+            ignored,
+        })
+    }
+
+    /// Leaves out the topics whose history is still being copied, which would delay all others.
+    async fn without_first_copies(
+        &mut self,
+        context: Context<'_>,
+        topics: &[Linked<'_>],
+        ends: &Offsets,
+    ) -> BTreeSet<TopicId> {
+        let (known, new): (Vec<_>, Vec<_>) = topics
+            .iter()
+            .copied()
+            .partition(|it| it.1.phase == CopyPhase::Checkpointed);
+        let (mut included, new) = (BTreeSet::from_iter(links::ids(&known)), links::ids(&new));
+        let earlier = std::mem::take(&mut self.first_ends);
+        if new.is_empty() {
+            return included;
+        }
+        let leaders = leaders(context.host.reports(&context.mirror.name, &new).await);
+        for topic in new {
+            let first_ends =
+                of_topic(ends, topic).map(|(key, end)| (*key, *earlier.get(key).unwrap_or(end)));
+            self.first_ends.extend(first_ends);
+            if of_topic(&self.first_ends, topic).all(|(key, end)| has_reached(&leaders, key, *end))
+            {
+                included.insert(topic);
+            }
+        }
+        included
+    }
+}
+
+/// A copy that has not passed its overlap check may have other records at these offsets.
+fn has_reached(leaders: &Leaders, key: &PartitionKey, end: Offset) -> bool {
+    leaders
+        .get(key)
+        .is_some_and(|it| it.progress.is_copying && it.leader.last_stable_offset >= end)
+}
+
+/// Returns `false` if the checkpoint must start again, because a topic has stopped.
+async fn wait_for_records(
+    Context { host, mirror, .. }: Context<'_>,
+    state: &SharedState,
+    topics: &[TopicId],
+    ends: &Offsets,
+) -> Result<bool, MirrorError> {
+    let started_ms = host.now().monotonic_ms;
+    loop {
+        let leaders = leaders(host.reports(&mirror.name, topics).await);
+        let (image, now_ms) = (host.image(), host.now().monotonic_ms);
+        let link = |id: TopicId| links::mirroring(image.topic_by_id(id)?, mirror);
+        if topics.iter().any(|id| link(*id).is_none()) {
+            return Ok(false);
+        }
+        let behind = ends
+            .iter()
+            .find(|(key, end)| !has_reached(&leaders, key, **end));
+        let Some((key, end)) = planted::substitute(Bug::MirrorClampsOffsets, behind, None) else {
+            return Ok(true);
+        };
+        let name = link(TopicId(key.topic)).map_or("", |it| &it.source_name);
+        let waited_ms = now_ms - started_ms;
+        let is_approaching = leaders
+            .get(key)
+            .is_some_and(|it| it.progress.is_copying && it.progress.source_end >= Some(*end));
+        if waited_ms >= CHECKPOINT_INTERVAL_MS && !is_approaching {
+            return Err(MirrorError::Local(format!(
+                "they wait for partition {name}/{}, which is not being copied",
+                key.index
+            )));
+        }
+        if waited_ms >= CHECKPOINT_WAIT_MS_MAX {
+            let message = format!(
+                "partition {name}/{} has not reached offset {end} for {} s; the copy lags, or the source has an open transaction",
+                key.index,
+                waited_ms / 1_000
+            );
+            state
+                .lock()
+                .record(Duty::Checkpoint, Err(MirrorError::Local(message)), now_ms);
+        }
+        host.sleep(waited_ms.clamp(POLL_INTERVAL_MS, CHECKPOINT_INTERVAL_MS))
+            .await;
+    }
+}
+
+/// Stores the progress of a completed checkpoint, where the metadata's value has become too old.
+async fn record(
+    Context { host, mirror, .. }: Context<'_>,
+    topics: &[TopicId],
+    time_ms: i64,
+) -> Result<(), MirrorError> {
+    let now_ms = host.now().wall_ms;
+    links::edit(host, mirror, topics, |topic, link| {
+        link.phase = CopyPhase::Checkpointed;
+        let is_old = |retention_ms| time_ms.abs_diff(link.complete_time_ms) > retention_ms / 4;
+        // Once a tombstone may have been missed, catching up does not bring it back.
+        if links::delete_retention_ms(topic).is_some_and(is_old)
+            && !links::needs_verification((topic, link), now_ms)
+        {
+            link.complete_time_ms = time_ms;
+        }
+    })
+    .await?;
+    let recorded_ms = host.image().mirror(&mirror.name)?.checkpoint_time_ms;
+    if recorded_ms.is_none_or(|it| it.abs_diff(time_ms) >= CHECKPOINT_RECORD_INTERVAL_MS) {
+        host.propose(mirror.command(MirrorChange::RecordCheckpoint(time_ms)))
+            .await?;
+    }
+    Ok(())
+}

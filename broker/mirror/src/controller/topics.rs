@@ -1,0 +1,203 @@
+//! Creates the source's topics, and follows their partitions and settings.
+
+use headwater_core::metadata::{
+    CopyPhase, CreateTopic, Image, LinkState, MirrorChange, MirrorLink, Topic, TopicConfig,
+    UpdateTopic,
+};
+use headwater_core::names::TopicName;
+use headwater_core::security::Tenants;
+
+use super::Context;
+use crate::error::MirrorError;
+use crate::limits::NAMES_PER_REQUEST_MAX;
+use crate::links::{self, Linked};
+use crate::settings;
+use crate::source::{SourceError, SourceMetadata, SourceSetting, SourceTopic};
+use crate::state::Notes;
+
+/// A topic that the mirror includes, but has not linked.
+pub(crate) struct Unlinked<'a> {
+    pub(crate) name: &'a str,
+    pub(super) source: &'a SourceTopic,
+    pub(super) local_name: Result<TopicName, MirrorError>,
+    pub(super) local: Option<&'a Topic>,
+}
+
+impl Unlinked<'_> {
+    pub(super) fn link(&self, context: Context<'_>) -> MirrorLink {
+        MirrorLink {
+            mirror: context.mirror.name.clone(),
+            source_name: self.name.to_owned(),
+            source_id: self.source.id,
+            state: LinkState::Mirroring,
+            phase: CopyPhase::FirstCopy,
+            complete_time_ms: context.host.now().wall_ms,
+        }
+    }
+}
+
+pub(crate) fn unlinked<'a>(
+    Context { host, mirror, .. }: Context<'_>,
+    image: &'a Image,
+    metadata: &'a SourceMetadata,
+) -> Vec<Unlinked<'a>> {
+    let namespace = host.default_namespace();
+    let tenants = Tenants::new(image.security(), namespace);
+    let included = metadata
+        .topics
+        .iter()
+        .filter(|(name, topic)| !topic.is_internal && mirror.config.topics.matches(name));
+    let resolve = |(name, source): (&'a String, _)| {
+        let local_name = image.resolve_kafka_name(name, namespace, |it| tenants.contains(it));
+        let local = local_name.as_ref().ok().and_then(|it| image.topic(it));
+        let local_name = local_name
+            .map_err(|error| MirrorError::Mismatch(format!("{error}; exclude it from the mirror")));
+        let link = local.and_then(|it| it.link.as_ref());
+        link.is_none_or(|it| it.mirror != mirror.name)
+            .then_some(Unlinked {
+                name,
+                source,
+                local_name,
+                local,
+            })
+    };
+    included.filter_map(resolve).collect()
+}
+
+/// Creates new topics and partitions, and fails the topics that were recreated.
+pub(super) async fn discover(context: Context<'_>) -> Result<Notes, MirrorError> {
+    let (image, mut notes) = (context.host.image(), Notes::default());
+    let metadata = context.source.metadata().await?;
+    let linked: Vec<_> = image.linked_topics(&context.mirror.name).collect();
+    for (topic, link) in linked {
+        if let (LinkState::Mirroring, Some(source)) =
+            (&link.state, metadata.topics.get(&link.source_name))
+            && let Err(error) = follow_partitions(context, (topic, link), source).await
+        {
+            notes.add_topic_error(&link.source_name, &error);
+        }
+    }
+    let mut missing = unlinked(context, &image, &metadata);
+    missing.retain(|it| it.local.is_none());
+    for topics in missing.chunks(NAMES_PER_REQUEST_MAX) {
+        let names: Vec<_> = topics.iter().map(|it| it.name.to_owned()).collect();
+        for (topic, settings) in topics
+            .iter()
+            .zip(context.source.topic_settings(&names).await?)
+        {
+            if let Err(error) = create(context, topic, settings).await {
+                notes.add_topic_error(topic.name, &error);
+            }
+        }
+    }
+    Ok(notes)
+}
+
+async fn follow_partitions(
+    context: Context<'_>,
+    (topic, link): Linked<'_>,
+    source: &SourceTopic,
+) -> Result<(), MirrorError> {
+    // With equal ids, fewer partitions only show that the responding broker lags.
+    let has_shrunk = source.id.is_none() && source.leaders.len() < topic.partitions.len();
+    if source.replaces(link.source_id) || has_shrunk {
+        let state = LinkState::Failed("the topic was recreated at the source".to_owned());
+        links::set_state(context.host, context.mirror, &[topic.id], state).await?;
+    } else if source.leaders.len() > topic.partitions.len() {
+        update(
+            context,
+            topic,
+            Some(source.leaders.len() as u32),
+            topic.config.clone(),
+        )
+        .await?;
+    }
+    Ok(())
+}
+
+async fn create(
+    context: Context<'_>,
+    unlinked: &Unlinked<'_>,
+    settings: Result<Vec<SourceSetting>, SourceError>,
+) -> Result<(), MirrorError> {
+    let Context { host, mirror, .. } = context;
+    let topic = CreateTopic {
+        id: host.new_topic_id(),
+        name: unlinked.local_name.clone()?,
+        default_namespace: host.default_namespace().to_owned(),
+        partition_count: unlinked.source.leaders.len() as u32,
+        replication_factor: None,
+        assignments: Vec::new(),
+        config: copied_config(&TopicConfig::default(), settings)?,
+        create_time_ms: host.now().wall_ms,
+    };
+    let link = unlinked.link(context);
+    host.propose(mirror.command(MirrorChange::CreateTopic { topic, link }))
+        .await
+}
+
+pub(crate) async fn copy_settings(
+    context: Context<'_>,
+    topics: &[Linked<'_>],
+) -> Result<Notes, MirrorError> {
+    let (mut notes, mut changed) = (Notes::default(), Vec::new());
+    for topics in topics.chunks(NAMES_PER_REQUEST_MAX) {
+        let names: Vec<_> = topics.iter().map(|it| it.1.source_name.clone()).collect();
+        for ((topic, link), settings) in topics
+            .iter()
+            .zip(context.source.topic_settings(&names).await?)
+        {
+            let ignored = settings::ignored(settings.as_deref().unwrap_or_default()).join(", ");
+            if !ignored.is_empty() {
+                notes.ignored.push(format!(
+                    "topic {}: {ignored} (local settings apply)",
+                    link.source_name
+                ));
+            }
+            match copied_config(&topic.config, settings) {
+                Ok(config) if config == topic.config => {}
+                Ok(config) => changed.push((topic, link, config)),
+                Err(error) => notes.add_topic_error(&link.source_name, &error),
+            }
+        }
+    }
+    if changed.is_empty() {
+        return Ok(notes);
+    }
+    // The settings of a recreated topic could compact the copy of the old one.
+    let metadata = context.source.metadata().await?;
+    for (topic, link, config) in changed {
+        let result = match metadata.topic(&link.source_name, link.source_id) {
+            Ok(_) => update(context, topic, None, config).await,
+            Err(error) => Err(error.into()),
+        };
+        if let Err(error) = result {
+            notes.add_topic_error(&link.source_name, &error);
+        }
+    }
+    Ok(notes)
+}
+
+pub(super) fn copied_config(
+    config: &TopicConfig,
+    settings: Result<Vec<SourceSetting>, SourceError>,
+) -> Result<TopicConfig, MirrorError> {
+    settings::copy(config, &settings?).map_err(|error| MirrorError::Mismatch(error.to_string()))
+}
+
+pub(super) async fn update(
+    context: Context<'_>,
+    topic: &Topic,
+    partition_count: Option<u32>,
+    config: TopicConfig,
+) -> Result<(), MirrorError> {
+    let change = MirrorChange::UpdateTopic(UpdateTopic {
+        id: topic.id,
+        expected_revision: topic.revision,
+        partition_count,
+        replication_factor: None,
+        assignments: Vec::new(),
+        config,
+    });
+    context.host.propose(context.mirror.command(change)).await
+}

@@ -1,0 +1,50 @@
+//! Fixed-size summaries of decoded records, for comparisons between the clusters.
+
+use std::hash::Hash;
+
+use headwater_record::{Batch, Offset, StoredRecord};
+use siphasher::sip128::{Hasher128, SipHasher13};
+
+use crate::error::MirrorError;
+use crate::limits::DECODED_BYTES_MAX;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct RecordDigest {
+    pub(crate) offset: Offset,
+    pub(crate) key: u128,
+    /// Covers the timestamp, the value and the headers.
+    contents: u64,
+    /// Whether compaction may remove it without a later record: it has no value, or no key.
+    pub(crate) is_removable: bool,
+}
+
+impl RecordDigest {
+    pub(crate) fn of(StoredRecord { offset, record }: StoredRecord) -> RecordDigest {
+        let mut hasher = SipHasher13::new();
+        record.key.hash(&mut hasher);
+        let key = hasher.finish128().as_u128();
+        (record.timestamp_ms, &record.value).hash(&mut hasher);
+        for header in &record.headers {
+            (&header.name, &header.value).hash(&mut hasher);
+        }
+        RecordDigest {
+            offset,
+            key,
+            contents: hasher.finish128().h1,
+            is_removable: record.key.is_none() || record.value.is_none(),
+        }
+    }
+}
+
+/// Passes the digest of each record to `visit`. Blocking.
+pub(crate) fn visit_records(
+    batch: &Batch,
+    mut visit: impl FnMut(RecordDigest),
+) -> Result<(), MirrorError> {
+    let offset = batch.header().base_offset;
+    let error = |source| MirrorError::Batch { offset, source };
+    for record in batch.iter_records(DECODED_BYTES_MAX).map_err(error)? {
+        visit(RecordDigest::of(record.map_err(error)?));
+    }
+    Ok(())
+}

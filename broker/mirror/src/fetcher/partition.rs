@@ -1,0 +1,308 @@
+//! The copy of one partition under one leader epoch.
+
+use std::collections::VecDeque;
+use std::ops::Range;
+
+use futures::FutureExt;
+use futures::future::BoxFuture;
+use headwater_core::replica::Rejection;
+use headwater_log::planted::{self, Bug};
+use headwater_log::{Now, PartitionKey};
+use headwater_record::{LeaderEpoch, Offset};
+
+use crate::convert::{Converted, stable_batches};
+use crate::error::MirrorError;
+use crate::host::Host;
+use crate::limits::{RETRY_MS_MAX, RETRY_MS_MIN, TRUNCATION_GRACE_MS};
+use crate::overlap::Overlap;
+use crate::report::LeaderState;
+use crate::source::{Fetched, Memory, SourceError, SourcePartition};
+use crate::state::PartitionState;
+
+pub(super) struct PartitionCopy {
+    pub(super) key: PartitionKey,
+    pub(super) source: SourcePartition,
+    pub(super) is_compacted: bool,
+    pub(super) is_first_copy: bool,
+    pub(super) state: PartitionState,
+    /// The cause for which the topic must fail.
+    pub(super) failure: Option<String>,
+    /// Overlap checks whose record the source no longer had, since the fetcher last took the count.
+    pub(super) unchecked_count: u64,
+    /// Monotonic time of the last batches. The partition that has waited longest is fetched first.
+    pub(super) served_at_ms: u64,
+    phase: Phase,
+    leader_epoch: LeaderEpoch,
+    /// The local log's end, including the pending appends.
+    end: Offset,
+    appends: VecDeque<BoxFuture<'static, Result<(), Rejection>>>,
+    /// The source's epoch in the last batch, and the one that caused the last overlap check.
+    source_epochs: [Option<i32>; 2],
+    /// As of the last response that passed all checks.
+    source_start: Offset,
+    /// Monotonic time since which the source has lacked copied records.
+    short_since_ms: Option<u64>,
+    retry_at_ms: u64,
+    retry_ms: u64,
+}
+
+enum Phase {
+    /// Waits until the local log is committed.
+    Stopped,
+    Checking(Overlap),
+    /// The overlap check has passed on this connection.
+    Copying {
+        connection: u64,
+    },
+}
+
+impl PartitionCopy {
+    pub(super) fn new(
+        key: PartitionKey,
+        source: SourcePartition,
+        state: PartitionState,
+    ) -> PartitionCopy {
+        PartitionCopy {
+            key,
+            source,
+            is_compacted: false,
+            is_first_copy: false,
+            state,
+            failure: None,
+            unchecked_count: 0,
+            served_at_ms: 0,
+            phase: Phase::Stopped,
+            leader_epoch: LeaderEpoch::default(),
+            end: Offset::ZERO,
+            appends: VecDeque::new(),
+            source_epochs: [None; 2],
+            source_start: Offset::ZERO,
+            short_since_ms: None,
+            retry_at_ms: 0,
+            retry_ms: RETRY_MS_MIN,
+        }
+    }
+
+    /// Returns the offset of the next fetch, or `None` while the copy is stopped.
+    pub(super) fn position(&self) -> Option<Offset> {
+        match &self.phase {
+            Phase::Stopped => None,
+            Phase::Checking(overlap) => Some(overlap.next.min(self.end)),
+            Phase::Copying { .. } => Some(self.end),
+        }
+    }
+
+    /// Takes the results of appends, and lets the log start follow the source's. Returns the log's
+    /// state if [`PartitionCopy::start`] is due.
+    pub(super) fn poll(
+        &mut self,
+        host: &dyn Host,
+        now: Now,
+        may_delete: bool,
+    ) -> Option<LeaderState> {
+        while let Some(result) = self.appends.front_mut().and_then(|it| it.now_or_never()) {
+            self.appends.pop_front();
+            match result {
+                Ok(()) if self.position().is_some() => self.clear_error(),
+                Err(rejection) if self.position().is_some() => self.retry(
+                    now,
+                    &MirrorError::Local(format!("cannot append: {rejection}")),
+                ),
+                _ => {}
+            }
+        }
+        let log = host.leader_state(self.key);
+        if log.is_none_or(|log| log.leader_epoch != self.leader_epoch) {
+            self.stop();
+        }
+        let log = log?;
+        if may_delete
+            && (log.log_start.plus(1)..=log.last_stable_offset).contains(&self.source_start)
+        {
+            host.move_start(self.key, self.source_start);
+        }
+        let is_due = self.position().is_none()
+            && self.failure.is_none()
+            && self.retry_at_ms <= now.monotonic_ms;
+        let is_ready =
+            self.appends.is_empty() && log.is_settled() && log.stopped_revision.is_none();
+        (is_due && is_ready).then_some(log)
+    }
+
+    pub(super) async fn start(&mut self, host: &dyn Host, log: LeaderState) {
+        (self.leader_epoch, self.end) = (log.leader_epoch, log.log_end);
+        let start = planted::substitute(Bug::MirrorSkipsOverlap, log.log_start, log.log_end);
+        match Overlap::start(host, self.key, start..log.log_end).await {
+            Ok(overlap) => self.phase = Phase::Checking(overlap),
+            Err(error) => self.retry(host.now(), &error),
+        }
+    }
+
+    /// Checks a response, and returns the batches to append. Blocking.
+    pub(super) fn receive(
+        &mut self,
+        now: Now,
+        connection: u64,
+        fetched: &Fetched,
+    ) -> Option<Converted> {
+        let mut batches = stable_batches(fetched, self.position()?).peekable();
+        self.state.progress.source_end = Some(fetched.high_watermark);
+        if fetched.high_watermark < self.end {
+            self.on_truncated(now, fetched.high_watermark);
+            return None;
+        }
+        if let Phase::Checking(overlap) = &mut self.phase {
+            let mut batches = stable_batches(fetched, overlap.next);
+            let result = batches.try_for_each(|batch| {
+                batch.and_then(|(batch, is_committed)| overlap.compare(&batch, is_committed))
+            });
+            let overlap = *overlap;
+            match result {
+                Err(error) if !overlap.is_complete() => self.retry(now, &error),
+                _ => self.conclude(now, connection, overlap),
+            }
+        } else if let Some(Ok((first, _))) = batches.peek()
+            && !self.source_epochs.contains(&Some(first.leader_epoch))
+        {
+            self.source_epochs[1] = Some(first.leader_epoch);
+            self.stop();
+        }
+        match self.phase {
+            Phase::Copying {
+                connection: checked,
+            } if checked == connection => {}
+            Phase::Checking(_) => return None,
+            Phase::Copying { .. } | Phase::Stopped => {
+                self.stop();
+                return None;
+            }
+        }
+        let batches = batches.inspect(|batch| {
+            if let Ok((batch, _)) = batch {
+                self.source_epochs[0] = Some(batch.leader_epoch);
+            }
+        });
+        let converted = Converted::response(batches, self.end);
+        // A source that has served this fetch cannot start after it.
+        if fetched.log_start <= self.end {
+            self.source_start = fetched.log_start;
+        }
+        if converted.end >= fetched.last_stable_offset {
+            self.state.progress.caught_up_time_ms = Some(now.wall_ms);
+        }
+        Some(converted)
+    }
+
+    fn conclude(&mut self, now: Now, connection: u64, overlap: Overlap) {
+        let diverged = |offset| {
+            format!("the source has diverged: it differs from the copy at offset {offset}")
+        };
+        match (overlap.conflict, overlap.one_sided_offset()) {
+            (Some(offset), _) => self.fail(&diverged(offset)),
+            _ if !overlap.is_complete() => {}
+            // The source may have turned compaction on, which the topic learns within the grace period.
+            (None, Some(offset)) if !self.is_compacted => self.suspect(now, diverged(offset)),
+            (None, offset) => {
+                self.unchecked_count += u64::from(offset.is_some());
+                self.phase = Phase::Copying { connection };
+                self.state.progress.is_copying = true;
+                self.short_since_ms = None;
+            }
+        }
+    }
+
+    /// Handles a fetch outside of the source's `offsets`, and returns the fillers to append.
+    pub(super) fn on_out_of_range(
+        &mut self,
+        now: Now,
+        offsets: Range<Offset>,
+    ) -> Option<Converted> {
+        let position = self.position()?;
+        self.state.progress.source_end = Some(offsets.end);
+        if offsets.end < self.end {
+            self.on_truncated(now, offsets.end);
+            return None;
+        }
+        if offsets.start <= position || offsets.start > offsets.end {
+            self.retry(now, &SourceError::OffsetOutOfRange.into());
+            return None;
+        }
+        if let Phase::Checking(overlap) = &mut self.phase {
+            overlap.next = offsets.start;
+            self.unchecked_count += u64::from(overlap.unmatched.take().is_some());
+        }
+        let gap = Some(self.end..offsets.start).filter(|gap| !gap.is_empty())?;
+        if !self.is_first_copy {
+            self.state.missed = Some((gap.clone(), now.monotonic_ms));
+        }
+        Some(Converted::gap(gap))
+    }
+
+    pub(super) fn append(&mut self, host: &dyn Host, converted: Converted, memory: &Memory) {
+        let now = host.now();
+        // Under another epoch, the log may have other records than those that were checked.
+        if host
+            .leader_state(self.key)
+            .is_none_or(|log| log.leader_epoch != self.leader_epoch)
+        {
+            return self.stop();
+        }
+        if !converted.batches.is_empty() {
+            (self.end, self.served_at_ms) = (converted.end, now.monotonic_ms);
+            self.appends
+                .push_back(host.append(self.key, converted.batches, memory.clone()));
+        }
+        match converted.error {
+            Some(error) => self.retry(now, &error),
+            None if self.appends.is_empty() && self.state.progress.source_end == Some(self.end) => {
+                self.clear_error()
+            }
+            None => {}
+        }
+    }
+
+    pub(super) fn retry(&mut self, now: Now, error: &MirrorError) {
+        self.stop();
+        self.short_since_ms = None;
+        self.state.progress.error = Some(error.to_string());
+        self.state.is_source_unavailable = error.is_source_unavailable();
+        self.state.error_since_ms.get_or_insert(now.monotonic_ms);
+        self.retry_at_ms = now.monotonic_ms + self.retry_ms;
+        self.retry_ms = (2 * self.retry_ms).min(RETRY_MS_MAX);
+    }
+
+    fn on_truncated(&mut self, now: Now, source_end: Offset) {
+        let cause = format!(
+            "the source was truncated: it ends at offset {source_end}, and the copy at {}",
+            self.end
+        );
+        self.suspect(now, cause);
+    }
+
+    /// Retries, and fails once the source has lacked copied records for the whole grace period.
+    fn suspect(&mut self, now: Now, cause: String) {
+        let since_ms = self.short_since_ms.unwrap_or(now.monotonic_ms);
+        if now.monotonic_ms - since_ms >= TRUNCATION_GRACE_MS {
+            self.fail(&cause);
+        }
+        self.retry(now, &MirrorError::Mismatch(cause));
+        self.short_since_ms = Some(since_ms);
+    }
+
+    fn fail(&mut self, cause: &str) {
+        self.stop();
+        self.failure = Some(format!("partition {}: {cause}", self.key.index));
+    }
+
+    fn stop(&mut self) {
+        self.phase = Phase::Stopped;
+        self.source_start = Offset::ZERO;
+        self.state.progress.is_copying = false;
+    }
+
+    fn clear_error(&mut self) {
+        self.state.progress.error = None;
+        self.state.error_since_ms = None;
+        self.retry_ms = RETRY_MS_MIN;
+    }
+}

@@ -1,0 +1,137 @@
+//! One fetch from one broker of the source, and the appends that follow.
+
+use super::partition::PartitionCopy;
+use crate::error::MirrorError;
+use crate::host::{Host, blocking};
+use crate::limits::{FETCH_INTERVAL_MS_MIN, FETCH_WAIT_MS_MAX};
+use crate::source::{FetchRequest, FetchResponse, Memory, NodeId, Position, Source, SourceError};
+
+pub(super) struct Round {
+    pub(super) leader: NodeId,
+    /// All have a fetch position at first.
+    pub(super) copies: Vec<PartitionCopy>,
+    pub(super) fetched_bytes: u64,
+}
+
+impl Round {
+    /// Does not wait for the appends, so that the next fetch overlaps with their replication. The
+    /// response's memory bounds them.
+    pub(super) async fn run(
+        mut self,
+        host: &dyn Host,
+        source: &dyn Source,
+        bytes_max: usize,
+    ) -> Round {
+        let next_at_ms = host.now().monotonic_ms + FETCH_INTERVAL_MS_MIN;
+        self.copies.sort_by_key(|copy| copy.served_at_ms);
+        let positions = self
+            .copies
+            .iter()
+            .filter_map(|it| Some((it.source.clone(), it.position()?)));
+        let request = FetchRequest {
+            partitions: positions.collect(),
+            wait_ms_max: FETCH_WAIT_MS_MAX,
+            bytes_max,
+            // An overlap check may need only one batch, and the other partitions need theirs too.
+            partition_bytes_max: bytes_max / self.copies.len().clamp(1, 4),
+        };
+        let result = match source.fetch(self.leader, request).await {
+            Ok(response) => self.apply(host, source, response).await,
+            Err(error) => Err(error.into()),
+        };
+        if let Err(error) = result {
+            let now = host.now();
+            self.copies
+                .iter_mut()
+                .for_each(|copy| copy.retry(now, &error));
+        }
+        if self.fetched_bytes < bytes_max as u64 / 16 {
+            host.sleep(next_at_ms.saturating_sub(host.now().monotonic_ms))
+                .await;
+        }
+        self
+    }
+
+    async fn apply(
+        &mut self,
+        host: &dyn Host,
+        source: &dyn Source,
+        response: FetchResponse,
+    ) -> Result<(), MirrorError> {
+        let FetchResponse {
+            connection,
+            partitions,
+            memory,
+        } = response;
+        let is_outside: Vec<bool> = partitions
+            .iter()
+            .map(|it| matches!(it, Some(Err(SourceError::OffsetOutOfRange))))
+            .collect();
+        let fetched = partitions.iter().flatten().flatten();
+        self.fetched_bytes = fetched.map(|it| it.batches.len() as u64).sum();
+        let (mut copies, now) = (std::mem::take(&mut self.copies), host.now());
+        let convert = move || {
+            let receive = |(copy, result): (&mut PartitionCopy, _)| match result {
+                Some(Ok(fetched)) => copy.receive(now, connection, &fetched),
+                None | Some(Err(SourceError::OffsetOutOfRange)) => None,
+                Some(Err(error)) => {
+                    copy.retry(now, &error.into());
+                    None
+                }
+            };
+            let converted: Vec<_> = copies.iter_mut().zip(partitions).map(receive).collect();
+            (copies, converted)
+        };
+        let converted;
+        (self.copies, converted) = match self.fetched_bytes {
+            0 => convert(),
+            _ => blocking(host, convert).await?,
+        };
+        for (copy, converted) in self.copies.iter_mut().zip(converted) {
+            if let Some(converted) = converted {
+                copy.append(host, converted, &memory);
+            }
+        }
+        if is_outside.contains(&true) {
+            self.resolve_out_of_range(host, source, &is_outside, &memory)
+                .await?;
+        }
+        Ok(())
+    }
+
+    /// Requests the source's offsets, which its error does not carry.
+    async fn resolve_out_of_range(
+        &mut self,
+        host: &dyn Host,
+        source: &dyn Source,
+        is_outside: &[bool],
+        memory: &Memory,
+    ) -> Result<(), MirrorError> {
+        let copies = self.copies.iter_mut().zip(is_outside);
+        let copies: Vec<_> = copies.filter_map(|(copy, is)| is.then_some(copy)).collect();
+        let partitions: Vec<_> = copies.iter().map(|it| it.source.clone()).collect();
+        let starts = source
+            .list_offsets(self.leader, &partitions, Position::LogStart)
+            .await?;
+        let ends = source
+            .list_offsets(self.leader, &partitions, Position::HighWatermark)
+            .await?;
+        // Those requests name the topics, and so could describe a recreated one.
+        let topics = source.metadata().await?.topics;
+        for (copy, offsets) in copies.into_iter().zip(starts.into_iter().zip(ends)) {
+            let is_same = topics
+                .get(&copy.source.topic)
+                .is_some_and(|it| !it.replaces(copy.source.topic_id));
+            match offsets {
+                (Err(error), _) | (_, Err(error)) => copy.retry(host.now(), &error.into()),
+                _ if !is_same => copy.retry(host.now(), &SourceError::OffsetOutOfRange.into()),
+                (Ok(start), Ok(end)) => {
+                    if let Some(fillers) = copy.on_out_of_range(host.now(), start..end) {
+                        copy.append(host, fillers, memory);
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+}

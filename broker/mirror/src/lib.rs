@@ -1,0 +1,35 @@
+//! Copies another cluster's topics with their offsets (`docs/internals/design/mirroring.md`).
+//!
+//! All input and output passes through [`Host`] and [`source::Source`], so the simulator runs this code.
+
+#![deny(clippy::unwrap_used, clippy::indexing_slicing)]
+
+pub mod acls;
+mod controller;
+mod convert;
+mod digest;
+mod ends;
+mod error;
+mod fetcher;
+mod host;
+pub mod limits;
+mod links;
+mod mirrors;
+mod offsets;
+mod overlap;
+mod promote;
+mod report;
+pub mod settings;
+pub mod source;
+mod state;
+mod status;
+mod verify;
+
+pub use error::MirrorError;
+pub use host::{Host, LocalRead, MirroredOffset};
+pub use links::set_paused;
+pub use mirrors::{MirrorMetrics, Mirrors};
+pub use promote::{PromoteRequest, Promotion, promote};
+pub use report::{BrokerReport, LeaderState, PartitionReport, Progress};
+pub use status::{MirrorStatus, PartitionStatus, TopicState, TopicStatus, describe};
+pub use verify::{Verification, verify};

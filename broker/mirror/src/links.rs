@@ -1,0 +1,161 @@
+//! Selects a mirror's topics, and changes their states.
+
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::{
+    Image, LinkState, Mirror, MirrorChange, MirrorLink, Rejected, Topic, matches_pattern,
+};
+
+use crate::error::MirrorError;
+use crate::host::Host;
+use crate::limits::POLL_INTERVAL_MS;
+use crate::source::SourcePartition;
+
+pub(crate) type Linked<'a> = (&'a Topic, &'a MirrorLink);
+
+/// Pauses or resumes the topics that match `patterns`, or without any the whole mirror.
+pub async fn set_paused(
+    host: &dyn Host,
+    name: &str,
+    patterns: &[String],
+    is_paused: bool,
+) -> Result<(), MirrorError> {
+    let image = host.image();
+    let mirror = image.mirror(name)?;
+    let topics = ids(&select(&image, name, patterns)?);
+    if patterns.is_empty() {
+        host.propose(mirror.command(MirrorChange::SetPaused(is_paused)))
+            .await?;
+    } else if mirror.is_paused && !is_paused {
+        return Err(invalid_topics(
+            &patterns.join(","),
+            "the whole mirror is paused; resume it without topics",
+        ));
+    }
+    match (is_paused, patterns) {
+        (true, []) => Ok(()),
+        (true, _) => set_state(host, mirror, &topics, LinkState::Paused).await,
+        (false, _) => set_state(host, mirror, &topics, LinkState::Mirroring).await,
+    }
+}
+
+/// Returns the mirror's topics that match a pattern, or all without any. Each pattern must match.
+pub(crate) fn select<'a>(
+    image: &'a Image,
+    mirror: &'a str,
+    patterns: &[String],
+) -> Result<Vec<Linked<'a>>, MirrorError> {
+    let linked = image.linked_topics(mirror);
+    let selected: Vec<_> = linked
+        .filter(|(_, link)| is_selected(patterns, &link.source_name))
+        .collect();
+    let is_used = |pattern: &str| {
+        selected
+            .iter()
+            .any(|(_, link)| matches_pattern(pattern, &link.source_name))
+    };
+    match patterns.iter().find(|it| !is_used(it)) {
+        Some(pattern) => Err(unknown_topic(pattern)),
+        None => Ok(selected),
+    }
+}
+
+pub(crate) fn is_selected(patterns: &[String], name: &str) -> bool {
+    patterns.is_empty() || patterns.iter().any(|it| matches_pattern(it, name))
+}
+
+pub(crate) fn unknown_topic(name: &str) -> MirrorError {
+    invalid_topics(
+        name,
+        "the mirror has no such topic; give its name at the source",
+    )
+}
+
+fn invalid_topics(given: &str, allowed: &str) -> MirrorError {
+    let (given, allowed) = (given.to_owned(), allowed.to_owned());
+    Rejected::Invalid {
+        field: "topics".into(),
+        given,
+        allowed,
+    }
+    .into()
+}
+
+pub(crate) fn ids(topics: &[Linked<'_>]) -> Vec<TopicId> {
+    topics.iter().map(|(topic, _)| topic.id).collect()
+}
+
+/// Returns the link if this mirror may append to the topic.
+pub(crate) fn mirroring<'a>(topic: &'a Topic, mirror: &Mirror) -> Option<&'a MirrorLink> {
+    let link = topic.link.as_deref();
+    link.filter(|it| it.mirror == mirror.name && it.state == LinkState::Mirroring)
+}
+
+pub(crate) fn source_partition(link: &MirrorLink, index: u32) -> SourcePartition {
+    SourcePartition {
+        topic: link.source_name.clone(),
+        topic_id: link.source_id,
+        index,
+    }
+}
+
+pub(crate) async fn set_state(
+    host: &dyn Host,
+    mirror: &Mirror,
+    topics: &[TopicId],
+    state: LinkState,
+) -> Result<(), MirrorError> {
+    edit(host, mirror, topics, |_, link| link.state = state.clone()).await
+}
+
+/// Changes links in one command, except those that have failed or are promoted.
+pub(crate) async fn edit(
+    host: &dyn Host,
+    mirror: &Mirror,
+    topics: &[TopicId],
+    change: impl Fn(&Topic, &mut MirrorLink),
+) -> Result<(), MirrorError> {
+    let mut retries = 0..10;
+    loop {
+        let image = host.image();
+        let update = |id: &TopicId| {
+            let topic = image.topic_by_id(*id)?;
+            let before = topic
+                .unpromoted_link()
+                .filter(|it| it.mirror == mirror.name)?;
+            let mut link = before.clone();
+            change(topic, &mut link);
+            (link != *before && !matches!(before.state, LinkState::Failed(_)))
+                .then(|| topic.link_update(link))
+        };
+        let updates: Vec<_> = topics.iter().filter_map(update).collect();
+        if updates.is_empty() {
+            return Ok(());
+        }
+        match host
+            .propose(mirror.command(MirrorChange::SetLinks { updates }))
+            .await
+        {
+            Err(MirrorError::Rejected(Rejected::RevisionMismatch { .. }))
+                if retries.next().is_some() =>
+            {
+                host.sleep(POLL_INTERVAL_MS).await
+            }
+            result => return result,
+        }
+    }
+}
+
+/// Returns the time for which the source keeps tombstones, if it compacts the topic.
+pub(crate) fn delete_retention_ms(topic: &Topic) -> Option<u64> {
+    let config = &topic.config;
+    config
+        .has_compacting_policy()
+        .then(|| config.delete_retention_ms.unwrap_or_default())
+}
+
+/// Whether the source may have removed a tombstone before it was copied.
+pub(crate) fn needs_verification((topic, link): Linked<'_>, now_ms: i64) -> bool {
+    let is_expired =
+        |retention_ms| link.complete_time_ms.saturating_add_unsigned(retention_ms) < now_ms;
+    !link.is_promoted() && delete_retention_ms(topic).is_some_and(is_expired)
+}

@@ -1,0 +1,218 @@
+//! Runs all mirrors of one broker, and reports on them.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use futures::future::{BoxFuture, select};
+use futures::stream::FuturesUnordered;
+use futures::{FutureExt, StreamExt};
+use headwater_core::health::{Finding, FindingReason};
+use headwater_core::ids::{Revision, TopicId};
+use headwater_core::metadata::{LinkState, Mirror};
+
+use crate::host::Host;
+use crate::limits::{ERROR_GRACE_MS, MIRROR_POLL_INTERVAL_MS};
+use crate::report::{BrokerReport, PartitionReport, total_lag};
+use crate::state::{SharedState, bounded};
+use crate::{controller, fetcher};
+
+/// The running mirrors, by [`Mirror::id`].
+#[derive(Default)]
+pub struct Mirrors(Mutex<BTreeMap<Revision, Arc<SharedState>>>);
+
+/// The metrics of one mirror on one broker.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct MirrorMetrics {
+    pub mirror: String,
+    /// Since the broker's start.
+    pub fetched_bytes: u64,
+    /// Overlap checks since the broker's start whose record the source had removed.
+    pub unchecked_overlaps: u64,
+    /// Over the unpromoted partitions that this broker leads. `None` if any of them is stopped.
+    pub lag: Option<u64>,
+    /// Those of them that are paused, failed or retrying.
+    pub stopped_partitions: u64,
+    /// Unix time at which all of them had last caught up.
+    pub caught_up_time_ms: Option<i64>,
+    /// Unix time. Only the controller has it.
+    pub checkpoint_time_ms: Option<i64>,
+}
+
+impl Mirrors {
+    /// Never returns.
+    pub async fn run(&self, host: &dyn Host) {
+        let mut tasks: FuturesUnordered<BoxFuture<'_, ()>> = FuturesUnordered::new();
+        loop {
+            for mirror in host.image().mirrors() {
+                self.states().entry(mirror.id).or_insert_with(|| {
+                    let state = Arc::<SharedState>::default();
+                    tasks.push(self.run_mirror(host, mirror.clone(), state.clone()).boxed());
+                    state
+                });
+            }
+            let tick = host.sleep(MIRROR_POLL_INTERVAL_MS);
+            if tasks.is_empty() {
+                tick.await;
+            } else {
+                select(tick, tasks.next()).await;
+            }
+        }
+    }
+
+    /// Returns when the mirror is deleted.
+    async fn run_mirror(&self, host: &dyn Host, first: Arc<Mirror>, state: Arc<SharedState>) {
+        // The tasks restart when this changes.
+        let current = || {
+            let image = host.image();
+            let mirror = image
+                .mirror(&first.name)
+                .ok()
+                .filter(|it| it.id == first.id)?;
+            Some(Mirror {
+                checkpoint_time_ms: None,
+                ..Mirror::clone(mirror)
+            })
+        };
+        let fetch = async {
+            while let Some(mirror) = current() {
+                let is_active = !mirror.is_paused && mirror.source_cluster.is_some();
+                let task = is_active.then(|| fetcher::run(host, &mirror, &state).boxed());
+                run_while(host, task, || current().as_ref() == Some(&mirror)).await;
+                state
+                    .lock()
+                    .partitions
+                    .values_mut()
+                    .for_each(|it| it.stop());
+            }
+        };
+        let control = async {
+            while let Some(mirror) = current() {
+                let is_leader = host.is_quorum_leader();
+                let task = (is_leader && !mirror.is_paused)
+                    .then(|| controller::run(host, &mirror, &state).boxed());
+                let is_current =
+                    || host.is_quorum_leader() == is_leader && current().as_ref() == Some(&mirror);
+                run_while(host, task, is_current).await;
+                state.lock().duties.clear();
+            }
+        };
+        futures::join!(fetch, control);
+        self.states().remove(&first.id);
+    }
+
+    /// Reports on the partitions of `topics` that this broker leads.
+    pub fn report(&self, host: &dyn Host, mirror: &str, topics: &[TopicId]) -> BrokerReport {
+        let image = host.image();
+        let state = image
+            .mirror(mirror)
+            .map(|it| self.state(it))
+            .unwrap_or_default();
+        let state = state.lock();
+        let topics = topics.iter().filter_map(|id| image.topic_by_id(*id));
+        let partitions = topics
+            .flat_map(|it| it.keyed_partitions())
+            .filter_map(|(key, _)| {
+                let leader = host.leader_state(key)?;
+                let progress = state.partitions.get(&key).map(|it| it.progress.clone());
+                Some(PartitionReport {
+                    key,
+                    leader,
+                    progress: progress.unwrap_or_default(),
+                })
+            });
+        let problems = state.problems(&image, host.now().monotonic_ms, 0);
+        BrokerReport {
+            partitions: partitions.collect(),
+            problems: bounded(problems.into_iter().map(|it| it.1).collect()),
+            ignored: state
+                .duties
+                .values()
+                .flat_map(|it| it.notes.ignored.clone())
+                .collect(),
+            checkpoint_time_ms: state.checkpoint_time_ms,
+        }
+    }
+
+    /// Returns at most one finding per mirror and reason. The quorum's leader reports the failed topics.
+    pub fn findings(&self, host: &dyn Host) -> Vec<Finding> {
+        let (image, mut findings) = (host.image(), Vec::new());
+        for mirror in image.mirrors() {
+            let mut problems =
+                self.state(mirror)
+                    .lock()
+                    .problems(&image, host.now().monotonic_ms, ERROR_GRACE_MS);
+            for (topic, link) in image.linked_topics(&mirror.name) {
+                if let LinkState::Failed(cause) = &link.state
+                    && host.is_quorum_leader()
+                {
+                    problems.push((
+                        FindingReason::MirrorTopicFailed,
+                        format!("topic {}: {cause}", topic.name),
+                    ));
+                }
+            }
+            let groups = problems.chunk_by(|a, b| a.0 == b.0);
+            for ((reason, first), others) in groups.filter_map(<[_]>::split_first) {
+                let message = match others.len() {
+                    0 => first.clone(),
+                    count => format!("{first} (and {count} more)"),
+                };
+                let finding = Finding::new(*reason, format!("mirror {}", mirror.name), message);
+                findings.push(finding.with_arguments([&mirror.name]));
+            }
+        }
+        findings
+    }
+
+    pub fn metrics(&self, host: &dyn Host) -> Vec<MirrorMetrics> {
+        let image = host.image();
+        let metrics = |mirror: &Arc<Mirror>| {
+            let topics = image
+                .linked_topics(&mirror.name)
+                .filter(|it| !it.1.is_promoted());
+            let topics: Vec<_> = topics.map(|(topic, _)| topic.id).collect();
+            let partitions = self.report(host, &mirror.name, &topics).partitions;
+            let state = self.state(mirror);
+            let state = state.lock();
+            let checkpoint_time_ms = state.checkpoint_time_ms.max(mirror.checkpoint_time_ms);
+            MirrorMetrics {
+                mirror: mirror.name.clone(),
+                fetched_bytes: state.fetched_bytes,
+                unchecked_overlaps: state.unchecked_overlaps,
+                lag: total_lag(partitions.iter().map(Some)),
+                stopped_partitions: partitions
+                    .iter()
+                    .filter(|it| !it.progress.is_copying)
+                    .count() as u64,
+                caught_up_time_ms: partitions
+                    .iter()
+                    .map(|it| it.progress.caught_up_time_ms)
+                    .min()
+                    .flatten(),
+                checkpoint_time_ms: checkpoint_time_ms.filter(|_| host.is_quorum_leader()),
+            }
+        };
+        image.mirrors().map(metrics).collect()
+    }
+
+    fn state(&self, mirror: &Mirror) -> Arc<SharedState> {
+        self.states().get(&mirror.id).cloned().unwrap_or_default()
+    }
+
+    fn states(&self) -> MutexGuard<'_, BTreeMap<Revision, Arc<SharedState>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Cancels the task once the condition fails.
+async fn run_while(host: &dyn Host, task: Option<BoxFuture<'_, ()>>, condition: impl Fn() -> bool) {
+    let watch = std::pin::pin!(async {
+        while condition() {
+            host.sleep(MIRROR_POLL_INTERVAL_MS).await;
+        }
+    });
+    match task {
+        Some(task) => drop(select(watch, task).await),
+        None => watch.await,
+    }
+}

@@ -1,0 +1,139 @@
+//! The overlap check: before a copy continues, the source must still end it with the same record.
+
+use std::ops::Range;
+
+use headwater_log::PartitionKey;
+use headwater_record::{Batch, Offset, RecordError, SourceBatch, batches};
+
+use crate::digest::{RecordDigest, visit_records};
+use crate::error::MirrorError;
+use crate::host::{Host, blocking};
+
+/// A comparison of the offsets from the last local record to the local end. It can span fetches.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Overlap {
+    /// The first offset that is not compared yet.
+    pub(crate) next: Offset,
+    end: Offset,
+    /// The last local record, until the source has shown it.
+    pub(crate) unmatched: Option<RecordDigest>,
+    /// An offset at which the two sides have different records.
+    pub(crate) conflict: Option<Offset>,
+    /// An offset at which only the source has a record.
+    surplus: Option<Offset>,
+}
+
+impl Overlap {
+    pub(crate) async fn start(
+        host: &dyn Host,
+        key: PartitionKey,
+        log: Range<Offset>,
+    ) -> Result<Overlap, MirrorError> {
+        let mut overlap = Overlap {
+            next: log.start,
+            end: log.end,
+            unmatched: None,
+            conflict: None,
+            surplus: None,
+        };
+        let Some(batch) = last_batch(host, key, log.clone()).await? else {
+            return Ok(overlap);
+        };
+        let last = blocking(host, move || {
+            let mut last = None;
+            visit_records(&batch, |record| last = Some(record)).map(|()| last)
+        });
+        match last.await? {
+            // Such a batch can be copied, but not compared.
+            Err(MirrorError::Batch {
+                source: RecordError::DecodedTooLarge { .. },
+                ..
+            }) => overlap.next = log.end,
+            last => overlap.unmatched = last?.filter(|it| log.contains(&it.offset)),
+        }
+        overlap.next = overlap.unmatched.map_or(overlap.next, |it| it.offset);
+        Ok(overlap)
+    }
+
+    pub(crate) fn is_complete(&self) -> bool {
+        self.next >= self.end
+    }
+
+    /// Returns an offset at which only one side has a record. Compaction can cause that too.
+    pub(crate) fn one_sided_offset(&self) -> Option<Offset> {
+        self.unmatched.map(|it| it.offset).or(self.surplus)
+    }
+
+    /// Compares the source's next batch. Blocking.
+    pub(crate) fn compare(
+        &mut self,
+        batch: &SourceBatch,
+        is_committed: bool,
+    ) -> Result<(), MirrorError> {
+        let (offsets, offset) = (self.next..self.end, batch.offsets.start);
+        if is_committed && offset < self.end && !self.is_complete() {
+            let copy = batch
+                .to_batch(None)
+                .map_err(|source| MirrorError::Batch { offset, source })?;
+            visit_records(&copy, |record| match self.unmatched {
+                _ if !offsets.contains(&record.offset) => {}
+                Some(last) if last == record => self.unmatched = None,
+                Some(last) if last.offset == record.offset => self.conflict = Some(record.offset),
+                _ => self.surplus = self.surplus.or(Some(record.offset)),
+            })?;
+        }
+        self.next = self.next.max(batch.offsets.end);
+        Ok(())
+    }
+}
+
+/// Finds the last batch with records. It steps back by doubling distances and then bisects, because
+/// billions of offsets without records may follow it.
+async fn last_batch(
+    host: &dyn Host,
+    key: PartitionKey,
+    mut unknown: Range<Offset>,
+) -> Result<Option<Batch>, MirrorError> {
+    let (mut last, mut step) = (None, 1_u64);
+    while !unknown.is_empty() {
+        let distance = step.min(unknown.end.since(unknown.start).div_ceil(2));
+        let probe = Offset::new(unknown.end.get() - distance);
+        match first_batch(host, key, probe..unknown.end).await? {
+            Some(batch) => {
+                unknown.start = batch.header().end_offset();
+                last = Some(batch);
+            }
+            None => (unknown.end, step) = (probe, step.saturating_mul(2)),
+        }
+    }
+    Ok(last)
+}
+
+async fn first_batch(
+    host: &dyn Host,
+    key: PartitionKey,
+    offsets: Range<Offset>,
+) -> Result<Option<Batch>, MirrorError> {
+    const READ_BYTES: usize = 16 << 10;
+    let mut offset = offsets.start;
+    while offset < offsets.end {
+        let read = host.read(key, offset, READ_BYTES).await?;
+        for batch in batches(read.batches) {
+            let batch = batch.map_err(|source| MirrorError::Batch { offset, source })?;
+            let header = batch.header();
+            if !header.is_control()
+                && offset < header.end_offset()
+                && header.base_offset < offsets.end
+            {
+                return Ok(Some(batch));
+            }
+        }
+        if read.next <= offset {
+            return Err(MirrorError::Local(format!(
+                "the local log cannot be read at offset {offset}"
+            )));
+        }
+        offset = read.next;
+    }
+    Ok(None)
+}

@@ -1,0 +1,278 @@
+//! Ends the mirroring of topics, and makes them writable.
+//!
+//! The topics are paused first. Once every leader has reported a committed end under that state,
+//! one command promotes them all.
+
+mod checks;
+
+use std::sync::Arc;
+
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::{
+    CopyPhase, Image, LinkState, Mirror, MirrorChange, MirrorLink, Rejected,
+};
+
+use self::checks::Checks;
+use crate::controller::{Context, topics};
+use crate::ends::{Leaders, leaders, of_topic};
+use crate::error::MirrorError;
+use crate::host::Host;
+use crate::limits::{POLL_INTERVAL_MS, QUIET_MS, STOP_WAIT_MS_MAX};
+use crate::links::{self, Linked};
+use crate::offsets::GroupOffsets;
+use crate::state::bounded;
+use crate::status::{TopicStatus, describe};
+
+/// `mirror_service.proto` describes the fields of these types.
+#[derive(Clone, Debug, Default)]
+pub struct PromoteRequest {
+    pub topics: Vec<String>,
+    pub accepts_loss: bool,
+    pub validate_only: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Promotion {
+    pub blockers: Vec<String>,
+    pub warnings: Vec<String>,
+    pub topics: Vec<TopicStatus>,
+    pub checkpoint_time_ms: Option<i64>,
+}
+
+pub async fn promote(
+    host: &dyn Host,
+    name: &str,
+    request: &PromoteRequest,
+) -> Result<Promotion, MirrorError> {
+    let image = host.image();
+    let mirror = image.mirror(name)?;
+    let mut topics = links::select(&image, name, &request.topics)?;
+    let mut promotion = Promotion::default();
+    if topics.is_empty() {
+        promotion.blockers.push(
+            "the mirror has no topics yet; `headwater mirror describe` shows its problems"
+                .to_owned(),
+        );
+    }
+    topics.retain(|(_, link)| !link.is_promoted());
+    let source = host.connect(mirror);
+    let context = Context {
+        host,
+        source: &*source,
+        mirror,
+    };
+    match promotion.run(context, &topics, request).await {
+        Err(MirrorError::Source(error)) => promotion.blockers.push(format!(
+            "{error}; if the source is lost, promote with --accept-loss"
+        )),
+        result => result?,
+    }
+    let mut status = describe(host, name).await?;
+    status
+        .topics
+        .retain(|it| links::is_selected(&request.topics, &it.source_topic));
+    if request.validate_only {
+        promotion.warnings.extend(status.ignored);
+    }
+    Ok(Promotion {
+        blockers: bounded(promotion.blockers),
+        warnings: bounded(promotion.warnings),
+        topics: status.topics,
+        checkpoint_time_ms: promotion.checkpoint_time_ms.or(status.checkpoint_time_ms),
+    })
+}
+
+impl Promotion {
+    async fn run(
+        &mut self,
+        context: Context<'_>,
+        topics: &[Linked<'_>],
+        request: &PromoteRequest,
+    ) -> Result<(), MirrorError> {
+        let Context { host, mirror, .. } = context;
+        if topics.is_empty() {
+            return Ok(());
+        }
+        if request.accepts_loss {
+            self.warn_of_loss(topics, host.now().wall_ms);
+        } else {
+            self.prepare(context, topics, request).await?;
+        }
+        if request.validate_only || !self.blockers.is_empty() {
+            return Ok(());
+        }
+        let result = self.finish(context, &links::ids(topics), request).await;
+        if result.is_err() || !self.blockers.is_empty() {
+            let were_mirroring = topics
+                .iter()
+                .filter(|it| it.1.state == LinkState::Mirroring);
+            let ids: Vec<_> = were_mirroring.map(|it| it.0.id).collect();
+            links::set_state(host, mirror, &ids, LinkState::Mirroring).await?;
+        }
+        result
+    }
+
+    fn warn_of_loss(&mut self, topics: &[Linked<'_>], now_ms: i64) {
+        for (topic, link) in topics {
+            let name = &link.source_name;
+            if link.phase != CopyPhase::Checkpointed {
+                self.warnings.push(format!(
+                    "the first copy of topic {name} is incomplete, and so are its group offsets"
+                ));
+            }
+            if links::needs_verification((topic, link), now_ms) {
+                self.warnings.push(format!(
+                    "topic {name} may still have keys that the source has deleted"
+                ));
+            }
+        }
+    }
+
+    /// Runs the checks of a planned promotion while the topics are still copied.
+    async fn prepare(
+        &mut self,
+        context: Context<'_>,
+        topics: &[Linked<'_>],
+        request: &PromoteRequest,
+    ) -> Result<(), MirrorError> {
+        let Context { host, mirror, .. } = context;
+        for (_, link) in topics {
+            if let LinkState::Failed(cause) = &link.state {
+                self.blockers.push(format!(
+                    "topic {} has failed ({cause}); delete it, or promote it with --accept-loss",
+                    link.source_name
+                ));
+            }
+        }
+        if !self.blockers.is_empty() {
+            return Ok(());
+        }
+        let earlier = Checks::start(context, topics).await?;
+        host.sleep(QUIET_MS).await;
+        let mut checks = Checks::start(context, topics).await?;
+        let leaders = leaders(host.reports(&mirror.name, &links::ids(topics)).await);
+        checks.check_all_linked(&request.topics);
+        checks.check_ends(Some(&earlier), &leaders);
+        checks.check_groups().await?;
+        if checks.blockers.is_empty() {
+            checks.check_records(&leaders).await?;
+        }
+        self.blockers = checks.blockers;
+        Ok(())
+    }
+
+    async fn finish(
+        &mut self,
+        context: Context<'_>,
+        ids: &[TopicId],
+        request: &PromoteRequest,
+    ) -> Result<(), MirrorError> {
+        let Context { host, mirror, .. } = context;
+        links::set_state(host, mirror, ids, LinkState::Paused).await?;
+        if !request.accepts_loss {
+            let notes = topics::copy_settings(context, &unpromoted(&host.image(), ids)).await?;
+            self.blockers
+                .extend(notes.problems.into_iter().map(|it| it.1));
+        }
+        let (image, leaders) = wait_until_stopped(host, mirror, ids).await?;
+        let topics = unpromoted(&image, ids);
+        if !request.accepts_loss {
+            self.copy_last_offsets(context, &image, &topics, &leaders)
+                .await?;
+        }
+        if !self.blockers.is_empty() {
+            return Ok(());
+        }
+        let update = |(topic, link): Linked<'_>| {
+            let ends = of_topic(&leaders, topic.id)
+                .map(|(_, it)| it.leader.log_end)
+                .collect();
+            topic.link_update(MirrorLink {
+                state: LinkState::Promoted { ends },
+                ..link.clone()
+            })
+        };
+        let updates = topics.into_iter().map(update).collect();
+        host.propose(mirror.command(MirrorChange::SetLinks { updates }))
+            .await
+    }
+
+    /// The serial is at least the revision of the pause, and so above that of every periodic
+    /// checkpoint of these topics.
+    async fn copy_last_offsets(
+        &mut self,
+        context: Context<'_>,
+        image: &Image,
+        topics: &[Linked<'_>],
+        leaders: &Leaders,
+    ) -> Result<(), MirrorError> {
+        let time_ms = context.host.now().wall_ms;
+        let mut offsets = GroupOffsets::read(context.source, context.mirror, topics, true).await?;
+        let mut checks = Checks::start(context, topics).await?;
+        checks.check_ends(None, leaders);
+        checks.check_groups().await?;
+        self.blockers.append(&mut checks.blockers);
+        if self.blockers.is_empty() {
+            self.warnings.extend(
+                offsets
+                    .commit(context.host, image.revision(), |_, _| true)
+                    .await,
+            );
+            self.checkpoint_time_ms = offsets.errors.is_empty().then_some(time_ms);
+            self.blockers = offsets.errors;
+        }
+        Ok(())
+    }
+}
+
+fn unpromoted<'a>(image: &'a Image, ids: &[TopicId]) -> Vec<Linked<'a>> {
+    let topics = ids.iter().filter_map(|id| image.topic_by_id(*id));
+    topics
+        .filter_map(|it| Some((it, it.unpromoted_link()?)))
+        .collect()
+}
+
+/// Waits until every leader of the read-only topics among `ids` has a final end under the returned image.
+pub(crate) async fn wait_until_stopped(
+    host: &dyn Host,
+    mirror: &Mirror,
+    ids: &[TopicId],
+) -> Result<(Arc<Image>, Leaders), MirrorError> {
+    let deadline_ms = host.now().monotonic_ms + STOP_WAIT_MS_MAX;
+    loop {
+        let leaders = leaders(host.reports(&mirror.name, ids).await);
+        let image = host.image();
+        match first_running(&image, ids, &leaders)? {
+            None => return Ok((image, leaders)),
+            Some(partition) if deadline_ms <= host.now().monotonic_ms => {
+                return Err(MirrorError::Local(format!(
+                    "partition {partition} has no leader, too few in-sync replicas or an open transaction; see `headwater cluster health`"
+                )));
+            }
+            Some(_) => host.sleep(POLL_INTERVAL_MS).await,
+        }
+    }
+}
+
+fn first_running(
+    image: &Image,
+    ids: &[TopicId],
+    leaders: &Leaders,
+) -> Result<Option<String>, Rejected> {
+    for id in ids {
+        let topic = image
+            .topic_by_id(*id)
+            .ok_or(Rejected::TopicNotFound { id: *id })?;
+        for (key, partition) in topic.keyed_partitions().filter(|_| topic.is_read_only) {
+            let log = leaders
+                .get(&key)
+                .map(|it| it.leader)
+                .filter(|it| it.leader_epoch == partition.leader_epoch);
+            if !log.is_some_and(|it| it.is_settled() && it.stopped_revision == Some(topic.revision))
+            {
+                return Ok(Some(format!("{}/{}", topic.name, key.index)));
+            }
+        }
+    }
+    Ok(None)
+}

@@ -1,0 +1,155 @@
+//! The conditions of a planned promotion.
+
+use headwater_core::metadata::LinkState;
+use headwater_record::Offset;
+
+use crate::controller::{Context, topics};
+use crate::ends::{Leaders, Offsets, of_topic, source_offsets};
+use crate::error::MirrorError;
+use crate::limits::NAMES_PER_REQUEST_MAX;
+use crate::links::{self, Linked};
+use crate::offsets::selected_groups;
+use crate::overlap::Overlap;
+use crate::source::{Position, SourceMetadata};
+use crate::verify::Comparison;
+
+/// The source's state at one time, and the checks that it has failed.
+pub(super) struct Checks<'a> {
+    context: Context<'a>,
+    topics: &'a [Linked<'a>],
+    metadata: SourceMetadata,
+    last_stable_offsets: Offsets,
+    ends: Offsets,
+    pub(super) blockers: Vec<String>,
+}
+
+impl<'a> Checks<'a> {
+    pub(super) async fn start(
+        context: Context<'a>,
+        topics: &'a [Linked<'a>],
+    ) -> Result<Checks<'a>, MirrorError> {
+        let source = context.source;
+        let metadata = source.metadata().await?;
+        Ok(Checks {
+            context,
+            topics,
+            last_stable_offsets: source_offsets(
+                source,
+                &metadata,
+                topics,
+                Position::LastStableOffset,
+            )
+            .await?,
+            ends: source_offsets(source, &metadata, topics, Position::HighWatermark).await?,
+            metadata,
+            blockers: Vec::new(),
+        })
+    }
+
+    /// A topic that was never copied, or was linked only meanwhile, must not be left behind silently.
+    pub(super) fn check_all_linked(&mut self, patterns: &[String]) {
+        let image = self.context.host.image();
+        let mut ids = links::ids(self.topics);
+        ids.sort();
+        let linked = image.linked_topics(&self.context.mirror.name);
+        let recent = linked
+            .filter(|(topic, link)| !link.is_promoted() && ids.binary_search(&topic.id).is_err());
+        let unlinked = topics::unlinked(self.context, &image, &self.metadata);
+        let names = unlinked
+            .iter()
+            .map(|it| it.name)
+            .chain(recent.map(|it| it.1.source_name.as_str()));
+        for name in names.filter(|name| links::is_selected(patterns, name)) {
+            self.blockers.push(format!(
+                "topic {name} is not copied yet; wait for it, or exclude it"
+            ));
+        }
+    }
+
+    /// Reports the first partition of each topic that is not at rest and completely copied.
+    pub(super) fn check_ends(&mut self, earlier: Option<&Checks<'_>>, leaders: &Leaders) {
+        for (topic, link) in self.topics {
+            let blocker = of_topic(&self.ends, topic.id).find_map(|(key, end)| {
+                let problem = match leaders.get(key).map(|it| it.leader.last_stable_offset) {
+                    _ if matches!(link.state, LinkState::Failed(_)) => "has failed meanwhile".to_owned(),
+                    _ if earlier.is_some_and(|it| it.ends.get(key) != Some(end)) => "is still written at the source; stop its producers".to_owned(),
+                    _ if self.last_stable_offsets.get(key) != Some(end) => "has an open transaction at the source; wait for its end".to_owned(),
+                    None => "has no leader in this cluster; wait for one".to_owned(),
+                    Some(copied) if copied != *end => format!("is copied up to offset {copied}, and ends at {end} at the source; wait for lag 0, and resume it if it is paused"),
+                    Some(_) => return None,
+                };
+                Some(format!("partition {}/{} {problem}", link.source_name, key.index))
+            });
+            self.blockers.extend(blocker);
+        }
+    }
+
+    /// A member at the source could still commit, or process records that it has not committed.
+    pub(super) async fn check_groups(&mut self) -> Result<(), MirrorError> {
+        let Context { source, mirror, .. } = self.context;
+        for groups in selected_groups(source, mirror)
+            .await?
+            .chunks(NAMES_PER_REQUEST_MAX)
+        {
+            for (group, used) in groups.iter().zip(source.group_topics(groups).await?) {
+                let Some(mut used) = used else {
+                    continue;
+                };
+                if used.is_empty() {
+                    // During a rebalance, only the offsets show its topics.
+                    for offsets in source
+                        .group_offsets(std::slice::from_ref(group), false)
+                        .await?
+                    {
+                        used.extend(offsets?.into_iter().map(|it| it.topic));
+                    }
+                }
+                if let Some((_, link)) = self
+                    .topics
+                    .iter()
+                    .find(|it| used.contains(&it.1.source_name))
+                {
+                    self.blockers.push(format!(
+                        "group {group} still has members on topic {} at the source; stop them, and wait until their sessions have ended",
+                        link.source_name
+                    ));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Verifies the topics that may have missed a tombstone, and the last record of each partition
+    /// that has no current overlap check.
+    pub(super) async fn check_records(&mut self, leaders: &Leaders) -> Result<(), MirrorError> {
+        let host = self.context.host;
+        for (topic, link) in self.topics {
+            for (key, report) in of_topic(leaders, topic.id) {
+                let log = report.leader.log_start..report.leader.last_stable_offset;
+                let start = if links::needs_verification((topic, link), host.now().wall_ms) {
+                    log.start
+                } else if !report.progress.is_copying {
+                    Overlap::start(host, *key, log).await?.next
+                } else {
+                    continue;
+                };
+                let comparison = Comparison::new(
+                    self.context,
+                    &self.metadata,
+                    link,
+                    *key,
+                    topic.config.has_compacting_policy(),
+                )?;
+                if let Some((offset, difference)) =
+                    comparison.run(start..Offset::MAX).await?.difference
+                {
+                    self.blockers.push(format!(
+                        "partition {}/{}, offset {offset}: {difference}; delete the topic to copy it again",
+                        link.source_name, key.index
+                    ));
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,175 @@
+//! The requests that a mirror sends to the cluster that it copies. None of them writes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use headwater_core::ids::TopicId;
+use headwater_record::Offset;
+
+/// A cluster that speaks Kafka's protocol. Each call ends within a timeout and may be cancelled.
+/// The caller retries.
+#[async_trait]
+pub trait Source: Send + Sync {
+    /// Lists all topics that the login may describe.
+    async fn metadata(&self) -> Result<SourceMetadata, SourceError>;
+
+    /// Reads with the isolation level `read_committed`, from a leader that [`Source::metadata`] named.
+    async fn fetch(
+        &self,
+        leader: NodeId,
+        request: FetchRequest,
+    ) -> Result<FetchResponse, SourceError>;
+
+    /// Returns one result per partition, in request order.
+    async fn list_offsets(
+        &self,
+        leader: NodeId,
+        partitions: &[SourcePartition],
+        position: Position,
+    ) -> Result<Vec<Result<Offset, SourceError>>, SourceError>;
+
+    /// Returns one result per topic, in request order.
+    async fn topic_settings(
+        &self,
+        topics: &[String],
+    ) -> Result<Vec<Result<Vec<SourceSetting>, SourceError>>, SourceError>;
+
+    /// Lists the groups of every broker that can have committed offsets. Fails if any broker does.
+    async fn groups(&self) -> Result<Vec<String>, SourceError>;
+
+    /// Returns each group's committed offsets, in request order. Offsets of a transaction that has
+    /// not ended are ignored, or fail their group if `requires_stable` is set.
+    async fn group_offsets(
+        &self,
+        groups: &[String],
+        requires_stable: bool,
+    ) -> Result<Vec<Result<Vec<SourceOffset>, SourceError>>, SourceError>;
+
+    /// Returns the topics that each group's members subscribe to or are assigned, in request order.
+    /// A group without members has `None`. The set may be empty during a rebalance.
+    async fn group_topics(
+        &self,
+        groups: &[String],
+    ) -> Result<Vec<Option<BTreeSet<String>>>, SourceError>;
+
+    async fn acls(&self) -> Result<Vec<SourceAcl>, SourceError>;
+}
+
+/// The id of a source's broker.
+pub type NodeId = i32;
+
+/// A reservation from the broker's budget, which ends when it is dropped.
+pub type Memory = std::sync::Arc<dyn Send + Sync>;
+
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum SourceError {
+    /// The configuration, the connection, the login or the cluster id is at fault.
+    #[error("{0}")]
+    Unavailable(String),
+    /// The login lacks a permission.
+    #[error("{0}")]
+    Denied(String),
+    #[error("the offset is outside the source's log")]
+    OffsetOutOfRange,
+    /// Any other error code, or a malformed response.
+    #[error("{0}")]
+    Failed(String),
+}
+
+#[derive(Clone, Debug)]
+pub struct SourceMetadata {
+    pub cluster_id: String,
+    pub topics: BTreeMap<String, SourceTopic>,
+}
+
+#[derive(Clone, Debug)]
+pub struct SourceTopic {
+    /// `None` if the source has no topic ids.
+    pub id: Option<TopicId>,
+    pub is_internal: bool,
+    /// By partition index. Never empty.
+    pub leaders: Vec<Option<NodeId>>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct SourcePartition {
+    pub topic: String,
+    /// If it is set, a fetch names the topic by it where the source can.
+    pub topic_id: Option<TopicId>,
+    pub index: u32,
+}
+
+#[derive(Clone, Debug)]
+pub struct FetchRequest {
+    /// The source fills the response in this order.
+    pub partitions: Vec<(SourcePartition, Offset)>,
+    /// The source responds after this time if it has no records.
+    pub wait_ms_max: u32,
+    /// The first batch may exceed both limits.
+    pub bytes_max: usize,
+    pub partition_bytes_max: usize,
+}
+
+pub struct FetchResponse {
+    /// Differs for each connection of one [`Source`].
+    pub connection: u64,
+    /// In request order. `None` if the source omitted the partition, as it does when it throttles.
+    pub partitions: Vec<Option<Result<Fetched, SourceError>>>,
+    /// Covers the response and one copy of it.
+    pub memory: Memory,
+}
+
+/// One partition of a fetch response.
+#[derive(Clone, Debug)]
+pub struct Fetched {
+    pub log_start: Offset,
+    pub last_stable_offset: Offset,
+    pub high_watermark: Offset,
+    pub aborted: Vec<AbortedTransaction>,
+    /// The last batch may be truncated.
+    pub batches: Bytes,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct AbortedTransaction {
+    pub first_offset: Offset,
+    pub producer_id: i64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Position {
+    LogStart,
+    LastStableOffset,
+    HighWatermark,
+}
+
+/// The effective value of a topic's setting.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SourceSetting {
+    pub key: String,
+    pub value: String,
+    /// Whether the topic itself sets it.
+    pub is_override: bool,
+}
+
+/// A committed offset, without its leader epoch.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SourceOffset {
+    pub topic: String,
+    pub partition: u32,
+    pub offset: Offset,
+    pub metadata: String,
+}
+
+/// An ACL, with the codes of Kafka's `DescribeAcls`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SourceAcl {
+    pub resource_type: i8,
+    pub resource_name: String,
+    pub pattern_type: i8,
+    pub principal: String,
+    pub host: String,
+    pub operation: i8,
+    pub permission_type: i8,
+}

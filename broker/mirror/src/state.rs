@@ -1,0 +1,190 @@
+//! The state that a mirror's tasks publish on their broker.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use headwater_core::health::FindingReason;
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::Image;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use crate::error::MirrorError;
+use crate::limits::{MESSAGES_MAX, MISSED_FINDING_MS};
+use crate::report::Progress;
+
+#[derive(Default)]
+pub(crate) struct SharedState(Mutex<MirrorState>);
+
+impl SharedState {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, MirrorState> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct MirrorState {
+    /// Outlives a pause, so that a forced promotion can report the last known lag.
+    pub(crate) partitions: BTreeMap<PartitionKey, PartitionState>,
+    pub(crate) fetched_bytes: u64,
+    pub(crate) unchecked_overlaps: u64,
+    /// Empty unless this broker runs the controller.
+    pub(crate) duties: BTreeMap<Duty, DutyState>,
+    pub(crate) checkpoint_time_ms: Option<i64>,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct PartitionState {
+    pub(crate) progress: Progress,
+    /// Monotonic time since which every attempt has failed.
+    pub(crate) error_since_ms: Option<u64>,
+    pub(crate) is_source_unavailable: bool,
+    /// The last offsets that the source deleted before they were copied, with the monotonic time.
+    pub(crate) missed: Option<(Range<Offset>, u64)>,
+}
+
+impl PartitionState {
+    pub(crate) fn stop(&mut self) {
+        self.progress.is_copying = false;
+        self.progress.error = None;
+        self.error_since_ms = None;
+    }
+}
+
+/// A periodic job of the controller.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Duty {
+    Discovery,
+    Settings,
+    Adoption,
+    Checkpoint,
+    Acls,
+    PromotedEnds,
+}
+
+/// The result of one run of a [`Duty`].
+#[derive(Default)]
+pub(crate) struct Notes {
+    pub(crate) problems: Vec<(FindingReason, String)>,
+    pub(crate) ignored: Vec<String>,
+}
+
+impl Notes {
+    pub(crate) fn add_topic_error(&mut self, topic: &str, error: &MirrorError) {
+        self.problems.push((
+            FindingReason::MirrorStalled,
+            format!("topic {topic}: {error}"),
+        ));
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct DutyState {
+    pub(crate) notes: Notes,
+    /// Monotonic time since which every run has had a problem.
+    failing_since_ms: Option<u64>,
+}
+
+impl MirrorState {
+    pub(crate) fn record(&mut self, duty: Duty, result: Result<Notes, MirrorError>, now_ms: u64) {
+        let state = self.duties.entry(duty).or_default();
+        match result {
+            Ok(notes) => state.notes = notes,
+            Err(error) => {
+                let action = match duty {
+                    Duty::Discovery => "list the source's topics",
+                    Duty::Settings => "copy settings",
+                    Duty::Adoption => "adopt existing topics",
+                    Duty::Checkpoint => "copy group offsets",
+                    Duty::Acls => "copy ACLs",
+                    Duty::PromotedEnds => "check the source of promoted topics",
+                };
+                let is_unavailable = error.is_source_unavailable();
+                let problem = if is_unavailable {
+                    error.to_string()
+                } else {
+                    format!("cannot {action}: {error}")
+                };
+                // Writes at the source remain a fact while it is unreachable.
+                state
+                    .notes
+                    .problems
+                    .retain(|it| it.0 == FindingReason::MirrorSourceWritten);
+                state.notes.problems.push((reason(is_unavailable), problem));
+            }
+        }
+        state.notes.problems.truncate(MESSAGES_MAX);
+        state.notes.ignored = bounded(std::mem::take(&mut state.notes.ignored));
+        let is_failing = !state.notes.problems.is_empty();
+        state.failing_since_ms = is_failing.then(|| state.failing_since_ms.unwrap_or(now_ms));
+    }
+
+    /// Returns the problems, without the errors that have lasted less than `grace_ms`.
+    pub(crate) fn problems(
+        &self,
+        image: &Image,
+        now_ms: u64,
+        grace_ms: u64,
+    ) -> Vec<(FindingReason, String)> {
+        let has_lasted = |since_ms: Option<u64>| since_ms.is_some_and(|it| it + grace_ms <= now_ms);
+        let mut problems = Vec::new();
+        for duty in self.duties.values() {
+            let is_due = |it: &&(FindingReason, String)| {
+                it.0 == FindingReason::MirrorSourceWritten || has_lasted(duty.failing_since_ms)
+            };
+            problems.extend(duty.notes.problems.iter().filter(is_due).cloned());
+        }
+        for (key, state) in &self.partitions {
+            let Some(topic) = image.topic_by_id(TopicId(key.topic)) else {
+                continue;
+            };
+            let (name, index) = (&topic.name, key.index);
+            match state
+                .progress
+                .error
+                .as_ref()
+                .filter(|_| has_lasted(state.error_since_ms))
+            {
+                Some(error) if state.is_source_unavailable => {
+                    problems.push((reason(true), error.clone()))
+                }
+                Some(error) => {
+                    problems.push((reason(false), format!("partition {name}/{index}: {error}")))
+                }
+                None => {}
+            }
+            if let Some((Range { start, end }, _)) = state
+                .missed
+                .as_ref()
+                .filter(|it| now_ms < it.1 + MISSED_FINDING_MS)
+            {
+                let message = format!(
+                    "partition {name}/{index}: the source deleted offsets {start} to {} before they were copied",
+                    end.get() - 1
+                );
+                problems.push((FindingReason::MirrorRecordsMissed, message));
+            }
+        }
+        problems.sort_by(|a, b| (a.0.name(), &a.1).cmp(&(b.0.name(), &b.1)));
+        problems.dedup();
+        problems
+    }
+}
+
+fn reason(is_source_unavailable: bool) -> FindingReason {
+    if is_source_unavailable {
+        FindingReason::MirrorSourceUnavailable
+    } else {
+        FindingReason::MirrorStalled
+    }
+}
+
+/// Replaces the end of a long list by its count.
+pub(crate) fn bounded(mut messages: Vec<String>) -> Vec<String> {
+    if messages.len() > MESSAGES_MAX {
+        let omitted = messages.drain(MESSAGES_MAX - 1..).count();
+        messages.push(format!("and {omitted} more"));
+    }
+    messages
+}

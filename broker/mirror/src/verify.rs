@@ -1,0 +1,238 @@
+//! Compares the decoded records of a partition with those of its source.
+
+mod keys;
+mod reader;
+
+use std::ops::Range;
+
+use headwater_core::ids::{PartitionIdx, TopicId};
+use headwater_core::metadata::{LinkState, MirrorLink, Rejected};
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use self::keys::KeyTable;
+use self::reader::{Reader, Side};
+use crate::controller::Context;
+use crate::ends::leaders;
+use crate::error::MirrorError;
+use crate::host::Host;
+use crate::limits::VERIFIED_KEYS_MAX;
+use crate::links;
+use crate::source::{NodeId, Position, SourceError, SourceMetadata, SourcePartition};
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Verification {
+    /// The offsets that both sides have.
+    pub offsets: Range<Offset>,
+    pub equal_records: u64,
+    /// The first differing offset, with a description.
+    pub difference: Option<(Offset, String)>,
+}
+
+/// Verifies a partition of the topic that has this name at the source. A promoted topic is compared
+/// up to its promotion.
+pub async fn verify(
+    host: &dyn Host,
+    name: &str,
+    topic: &str,
+    partition: u32,
+) -> Result<Verification, MirrorError> {
+    let image = host.image();
+    let mirror = image.mirror(name)?;
+    let linked = image
+        .linked_topics(name)
+        .find(|it| it.1.source_name == topic);
+    let (topic, link) = linked.ok_or_else(|| links::unknown_topic(topic))?;
+    let end = match &link.state {
+        LinkState::Promoted { ends } => ends.get(partition as usize).copied(),
+        _ => topic
+            .partitions
+            .get(partition as usize)
+            .map(|_| Offset::MAX),
+    };
+    let end = end.ok_or_else(|| Rejected::Invalid {
+        field: "partition".into(),
+        given: partition.to_string(),
+        allowed: "give the index of a mirrored partition".to_owned(),
+    })?;
+    let source = host.connect(mirror);
+    let context = Context {
+        host,
+        source: &*source,
+        mirror,
+    };
+    let (key, is_compacted) = (
+        topic.id.partition(PartitionIdx(partition)),
+        topic.config.has_compacting_policy(),
+    );
+    let comparison = Comparison::new(context, &source.metadata().await?, link, key, is_compacted)?;
+    comparison.run(Offset::ZERO..end).await
+}
+
+pub(crate) struct Comparison<'a> {
+    context: Context<'a>,
+    key: PartitionKey,
+    partition: SourcePartition,
+    leader: NodeId,
+    /// The sides compact at different times, so only each key's last record must be on both.
+    is_compacted: bool,
+}
+
+impl<'a> Comparison<'a> {
+    pub(crate) fn new(
+        context: Context<'a>,
+        metadata: &SourceMetadata,
+        link: &MirrorLink,
+        key: PartitionKey,
+        is_compacted: bool,
+    ) -> Result<Comparison<'a>, MirrorError> {
+        let partition = links::source_partition(link, key.index);
+        Ok(Comparison {
+            context,
+            key,
+            leader: metadata.leader(&partition)?,
+            partition,
+            is_compacted,
+        })
+    }
+
+    /// Compares those of the `requested` offsets that both sides have.
+    pub(crate) async fn run(&self, requested: Range<Offset>) -> Result<Verification, MirrorError> {
+        let mut offsets = self.common_offsets(requested).await?;
+        loop {
+            let result = self.compare(offsets.clone()).await;
+            if result.as_ref().is_ok_and(|it| it.difference.is_none()) {
+                return result;
+            }
+            // Retention may have overtaken a reader.
+            let current = self.common_offsets(offsets.clone()).await?;
+            if current.start <= offsets.start {
+                return result;
+            }
+            offsets = current;
+        }
+    }
+
+    async fn common_offsets(&self, requested: Range<Offset>) -> Result<Range<Offset>, MirrorError> {
+        let (copy, source) = (
+            self.offsets(Side::Copy).await?,
+            self.offsets(Side::Source).await?,
+        );
+        let end = requested.end.min(copy.end).min(source.end);
+        Ok(requested.start.max(copy.start).max(source.start).min(end)..end)
+    }
+
+    async fn offsets(&self, side: Side) -> Result<Range<Offset>, MirrorError> {
+        if side == Side::Source {
+            return Ok(self.source_offset(Position::LogStart).await?
+                ..self.source_offset(Position::LastStableOffset).await?);
+        }
+        let Context { host, mirror, .. } = self.context;
+        let reports = host.reports(&mirror.name, &[TopicId(self.key.topic)]).await;
+        let log = leaders(reports).get(&self.key).map(|it| it.leader);
+        let log =
+            log.ok_or_else(|| MirrorError::Local("the local partition has no leader".to_owned()))?;
+        Ok(log.log_start..log.last_stable_offset)
+    }
+
+    async fn source_offset(&self, position: Position) -> Result<Offset, SourceError> {
+        let partitions = std::slice::from_ref(&self.partition);
+        let mut results = self
+            .context
+            .source
+            .list_offsets(self.leader, partitions, position)
+            .await?;
+        results
+            .pop()
+            .expect("a source returns one result per partition")
+    }
+
+    async fn compare(&self, offsets: Range<Offset>) -> Result<Verification, MirrorError> {
+        let (mut table, mut first) = (KeyTable::new(0, VERIFIED_KEYS_MAX), None);
+        loop {
+            let result = self.pass(offsets.clone(), &mut table).await?;
+            if result.difference.is_some() {
+                return Ok(result);
+            }
+            self.remove_rewritten_keys(offsets.end, &mut table).await?;
+            first = first
+                .into_iter()
+                .chain(table.first_difference())
+                .min_by_key(|it: &(Offset, Side)| it.0);
+            match table.end {
+                Some(end) => table = KeyTable::new(end, VERIFIED_KEYS_MAX),
+                None => {
+                    return Ok(Verification {
+                        difference: first.map(one_sided),
+                        ..result
+                    });
+                }
+            }
+        }
+    }
+
+    async fn pass(
+        &self,
+        offsets: Range<Offset>,
+        table: &mut KeyTable,
+    ) -> Result<Verification, MirrorError> {
+        let [mut source, mut copy] =
+            [Side::Source, Side::Copy].map(|side| Reader::new(self, side, offsets.clone()));
+        let (mut theirs, mut ours) = (source.next().await?, copy.next().await?);
+        let mut result = Verification {
+            offsets,
+            equal_records: 0,
+            difference: None,
+        };
+        while let Some(offset) = theirs.iter().chain(&ours).map(|it| it.offset).min() {
+            let records = [theirs, ours].map(|record| record.filter(|it| it.offset == offset));
+            result.difference = match records {
+                [Some(a), Some(b)] if a != b => Some((offset, "the records differ".to_owned())),
+                [_, None] if !self.is_compacted => Some(one_sided((offset, Side::Source))),
+                [None, _] if !self.is_compacted => Some(one_sided((offset, Side::Copy))),
+                _ => None,
+            };
+            if result.difference.is_some() {
+                break;
+            }
+            result.equal_records += u64::from(theirs == ours);
+            for (side, reader, next) in [
+                (Side::Source, &mut source, &mut theirs),
+                (Side::Copy, &mut copy, &mut ours),
+            ] {
+                if let Some(record) = next.filter(|it| it.offset == offset) {
+                    if self.is_compacted {
+                        table.insert(side, record);
+                    }
+                    *next = reader.next().await?;
+                }
+            }
+        }
+        Ok(result)
+    }
+
+    /// Drops the keys that have a record after `end`, for which one side may have compacted them.
+    async fn remove_rewritten_keys(
+        &self,
+        end: Offset,
+        table: &mut KeyTable,
+    ) -> Result<(), MirrorError> {
+        for side in [Side::Copy, Side::Source] {
+            if table.first_difference().is_some() {
+                let mut reader = Reader::new(self, side, end..self.offsets(side).await?.end);
+                while let Some(record) = reader.next().await? {
+                    table.remove(record.key);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn one_sided((offset, side): (Offset, Side)) -> (Offset, String) {
+    let text = match side {
+        Side::Source => "the copy lacks a record of the source",
+        Side::Copy => "the copy has a record that the source lacks or has deleted",
+    };
+    (offset, text.to_owned())
+}
