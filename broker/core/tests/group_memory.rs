@@ -92,6 +92,7 @@ fn add_group(
         leader_epoch: None,
         metadata: "".into(),
         sentinel: None,
+        checkpoint: None,
     };
     let offsets = assignment
         .partitions

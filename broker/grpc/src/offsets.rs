@@ -119,6 +119,7 @@ fn parse_offset(
         leader_epoch: convert::leader_epoch(offset.leader_epoch)?,
         metadata: offset.metadata.as_str().into(),
         sentinel: None,
+        checkpoint: None,
     };
     Ok((key, committed))
 }

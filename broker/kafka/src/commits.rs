@@ -487,7 +487,8 @@ fn offset_to_wire(
     let metadata = committed.map_or("", |committed| &committed.metadata);
     OffsetFetchResponsePartitions {
         partition_index,
-        committed_offset: committed.map_or(-1, |it| it.sentinel.unwrap_or(it.offset.to_i64())),
+        committed_offset: committed
+            .map_or(-1, |it| it.sentinel.map_or(it.offset.to_i64(), i64::from)),
         committed_leader_epoch: leader_epoch.map_or(-1, |epoch| epoch.0 as i32),
         metadata: Some(metadata.to_owned().into()),
         ..Default::default()
@@ -514,6 +515,7 @@ pub(super) fn committed_offset(
         offset: offset.unwrap_or_default(),
         leader_epoch: parse_epoch(leader_epoch),
         metadata: metadata.unwrap_or_default().into(),
-        sentinel: offset.is_none().then_some(number),
+        sentinel: number.try_into().ok().filter(|_| offset.is_none()),
+        checkpoint: None,
     }
 }

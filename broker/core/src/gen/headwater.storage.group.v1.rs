@@ -70,6 +70,9 @@ pub struct OffsetBackup {
     pub leader_epoch: ::core::option::Option<u32>,
     #[prost(string, tag = "5")]
     pub metadata: ::prost::alloc::string::String,
+    /// A mirror wrote the offset. It is restored with the lowest serial. Feature level 13.
+    #[prost(bool, tag = "6")]
+    pub is_mirrored: bool,
 }
 /// One change. Transactional ids and groups have the form `namespace/name`.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -387,6 +390,9 @@ pub struct PartitionOffset {
     /// A negative offset that a Kafka client committed. `offset` is then 0. Feature level 8.
     #[prost(sint64, optional, tag = "5")]
     pub sentinel: ::core::option::Option<i64>,
+    /// The serial of the mirror's checkpoint that wrote the offset, or 0 for a client's commit. Feature level 13.
+    #[prost(uint64, tag = "6")]
+    pub checkpoint: u64,
 }
 /// A completed rebalance of a Kafka group.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -10,6 +10,7 @@ use uuid::Uuid;
 
 use super::description::GroupDescription;
 use super::log_ends::{LogEnds, malformed, read_offset};
+use super::mirrored::LOWEST_SERIAL;
 use super::state::CommittedOffset;
 use crate::metadata::WireError;
 use crate::names::GroupKey;
@@ -67,6 +68,7 @@ impl GroupOffsets {
             offset: committed.offset.get(),
             leader_epoch: committed.leader_epoch.map(|epoch| epoch.0),
             metadata: committed.metadata.to_string(),
+            is_mirrored: committed.checkpoint.is_some(),
         };
         let group = |group: &GroupOffsets| pb::GroupBackup {
             group: group.key.to_string(),
@@ -88,6 +90,7 @@ impl GroupOffsets {
                 leader_epoch: message.leader_epoch.map(LeaderEpoch),
                 metadata: message.metadata.into(),
                 sentinel: None,
+                checkpoint: message.is_mirrored.then_some(LOWEST_SERIAL),
             };
             Ok((partition, committed))
         };
@@ -122,6 +125,7 @@ mod tests {
             leader_epoch: Some(LeaderEpoch(2)),
             metadata: "as far as Tuesday".into(),
             sentinel: None,
+            checkpoint: None,
         };
         let groups = [GroupOffsets {
             key: GroupKey::new("shop", "billing/eu").unwrap(),

@@ -174,6 +174,7 @@ impl GroupCoordinator<'_> {
                 condition,
             } => self.commit(group, caller.as_ref(), offsets, condition),
             Request::CommitInTransaction(commit) => self.commit_in_transaction(group, *commit),
+            Request::CommitMirrored(commit) => self.commit_mirrored(group, commit),
             Request::FetchOffsets {
                 partitions,
                 requires_stable,

@@ -1,5 +1,7 @@
 //! Group records and backups with every field set keep their bytes.
 
+use std::num::{NonZeroI64, NonZeroU64};
+
 use bytes::Bytes;
 use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
@@ -51,7 +53,8 @@ fn committed(sentinel: Option<i64>) -> CommittedOffset {
         offset: Offset::new(if sentinel.is_some() { 0 } else { 400 }),
         leader_epoch: Some(LeaderEpoch(0)),
         metadata: "metadata".into(),
-        sentinel,
+        sentinel: sentinel.and_then(NonZeroI64::new),
+        checkpoint: None,
     }
 }
 
@@ -286,5 +289,40 @@ fn a_backup_keeps_its_bytes() {
         &[restored],
         RestoredOffsets::encode,
         |bytes| RestoredOffsets::decode(bytes).unwrap(),
+    );
+}
+
+#[test]
+fn a_mirrored_offset_keeps_its_bytes() {
+    let offset = CommittedOffset {
+        checkpoint: NonZeroU64::new(77),
+        ..CommittedOffset::at(Offset::new(400))
+    };
+    let change = Change::Topic {
+        topic: topic_id(1),
+        initial_partitions: 6,
+        offsets: vec![(PartitionIdx(3), Some(offset.clone()))],
+    };
+    check(
+        "group.Record-mirrored",
+        &[change],
+        |change| encode(&group(), change),
+        |bytes| match decode(bytes).unwrap() {
+            Decoded::Group(_, change) => change,
+            other => panic!("{other:?}"),
+        },
+    );
+    let backup = Backup {
+        groups: vec![GroupOffsets {
+            key: group(),
+            offsets: vec![(partition(3), offset)],
+        }],
+        log_ends: None,
+    };
+    check(
+        "group.Backup-mirrored",
+        &[backup],
+        Backup::encode,
+        |bytes| Backup::decode(bytes).unwrap(),
     );
 }

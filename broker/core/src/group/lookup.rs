@@ -47,6 +47,7 @@ fn response_without_topic(
         Request::Join(_)
         | Request::Commit { .. }
         | Request::CommitInTransaction(_)
+        | Request::CommitMirrored(_)
         | Request::Classic(_)
         | Request::Consumer(_) => None,
         // In a cluster the image may be stale, and a consumer that wrongly finds no offset skips or

@@ -5,6 +5,7 @@ use headwater_log::PartitionKey;
 use super::assignor::Assignor;
 use super::description::GroupDescription;
 use super::key::{GroupEpoch, InstanceId, MemberId};
+use super::mirrored::CommitMirrored;
 use super::pending::VerifiedTransaction;
 pub use super::rejection::Rejection;
 use super::state::{Client, CommittedOffset};
@@ -34,6 +35,8 @@ pub enum Request {
     },
     /// The response is [`Response::Partitions`].
     CommitInTransaction(Box<CommitInTransaction>),
+    /// [`CommitMirrored::accepted`] reads the response.
+    CommitMirrored(CommitMirrored),
     /// Fetches committed offsets. The response is [`Response::Offsets`].
     FetchOffsets {
         /// `None` selects all partitions that have an offset.
@@ -190,7 +193,7 @@ impl Progress {
     pub fn without_sentinel(self) -> Progress {
         const EARLIEST: i64 = -2;
         match &self {
-            Progress::Committed(committed) => match committed.sentinel {
+            Progress::Committed(committed) => match committed.sentinel.map(i64::from) {
                 None => self,
                 Some(EARLIEST) => Progress::NewPartition,
                 Some(_) => Progress::NoOffset,

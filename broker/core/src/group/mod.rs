@@ -32,6 +32,7 @@ mod loss;
 mod members;
 mod memory;
 mod messages;
+mod mirrored;
 mod offsets;
 pub(crate) mod pending;
 pub mod poll;
@@ -64,6 +65,7 @@ pub use messages::{
     Assignment, Caller, CommitCondition, CommitInTransaction, Join, Progress, Rejection, Request,
     Response, TransactionMember,
 };
+pub use mirrored::{CommitMirrored, MirroredOffset};
 pub use pending::VerifiedTransaction;
 pub(crate) use record::decode;
 pub use restored::RestoredOffsets;

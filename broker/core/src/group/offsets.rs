@@ -27,7 +27,7 @@ pub(super) enum Committer<'c> {
 }
 
 impl Group {
-    fn committed(&self, partition: PartitionKey) -> Option<&CommittedOffset> {
+    pub(super) fn committed(&self, partition: PartitionKey) -> Option<&CommittedOffset> {
         let topic = self.topics.get(&TopicId(partition.topic))?;
         topic.offsets.get(&PartitionIdx(partition.index))
     }

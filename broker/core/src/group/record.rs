@@ -4,6 +4,7 @@
 //! Decoding revalidates all names, ids and numbers.
 
 use std::collections::BTreeMap;
+use std::num::{NonZeroI64, NonZeroU64};
 
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -129,7 +130,11 @@ fn offset_message(
         metadata: offset
             .as_ref()
             .map_or(String::new(), |committed| committed.metadata.to_string()),
-        sentinel: offset.as_ref().and_then(|committed| committed.sentinel),
+        sentinel: offset.as_ref().and_then(|it| it.sentinel).map(i64::from),
+        checkpoint: offset
+            .as_ref()
+            .and_then(|it| it.checkpoint)
+            .map_or(0, u64::from),
     }
 }
 
@@ -242,7 +247,8 @@ fn read_offset(message: pb::PartitionOffset) -> (PartitionIdx, Option<CommittedO
         offset: Offset::new(offset),
         leader_epoch: message.leader_epoch.map(LeaderEpoch),
         metadata: message.metadata.into(),
-        sentinel: message.sentinel,
+        sentinel: message.sentinel.and_then(NonZeroI64::new),
+        checkpoint: NonZeroU64::new(message.checkpoint),
     });
     (PartitionIdx(message.partition), committed)
 }

@@ -10,6 +10,7 @@ use headwater_record::Offset;
 use prost::Message as _;
 
 use super::backup::GroupOffsets;
+use super::mirrored::LOWEST_SERIAL;
 use super::state::CommittedOffset;
 use crate::ids::Revision;
 use crate::metadata::{Image, WireError};
@@ -64,6 +65,7 @@ impl RestoredOffsets {
     ///
     /// No offset stays beyond its log's end, where it would skip the records that reuse lost offsets.
     /// None is set below the start, where a client would follow its reset policy, often to the end.
+    /// Mirrored offsets get the lowest serial.
     pub fn into_commits(
         self,
         stored: Vec<GroupOffsets>,
@@ -73,19 +75,17 @@ impl RestoredOffsets {
             BTreeMap::new();
         for GroupOffsets { key, offsets } in stored {
             for (partition, committed) in offsets {
-                let Some(log) = logs.get(&partition) else {
-                    continue;
+                let limit = match logs.get(&partition) {
+                    Some(log) if self.rewinds_others => log.start,
+                    Some(log) => log.end,
+                    None => committed.offset,
                 };
-                let limit = if self.rewinds_others {
-                    log.start
-                } else {
-                    log.end
-                };
-                if committed.offset > limit {
+                if committed.offset > limit || committed.checkpoint.is_some() {
+                    let offset = committed.offset.min(limit);
                     commits
                         .entry(key.clone())
                         .or_default()
-                        .insert(partition, committed.moved_to(limit));
+                        .insert(partition, committed.moved_to(offset));
                 }
             }
         }
@@ -98,6 +98,9 @@ impl RestoredOffsets {
                 (partition, committed.moved_to(offset))
             });
             commits.entry(key).or_default().extend(within_log);
+        }
+        for committed in commits.values_mut().flat_map(BTreeMap::values_mut) {
+            committed.checkpoint = committed.checkpoint.and(Some(LOWEST_SERIAL));
         }
         let groups = commits.into_iter().map(|(key, offsets)| GroupOffsets {
             key,
@@ -133,10 +136,8 @@ impl CommittedOffset {
             return self;
         }
         CommittedOffset {
-            offset,
-            leader_epoch: None,
-            metadata: "".into(),
-            sentinel: None,
+            checkpoint: self.checkpoint,
+            ..CommittedOffset::at(offset)
         }
     }
 }
@@ -156,6 +157,7 @@ mod tests {
                 leader_epoch: None,
                 metadata: "".into(),
                 sentinel: None,
+                checkpoint: None,
             };
             GroupOffsets {
                 key: GroupKey::new("shop", name).unwrap(),
@@ -188,6 +190,28 @@ mod tests {
         assert_eq!(
             restored(0, true).into_commits(stored, &logs),
             groups(&[("a", 10), ("b", 15), ("c", 10), ("d", 10)])
+        );
+    }
+
+    #[test]
+    fn mirrored_offsets_stay_mirrored_with_the_lowest_serial() {
+        let mirrored = |offsets, serial| {
+            let mut groups = groups(offsets);
+            for group in &mut groups {
+                group.offsets[0].1.checkpoint = std::num::NonZeroU64::new(serial);
+            }
+            groups
+        };
+        let key = topic_id(1).partition(PartitionIdx(0));
+        let logs = [(key, Offset::ZERO..Offset::new(20))].into();
+        let restored = RestoredOffsets {
+            groups: mirrored(&[("a", 25)], 900),
+            ..restored(0, false)
+        };
+        let restored = RestoredOffsets::decode(&restored.encode()).unwrap();
+        assert_eq!(
+            restored.into_commits(mirrored(&[("b", 7), ("c", 30)], 900), &logs),
+            mirrored(&[("a", 20), ("b", 7), ("c", 20)], 1)
         );
     }
 

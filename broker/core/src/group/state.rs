@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Range;
+use std::num::{NonZeroI64, NonZeroU64};
 
 use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
@@ -38,7 +39,9 @@ pub struct CommittedOffset {
     /// An opaque string from the consumer.
     pub metadata: Box<str>,
     /// A negative number that a Kafka client committed, such as -2 for the log start. `offset` is then 0.
-    pub sentinel: Option<i64>,
+    pub sentinel: Option<NonZeroI64>,
+    /// The serial of the mirror's checkpoint that wrote the offset. `None` for a client's commit.
+    pub checkpoint: Option<NonZeroU64>,
 }
 
 impl CommittedOffset {
@@ -49,6 +52,7 @@ impl CommittedOffset {
             leader_epoch: None,
             metadata: Box::default(),
             sentinel: None,
+            checkpoint: None,
         }
     }
 }

@@ -44,6 +44,7 @@ pub(crate) fn offset(offset: u64) -> CommittedOffset {
         leader_epoch: Some(LeaderEpoch(3)),
         metadata: "a note".into(),
         sentinel: None,
+        checkpoint: None,
     }
 }
 

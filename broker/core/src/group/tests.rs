@@ -3,6 +3,7 @@ mod classic;
 mod consumer;
 mod members;
 mod memory;
+mod mirrored;
 mod offsets;
 mod records;
 mod recovery;

@@ -1,6 +1,8 @@
 //! The persisted form of pending offsets, which are records of transactions.
 //! `docs/internals/format/groups.md` describes it.
 
+use std::num::NonZeroI64;
+
 use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -59,7 +61,7 @@ fn offset_message((key, pending): &(PartitionKey, Option<PendingOffset>)) -> pb:
         offset: Some(offset.offset.get()),
         leader_epoch: offset.leader_epoch.map(|epoch| epoch.0),
         metadata: offset.metadata.to_string(),
-        sentinel: offset.sentinel,
+        sentinel: offset.sentinel.map(i64::from),
         written_at: written_at.get(),
         ..cancelled
     }
@@ -106,7 +108,8 @@ fn read_offset(
             offset: Offset::new(offset),
             leader_epoch: message.leader_epoch.map(LeaderEpoch),
             metadata: message.metadata.as_str().into(),
-            sentinel: message.sentinel,
+            sentinel: message.sentinel.and_then(NonZeroI64::new),
+            checkpoint: None,
         },
         written_at: Offset::new(message.written_at),
     });

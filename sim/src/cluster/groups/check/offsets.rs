@@ -23,7 +23,7 @@ pub(in super::super) fn numbered(offset: Offset, commit: Sequence) -> CommittedO
 /// Like [`numbered`], but commits offset 0 as a sentinel.
 pub(in super::super) fn numbered_for_kafka(offset: Offset, commit: Sequence) -> CommittedOffset {
     CommittedOffset {
-        sentinel: (offset == Offset::ZERO).then_some(EARLIEST),
+        sentinel: EARLIEST.try_into().ok().filter(|_| offset == Offset::ZERO),
         ..numbered(offset, commit)
     }
 }

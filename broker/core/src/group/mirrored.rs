@@ -1,0 +1,104 @@
+//! The offsets that a mirror copies from its source.
+
+use std::num::NonZeroU64;
+
+use headwater_log::PartitionKey;
+use headwater_log::planted::{self, Bug};
+use headwater_record::Offset;
+
+use super::coordinator::GroupCoordinator;
+use super::messages::{Rejection, Response};
+use super::offsets::Committer;
+use super::state::CommittedOffset;
+use crate::ids::Revision;
+use crate::names::GroupKey;
+
+/// The serial of a restored offset. Every checkpoint replaces it, also if the revision was set back.
+pub(super) const LOWEST_SERIAL: NonZeroU64 = NonZeroU64::MIN;
+
+/// One group's part of a checkpoint. The group must be empty, and is created if missing.
+#[derive(Clone, Debug)]
+pub struct CommitMirrored {
+    /// The metadata revision at which the checkpoint started. It fences a former controller.
+    pub serial: Revision,
+    pub offsets: Vec<MirroredOffset>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct MirroredOffset {
+    pub partition: PartitionKey,
+    pub offset: Offset,
+    pub metadata: String,
+    /// Set for the first checkpoint of an adopted topic. Otherwise a client's own commit stays.
+    pub replaces_own: bool,
+}
+
+impl CommitMirrored {
+    /// Returns for each offset whether the group is now at it, or at one of a later checkpoint.
+    ///
+    /// # Errors
+    /// Fails if a retry may store more, as when the coordinator does not know a new partition yet.
+    pub fn accepted(response: Response) -> Result<Vec<bool>, Rejection> {
+        let Response::Partitions(results) = response else {
+            return Err(Rejection::NotCoordinator);
+        };
+        let is_accepted = |result| match result {
+            Ok(()) => Ok(true),
+            Err(Rejection::OffsetSuperseded | Rejection::MetadataTooLong { .. }) => Ok(false),
+            Err(rejection) => Err(rejection),
+        };
+        results.into_iter().map(is_accepted).collect()
+    }
+}
+
+impl GroupCoordinator<'_> {
+    pub(super) fn commit_mirrored(
+        &mut self,
+        key: &GroupKey,
+        commit: CommitMirrored,
+    ) -> Result<Response, Rejection> {
+        let serial = NonZeroU64::new(commit.serial.0).unwrap_or(LOWEST_SERIAL);
+        let (mut results, mut writes) = (Vec::new(), Vec::new());
+        for offset in commit.offsets {
+            let result = self.result_without_write(key, serial, &offset);
+            if result.is_none() {
+                let committed = CommittedOffset {
+                    metadata: offset.metadata.into(),
+                    checkpoint: Some(serial),
+                    ..CommittedOffset::at(offset.offset)
+                };
+                writes.push((offset.partition, committed));
+            }
+            results.push(result);
+        }
+        let mut written = self
+            .store_offsets(key, &Committer::NonMember, writes)?
+            .into_iter();
+        let results = results
+            .into_iter()
+            .filter_map(|it| it.or_else(|| written.next()));
+        Ok(Response::Partitions(results.collect()))
+    }
+
+    /// Returns `None` if the offset is to be stored.
+    fn result_without_write(
+        &self,
+        key: &GroupKey,
+        serial: NonZeroU64,
+        offset: &MirroredOffset,
+    ) -> Option<Result<(), Rejection>> {
+        let keeps_own =
+            planted::substitute(Bug::MirrorOverwritesCommit, !offset.replaces_own, false);
+        let is_pending = self.state.pending.is_pending(key, offset.partition);
+        if self.check_empty(key).is_err() || (keeps_own && is_pending) {
+            return Some(Err(Rejection::OffsetSuperseded));
+        }
+        let stored = self.state.groups.get(key)?.committed(offset.partition)?;
+        match stored.checkpoint {
+            Some(stored_serial) => (stored_serial > serial).then_some(Ok(())),
+            None if !keeps_own => None,
+            None if stored.offset == offset.offset && stored.sentinel.is_none() => Some(Ok(())),
+            None => Some(Err(Rejection::OffsetSuperseded)),
+        }
+    }
+}
