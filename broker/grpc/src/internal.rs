@@ -11,6 +11,7 @@ use headwater_broker_service::facade::Broker;
 use headwater_broker_service::metadata::MetadataHandle;
 use headwater_broker_service::peer::finding_service::FindingServer;
 use headwater_broker_service::peer::forward::ForwardServer;
+use headwater_broker_service::peer::mirror_reports::MirrorReportServer;
 use headwater_broker_service::peer::origin::{Origin, check_recipient};
 use headwater_broker_service::peer::peer_service::PeerServer;
 use headwater_broker_service::peer::quorum_service::QuorumServer;
@@ -42,6 +43,7 @@ use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::broker_service_server::{BrokerService, BrokerServiceServer};
 use headwater_proto::internal::v1::finding_service_server::FindingServiceServer;
 use headwater_proto::internal::v1::member_service_server::MemberServiceServer;
+use headwater_proto::internal::v1::mirror_report_service_server::MirrorReportServiceServer;
 use headwater_proto::internal::v1::peer_service_server::PeerServiceServer;
 use headwater_proto::internal::v1::quorum_service_server::QuorumServiceServer;
 use headwater_proto::internal::v1::replica_service_server::ReplicaServiceServer;
@@ -61,12 +63,12 @@ use tonic::{Request, Response, Status};
 use tower::{Service as _, service_fn};
 use uuid::Uuid;
 
-use super::Service;
 use super::connection::GrpcConnection;
 use super::login::DIRECT_HEADER;
 use super::status::status_with_reason;
 use super::transport::ConnectionInfo;
 use super::zero_copy_routes::ZeroCopyRoutes;
+use super::{Service, mirror};
 
 /// The dependencies of the internal services. Each becomes available during startup.
 pub struct InternalDeps {
@@ -241,6 +243,7 @@ fn serving_routes(serving: ServingHandles, stopped_serving: watch::Receiver<bool
     };
     let findings = FindingServer(findings);
     let replicas = ReplicaServer(broker.clone());
+    let mirror_reports = MirrorReportServer(broker.clone());
     let service = Service { broker };
     let reads = ZeroCopyRoutes {
         service: service.clone(),
@@ -250,6 +253,8 @@ fn serving_routes(serving: ServingHandles, stopped_serving: watch::Receiver<bool
         .add_service(reads)
         .add_service(GroupServiceServer::new(service.clone()))
         .add_service(TierServiceServer::new(service.clone()))
+        .add_service(mirror::server(service.clone()))
+        .add_service(MirrorReportServiceServer::new(mirror_reports))
         .add_service(SecurityServiceServer::new(service.clone()))
         .add_service(FindingServiceServer::new(findings))
         .add_service(ReplicaServiceServer::new(replicas))

@@ -17,6 +17,7 @@ mod join;
 mod list_memory;
 mod login;
 mod members;
+mod mirror;
 mod offsets;
 mod operate;
 mod poll;

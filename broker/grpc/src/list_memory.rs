@@ -12,7 +12,7 @@ use http_body::Frame;
 use tonic::Status;
 use tonic::body::Body;
 
-const LIST_METHODS: [&str; 9] = [
+const LIST_METHODS: [&str; 11] = [
     "/ListGroups",
     "/GetGroup",
     "/FetchOffsets",
@@ -22,6 +22,8 @@ const LIST_METHODS: [&str; 9] = [
     "/PreviewRetention",
     "/ListPrincipals",
     "/GetTierStatus",
+    "/GetMirror",
+    "/ListMirrors",
 ];
 
 /// Whether the call's response can be far larger than its request.

@@ -37,10 +37,10 @@ use super::connection::GrpcConnection;
 use super::login::LoginService;
 use super::transport::ResponseLayer;
 use super::zero_copy_routes::ZeroCopyRoutes;
-use super::{Service, http1};
+use super::{Service, http1, mirror};
 
 /// Service names under which `grpc.health.v1` reports whether this broker serves.
-const HEALTH_SERVICE_NAMES: [&str; 10] = [
+const HEALTH_SERVICE_NAMES: [&str; 11] = [
     "",
     "readiness",
     "headwater.v1.ProducerService",
@@ -51,6 +51,7 @@ const HEALTH_SERVICE_NAMES: [&str; 10] = [
     "headwater.v1.GroupService",
     "headwater.v1.SecurityService",
     "headwater.v1.TransactionService",
+    "headwater.v1.MirrorService",
 ];
 
 /// Serves until `stopped` completes, then lets in-flight calls finish.
@@ -132,6 +133,7 @@ pub fn serve(
             .add_service(GroupServiceServer::new(service.clone()))
             .add_service(TransactionServiceServer::new(service.clone()))
             .add_service(TierServiceServer::new(service.clone()))
+            .add_service(mirror::server(service.clone()))
             .add_service(SecurityServiceServer::new(service.clone()))
             .add_service(ClusterServiceServer::new(service))
             .prepare();

@@ -1,7 +1,5 @@
 //! `Metadata` and `DescribeCluster`: partition leaders and broker addresses.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use headwater_broker_service::facade::TopicPlan;
 use headwater_broker_service::runtime::auth::Action;
 use headwater_broker_service::runtime::error::BrokerError;
@@ -97,7 +95,7 @@ impl Caller {
 
     /// Returns the cluster's UUID in Kafka's format: 22 characters of Base64.
     fn cluster_id(&self) -> Str {
-        URL_SAFE_NO_PAD.encode(self.broker.cluster_id().0).into()
+        self.broker.kafka_cluster_id().into()
     }
 }
 

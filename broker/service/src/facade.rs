@@ -25,6 +25,7 @@ mod issuers;
 mod last_records;
 mod login;
 mod metrics;
+mod mirror;
 mod nearest;
 mod operate;
 mod positions;
@@ -61,6 +62,7 @@ use headwater_core::names::TopicName;
 use headwater_core::node::Session;
 use headwater_core::security::Tenants;
 use headwater_log::{Now, ProducerMemory};
+pub use headwater_mirror::PromoteRequest;
 pub use login::Credential;
 pub use nearest::nearest_follower;
 pub use produce::{CompleteRequest, ProduceRequest, ProduceResult, RecordsRequest, StoredRecords};
@@ -179,6 +181,8 @@ struct SharedState {
     /// Held while this broker raises the cluster's feature level to one that allows more producers.
     feature_level_lock: Arc<Mutex<()>>,
     tail_cache: TailCache,
+    mirrors: headwater_mirror::Mirrors,
+    mirror_permits: mirror::MirrorPermits,
     missing_topics: MissingTopics,
     password_permits: login::PasswordPermits,
     issuer_fetches: issuers::IssuerFetches,

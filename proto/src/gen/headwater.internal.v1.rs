@@ -2310,14 +2310,14 @@ pub mod duplicate_match {
         Sequences(super::Empty),
     }
 }
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AppendResult {
     #[prost(oneof = "append_result::Kind", tags = "1, 2")]
     pub kind: ::core::option::Option<append_result::Kind>,
 }
 /// Nested message and enum types in `AppendResult`.
 pub mod append_result {
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Kind {
         #[prost(message, tag = "1")]
         Success(super::AppendSuccess),
@@ -2371,11 +2371,11 @@ pub struct AppendedBatch {
     pub append_time_ms: i64,
 }
 /// The batch was not stored, unless the error is `outcome_unknown`.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AppendError {
     #[prost(
         oneof = "append_error::Kind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22"
     )]
     pub kind: ::core::option::Option<append_error::Kind>,
 }
@@ -2439,7 +2439,7 @@ pub mod append_error {
         #[prost(uint64, tag = "2")]
         pub high_watermark: u64,
     }
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Kind {
         #[prost(message, tag = "1")]
         NotLeader(super::Empty),
@@ -2484,6 +2484,9 @@ pub mod append_error {
         /// From feature level 13.
         #[prost(message, tag = "21")]
         StorageQuotaExceeded(LimitExceeded),
+        /// The mirror that writes the topic, or empty. From feature level 13.
+        #[prost(string, tag = "22")]
+        ReadOnly(::prost::alloc::string::String),
     }
 }
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -2603,7 +2606,10 @@ pub mod coordinator_result {
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GroupRequest {
-    #[prost(oneof = "group_request::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11")]
+    #[prost(
+        oneof = "group_request::Kind",
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12"
+    )]
     pub kind: ::core::option::Option<group_request::Kind>,
 }
 /// Nested message and enum types in `GroupRequest`.
@@ -2651,7 +2657,30 @@ pub mod group_request {
         Consumer(super::KafkaHeartbeat),
         #[prost(message, tag = "11")]
         CommitInTransaction(super::CommitInTransaction),
+        #[prost(message, tag = "12")]
+        CommitMirrored(super::CommitMirrored),
     }
+}
+/// One group's part of a mirror's checkpoint. Feature level 13.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CommitMirrored {
+    /// The metadata revision at which the checkpoint started.
+    #[prost(uint64, tag = "1")]
+    pub serial: u64,
+    #[prost(message, repeated, tag = "2")]
+    pub offsets: ::prost::alloc::vec::Vec<MirroredOffset>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MirroredOffset {
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    #[prost(uint64, tag = "2")]
+    pub offset: u64,
+    #[prost(string, tag = "3")]
+    pub metadata: ::prost::alloc::string::String,
+    /// Whether it replaces a client's commit.
+    #[prost(bool, tag = "4")]
+    pub replaces_own: bool,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct CommitInTransaction {
@@ -2795,6 +2824,9 @@ pub struct CommittedOffset {
     /// A negative number that a Kafka client committed. `offset` is then 0.
     #[prost(int64, optional, tag = "4")]
     pub sentinel: ::core::option::Option<i64>,
+    /// The serial of the mirror's checkpoint that wrote the offset.
+    #[prost(uint64, optional, tag = "5")]
+    pub checkpoint: ::core::option::Option<u64>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PartitionProgress {
@@ -4441,6 +4473,335 @@ pub mod member_service_server {
     /// Generated gRPC service name
     pub const SERVICE_NAME: &str = "headwater.internal.v1.MemberService";
     impl<T> tonic::server::NamedService for MemberServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+/// Request for `GetMirrorReport`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetMirrorReportRequest {
+    /// The mirror's name.
+    #[prost(string, tag = "1")]
+    pub mirror: ::prost::alloc::string::String,
+    /// UUIDs of 16 bytes. The topics need not belong to the mirror yet.
+    #[prost(bytes = "bytes", repeated, tag = "2")]
+    pub topic_ids: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+}
+/// Response for `GetMirrorReport`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetMirrorReportResponse {
+    /// The requested partitions that the broker leads.
+    #[prost(message, repeated, tag = "1")]
+    pub partitions: ::prost::alloc::vec::Vec<MirrorPartitionReport>,
+    /// The messages of the broker's findings about the mirror.
+    #[prost(string, repeated, tag = "2")]
+    pub problems: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Settings, ACLs and offsets that are not copied. Only the quorum's leader reports any.
+    #[prost(string, repeated, tag = "3")]
+    pub ignored: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Milliseconds since the Unix epoch at which the last complete checkpoint read the source.
+    #[prost(int64, optional, tag = "4")]
+    pub checkpoint_time_ms: ::core::option::Option<i64>,
+}
+/// The state of one partition on its leader.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MirrorPartitionReport {
+    /// The partition.
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    /// The local log.
+    #[prost(message, optional, tag = "2")]
+    pub leader: ::core::option::Option<MirrorLeaderState>,
+    /// The fetcher's knowledge of the source.
+    #[prost(message, optional, tag = "3")]
+    pub progress: ::core::option::Option<MirrorProgress>,
+}
+/// The offsets of a partition's leader.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MirrorLeaderState {
+    /// Of two reports, the one with the later epoch counts.
+    #[prost(uint32, tag = "1")]
+    pub leader_epoch: u32,
+    /// The first readable offset.
+    #[prost(uint64, tag = "2")]
+    pub log_start: u64,
+    /// The end of the records that committed readers see.
+    #[prost(uint64, tag = "3")]
+    pub last_stable_offset: u64,
+    /// The offset of the next append.
+    #[prost(uint64, tag = "4")]
+    pub log_end: u64,
+    /// The topic's revision, if the leader accepts no batch under it.
+    #[prost(uint64, optional, tag = "5")]
+    pub stopped_revision: ::core::option::Option<u64>,
+}
+/// A fetcher's knowledge of one partition.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MirrorProgress {
+    /// Whether the overlap check has passed, and every fetch since then has succeeded.
+    #[prost(bool, tag = "1")]
+    pub is_copying: bool,
+    /// The source's last known high watermark.
+    #[prost(uint64, optional, tag = "2")]
+    pub source_end: ::core::option::Option<u64>,
+    /// Milliseconds since the Unix epoch at which the source last had no further record.
+    #[prost(int64, optional, tag = "3")]
+    pub caught_up_time_ms: ::core::option::Option<i64>,
+    /// The error that is being retried.
+    #[prost(string, optional, tag = "4")]
+    pub error: ::core::option::Option<::prost::alloc::string::String>,
+}
+/// Generated client implementations.
+pub mod mirror_report_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Reports one broker's part of a mirror to another. Served on the internal listener only.
+    #[derive(Debug, Clone)]
+    pub struct MirrorReportServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl MirrorReportServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> MirrorReportServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> MirrorReportServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            MirrorReportServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Returns the progress of the partitions that this broker leads.
+        pub async fn get_mirror_report(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetMirrorReportRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetMirrorReportResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.internal.v1.MirrorReportService/GetMirrorReport";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod mirror_report_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with MirrorReportServiceServer.
+    #[async_trait]
+    pub trait MirrorReportService: std::marker::Send + std::marker::Sync + 'static {
+        /// Returns the progress of the partitions that this broker leads.
+        async fn get_mirror_report(
+            &self,
+            request: tonic::Request<super::GetMirrorReportRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetMirrorReportResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Reports one broker's part of a mirror to another. Served on the internal listener only.
+    #[derive(Debug)]
+    pub struct MirrorReportServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> MirrorReportServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for MirrorReportServiceServer<T>
+    where
+        T: MirrorReportService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/headwater.internal.v1.MirrorReportService/GetMirrorReport" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorReportService>::get_mirror_report(inner, request)
+                    })
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for MirrorReportServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "headwater.internal.v1.MirrorReportService";
+    impl<T> tonic::server::NamedService for MirrorReportServiceServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
 }

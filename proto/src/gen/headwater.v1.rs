@@ -3920,6 +3920,911 @@ pub mod consumer_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// The configuration of a mirror. In a pattern, `*` matches any text.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct MirrorConfig {
+    /// The name of the file `SOURCE.properties` in each broker's `mirror.sources_dir`. It cannot change.
+    #[prost(string, tag = "1")]
+    pub source: ::prost::alloc::string::String,
+    /// Patterns of the topics to copy, by their names at the source.
+    #[prost(string, repeated, tag = "2")]
+    pub include_topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Patterns of topics that are not copied, even if they are included.
+    #[prost(string, repeated, tag = "3")]
+    pub exclude_topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Patterns of the groups whose offsets are copied.
+    #[prost(string, repeated, tag = "4")]
+    pub include_groups: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Patterns of groups that are not copied, even if they are included.
+    #[prost(string, repeated, tag = "5")]
+    pub exclude_groups: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Whether ACLs are copied. The source's administrator can then grant access to this cluster.
+    #[prost(bool, tag = "6")]
+    pub copy_acls: bool,
+    /// Maps a principal of the source, such as `User:shop`, to one of this cluster.
+    #[prost(map = "string, string", tag = "7")]
+    pub principals: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
+    /// The rate at which each broker may fetch, or 0 for no limit.
+    #[prost(int64, tag = "8")]
+    pub bytes_per_second_max: i64,
+}
+/// A mirror with its progress.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Mirror {
+    /// A DNS label.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The configuration.
+    #[prost(message, optional, tag = "2")]
+    pub config: ::core::option::Option<MirrorConfig>,
+    /// The source's cluster id. Empty until the first contact; afterwards no other cluster is accepted.
+    #[prost(string, tag = "3")]
+    pub source_cluster_id: ::prost::alloc::string::String,
+    /// Whether the whole mirror is paused.
+    #[prost(bool, tag = "4")]
+    pub paused: bool,
+    /// The time at which the last copied group offsets were read, in milliseconds since the Unix epoch.
+    #[prost(int64, optional, tag = "5")]
+    pub checkpoint_time_ms: ::core::option::Option<i64>,
+    /// The mirrored and promoted topics, ordered by name.
+    #[prost(message, repeated, tag = "6")]
+    pub topics: ::prost::alloc::vec::Vec<MirroredTopic>,
+    /// Conditions that need attention, such as an unreachable source or a topic that cannot be copied.
+    #[prost(string, repeated, tag = "7")]
+    pub problems: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Settings, ACLs and group offsets of the source that are not copied, each with the reason.
+    #[prost(string, repeated, tag = "8")]
+    pub ignored: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// The progress of one topic.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct MirroredTopic {
+    /// The topic, as `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub topic: ::prost::alloc::string::String,
+    /// The topic's name at the source.
+    #[prost(string, tag = "2")]
+    pub source_topic: ::prost::alloc::string::String,
+    /// The state.
+    #[prost(enumeration = "MirrorState", tag = "3")]
+    pub state: i32,
+    /// The cause of `MIRROR_STATE_FAILED`, or the error of a partition that is being retried.
+    #[prost(string, tag = "4")]
+    pub error: ::prost::alloc::string::String,
+    /// The number of offsets that remain to be copied. Unset unless every partition is in contact with the source.
+    #[prost(int64, optional, tag = "5")]
+    pub lag: ::core::option::Option<i64>,
+    /// The time at which every partition last had all of the source's records, in milliseconds since the Unix epoch.
+    #[prost(int64, optional, tag = "6")]
+    pub caught_up_time_ms: ::core::option::Option<i64>,
+    /// Whether the copy has lagged by more than `delete.retention.ms`, and so may have missed a tombstone.
+    /// A planned promotion then verifies the topic.
+    #[prost(bool, tag = "7")]
+    pub needs_verification: bool,
+    /// The partitions, ordered by index.
+    #[prost(message, repeated, tag = "8")]
+    pub partitions: ::prost::alloc::vec::Vec<MirroredPartition>,
+}
+/// The progress of one partition.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MirroredPartition {
+    /// The partition index.
+    #[prost(int32, tag = "1")]
+    pub partition: i32,
+    /// The offset after the last copied one. Unset if no leader reported it.
+    #[prost(int64, optional, tag = "2")]
+    pub end_offset: ::core::option::Option<i64>,
+    /// The last known high watermark of the source.
+    #[prost(int64, optional, tag = "3")]
+    pub source_end_offset: ::core::option::Option<i64>,
+}
+/// Request for `CreateMirror`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CreateMirrorRequest {
+    /// A DNS label.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// `source` and `include_topics` are required.
+    #[prost(message, optional, tag = "2")]
+    pub config: ::core::option::Option<MirrorConfig>,
+}
+/// Response for `CreateMirror`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CreateMirrorResponse {}
+/// Request for `UpdateMirror`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct UpdateMirrorRequest {
+    /// The mirror.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// Replaces the whole configuration.
+    #[prost(message, optional, tag = "2")]
+    pub config: ::core::option::Option<MirrorConfig>,
+}
+/// Response for `UpdateMirror`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UpdateMirrorResponse {}
+/// Request for `GetMirror`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetMirrorRequest {
+    /// The mirror.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+}
+/// Response for `GetMirror`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetMirrorResponse {
+    /// The requested mirror.
+    #[prost(message, optional, tag = "1")]
+    pub mirror: ::core::option::Option<Mirror>,
+}
+/// Request for `ListMirrors`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListMirrorsRequest {}
+/// Response for `ListMirrors`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListMirrorsResponse {
+    /// The mirrors, ordered by name.
+    #[prost(message, repeated, tag = "1")]
+    pub mirrors: ::prost::alloc::vec::Vec<Mirror>,
+}
+/// Request for `PauseMirror`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PauseMirrorRequest {
+    /// The mirror.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// Patterns of topics, by their names at the source. If empty, the whole mirror is paused.
+    #[prost(string, repeated, tag = "2")]
+    pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Response for `PauseMirror`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PauseMirrorResponse {}
+/// Request for `ResumeMirror`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeMirrorRequest {
+    /// The mirror.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// Patterns of topics, by their names at the source. If empty, the mirror and all its topics resume.
+    #[prost(string, repeated, tag = "2")]
+    pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// Response for `ResumeMirror`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ResumeMirrorResponse {}
+/// Request for `VerifyMirror`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct VerifyMirrorRequest {
+    /// The mirror.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// The topic's name at the source.
+    #[prost(string, tag = "2")]
+    pub topic: ::prost::alloc::string::String,
+    /// The partition index.
+    #[prost(int32, tag = "3")]
+    pub partition: i32,
+}
+/// Response for `VerifyMirror`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct VerifyMirrorResponse {
+    /// The first offset that both sides have.
+    #[prost(int64, tag = "1")]
+    pub start_offset: i64,
+    /// The offset after the last one that both sides have.
+    #[prost(int64, tag = "2")]
+    pub end_offset: i64,
+    /// The number of records that were equal on both sides.
+    #[prost(int64, tag = "3")]
+    pub equal_records: i64,
+    /// The first offset at which the sides differ. Unset if they are equal.
+    #[prost(int64, optional, tag = "4")]
+    pub difference_offset: ::core::option::Option<i64>,
+    /// A description of that difference.
+    #[prost(string, tag = "5")]
+    pub difference: ::prost::alloc::string::String,
+}
+/// Request for `PromoteMirror`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PromoteMirrorRequest {
+    /// The mirror.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// Patterns of topics, by their names at the source. If empty, all topics are promoted.
+    #[prost(string, repeated, tag = "2")]
+    pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// If true, promotes without the source. Records that have not been copied are lost.
+    #[prost(bool, tag = "3")]
+    pub accept_loss: bool,
+    /// If true, runs the checks and changes nothing.
+    #[prost(bool, tag = "4")]
+    pub validate_only: bool,
+}
+/// Response for `PromoteMirror`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PromoteMirrorResponse {
+    /// The checks that failed, each with its remedy. If there is any, no topic was promoted.
+    #[prost(string, repeated, tag = "1")]
+    pub blockers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Facts that do not prevent the promotion, such as a group whose local offsets differ.
+    #[prost(string, repeated, tag = "2")]
+    pub warnings: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The selected topics after the call, with the last known ends of the source.
+    #[prost(message, repeated, tag = "3")]
+    pub topics: ::prost::alloc::vec::Vec<MirroredTopic>,
+    /// As in `Mirror`.
+    #[prost(int64, optional, tag = "4")]
+    pub checkpoint_time_ms: ::core::option::Option<i64>,
+}
+/// Request for `DeleteMirror`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteMirrorRequest {
+    /// The mirror.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+}
+/// Response for `DeleteMirror`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteMirrorResponse {}
+/// Request for `GetTopicReadOnly`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetTopicReadOnlyRequest {
+    /// The topic, as `name` or `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub topic: ::prost::alloc::string::String,
+}
+/// Response for `GetTopicReadOnly`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetTopicReadOnlyResponse {
+    /// Whether clients' writes are rejected.
+    #[prost(bool, tag = "1")]
+    pub read_only: bool,
+    /// The mirror that owns the topic's records, partition count and copied settings. Empty after a promotion.
+    #[prost(string, tag = "2")]
+    pub mirror: ::prost::alloc::string::String,
+}
+/// Request for `SetTopicReadOnly`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetTopicReadOnlyRequest {
+    /// The topic, as `name` or `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub topic: ::prost::alloc::string::String,
+    /// Whether clients' writes are rejected.
+    #[prost(bool, tag = "2")]
+    pub read_only: bool,
+}
+/// Response for `SetTopicReadOnly`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetTopicReadOnlyResponse {}
+/// The state of a mirrored topic.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum MirrorState {
+    /// Never sent.
+    Unspecified = 0,
+    /// The source's history is being copied. Group offsets follow when that is complete.
+    FirstCopy = 1,
+    /// Records and group offsets follow the source.
+    Mirroring = 2,
+    /// Nothing is copied until the topic is resumed.
+    Paused = 3,
+    /// The source no longer continues this copy. Promote the topic, or delete it to copy it again.
+    Failed = 4,
+    /// The topic is writable, and is no longer copied.
+    Promoted = 5,
+}
+impl MirrorState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "MIRROR_STATE_UNSPECIFIED",
+            Self::FirstCopy => "MIRROR_STATE_FIRST_COPY",
+            Self::Mirroring => "MIRROR_STATE_MIRRORING",
+            Self::Paused => "MIRROR_STATE_PAUSED",
+            Self::Failed => "MIRROR_STATE_FAILED",
+            Self::Promoted => "MIRROR_STATE_PROMOTED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "MIRROR_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "MIRROR_STATE_FIRST_COPY" => Some(Self::FirstCopy),
+            "MIRROR_STATE_MIRRORING" => Some(Self::Mirroring),
+            "MIRROR_STATE_PAUSED" => Some(Self::Paused),
+            "MIRROR_STATE_FAILED" => Some(Self::Failed),
+            "MIRROR_STATE_PROMOTED" => Some(Self::Promoted),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod mirror_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Copies topics from Kafka or from another Headwater cluster, with the same offsets.
+    #[derive(Debug, Clone)]
+    pub struct MirrorServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl MirrorServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> MirrorServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> MirrorServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            MirrorServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Creates a mirror, which starts to copy in the background.
+        pub async fn create_mirror(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CreateMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CreateMirrorResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/CreateMirror";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Replaces a mirror's configuration. Unpromoted topics that no longer match stay read-only.
+        pub async fn update_mirror(
+            &mut self,
+            request: impl tonic::IntoRequest<super::UpdateMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::UpdateMirrorResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/UpdateMirror";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Returns a mirror with its progress.
+        pub async fn get_mirror(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetMirrorResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/GetMirror";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Lists all mirrors in name order, with their progress.
+        pub async fn list_mirrors(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListMirrorsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListMirrorsResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/ListMirrors";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Stops copying.
+        pub async fn pause_mirror(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PauseMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PauseMirrorResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/PauseMirror";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Resumes copying.
+        pub async fn resume_mirror(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ResumeMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ResumeMirrorResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/ResumeMirror";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Compares one partition with its source. It reads all records of both, so allow it enough time.
+        pub async fn verify_mirror(
+            &mut self,
+            request: impl tonic::IntoRequest<super::VerifyMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::VerifyMirrorResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/VerifyMirror";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned promotion
+        /// takes at least 10 seconds. An interrupted call can be repeated.
+        pub async fn promote_mirror(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PromoteMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PromoteMirrorResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/PromoteMirror";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Deletes a mirror. Its topics stay, and those that were not promoted stay read-only.
+        pub async fn delete_mirror(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DeleteMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteMirrorResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/DeleteMirror";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Returns whether a topic is read-only, and which mirror writes it.
+        pub async fn get_topic_read_only(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetTopicReadOnlyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetTopicReadOnlyResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/GetTopicReadOnly";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Rejects or allows writes to a topic that no mirror writes.
+        pub async fn set_topic_read_only(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SetTopicReadOnlyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetTopicReadOnlyResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.MirrorService/SetTopicReadOnly";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod mirror_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with MirrorServiceServer.
+    #[async_trait]
+    pub trait MirrorService: std::marker::Send + std::marker::Sync + 'static {
+        /// Creates a mirror, which starts to copy in the background.
+        async fn create_mirror(
+            &self,
+            request: tonic::Request<super::CreateMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CreateMirrorResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("CreateMirror"))
+        }
+        /// Replaces a mirror's configuration. Unpromoted topics that no longer match stay read-only.
+        async fn update_mirror(
+            &self,
+            request: tonic::Request<super::UpdateMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::UpdateMirrorResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("UpdateMirror"))
+        }
+        /// Returns a mirror with its progress.
+        async fn get_mirror(
+            &self,
+            request: tonic::Request<super::GetMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetMirrorResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("GetMirror"))
+        }
+        /// Lists all mirrors in name order, with their progress.
+        async fn list_mirrors(
+            &self,
+            request: tonic::Request<super::ListMirrorsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListMirrorsResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("ListMirrors"))
+        }
+        /// Stops copying.
+        async fn pause_mirror(
+            &self,
+            request: tonic::Request<super::PauseMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PauseMirrorResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("PauseMirror"))
+        }
+        /// Resumes copying.
+        async fn resume_mirror(
+            &self,
+            request: tonic::Request<super::ResumeMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ResumeMirrorResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("ResumeMirror"))
+        }
+        /// Compares one partition with its source. It reads all records of both, so allow it enough time.
+        async fn verify_mirror(
+            &self,
+            request: tonic::Request<super::VerifyMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::VerifyMirrorResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("VerifyMirror"))
+        }
+        /// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned promotion
+        /// takes at least 10 seconds. An interrupted call can be repeated.
+        async fn promote_mirror(
+            &self,
+            request: tonic::Request<super::PromoteMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::PromoteMirrorResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("PromoteMirror"))
+        }
+        /// Deletes a mirror. Its topics stay, and those that were not promoted stay read-only.
+        async fn delete_mirror(
+            &self,
+            request: tonic::Request<super::DeleteMirrorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteMirrorResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("DeleteMirror"))
+        }
+        /// Returns whether a topic is read-only, and which mirror writes it.
+        async fn get_topic_read_only(
+            &self,
+            request: tonic::Request<super::GetTopicReadOnlyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetTopicReadOnlyResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("GetTopicReadOnly"))
+        }
+        /// Rejects or allows writes to a topic that no mirror writes.
+        async fn set_topic_read_only(
+            &self,
+            request: tonic::Request<super::SetTopicReadOnlyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetTopicReadOnlyResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("SetTopicReadOnly"))
+        }
+    }
+    /// Copies topics from Kafka or from another Headwater cluster, with the same offsets.
+    #[derive(Debug)]
+    pub struct MirrorServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> MirrorServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for MirrorServiceServer<T>
+    where
+        T: MirrorService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/headwater.v1.MirrorService/CreateMirror" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::create_mirror(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/UpdateMirror" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::update_mirror(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/GetMirror" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::get_mirror(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/ListMirrors" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::list_mirrors(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/PauseMirror" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::pause_mirror(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/ResumeMirror" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::resume_mirror(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/VerifyMirror" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::verify_mirror(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/PromoteMirror" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::promote_mirror(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/DeleteMirror" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::delete_mirror(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/GetTopicReadOnly" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::get_topic_read_only(inner, request)
+                    })
+                }
+                "/headwater.v1.MirrorService/SetTopicReadOnly" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as MirrorService>::set_topic_read_only(inner, request)
+                    })
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for MirrorServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "headwater.v1.MirrorService";
+    impl<T> tonic::server::NamedService for MirrorServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
 /// Request for `ProduceRecords`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ProduceRecordsRequest {

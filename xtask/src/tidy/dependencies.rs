@@ -167,11 +167,51 @@ const TABLE: &[Rule] = &[
         ]),
     },
     Rule {
+        krate: "headwater-mirror",
+        internal: &[
+            "headwater-core",
+            "headwater-log",
+            "headwater-record",
+            "headwater-settings",
+        ],
+        // siphasher: `verify` compares digests of keys and records.
+        external: Only(&[
+            "async-trait",
+            "bytes",
+            "futures",
+            "siphasher",
+            "thiserror",
+            "tracing",
+        ]),
+    },
+    Rule {
+        krate: "headwater-kafka-client",
+        internal: &[
+            "headwater-auth",
+            "headwater-core",
+            "headwater-kafka",
+            "headwater-mirror",
+            "headwater-record",
+            "headwater-tls",
+        ],
+        external: Only(&[
+            "async-trait",
+            "bytes",
+            "futures",
+            "parking_lot",
+            "thiserror",
+            "tokio",
+            "uuid",
+        ]),
+    },
+    Rule {
         krate: "headwater-broker-service",
         internal: &[
             "headwater-auth",
             "headwater-core",
+            "headwater-kafka-client",
             "headwater-log",
+            "headwater-mirror",
             "headwater-proto",
             "headwater-record",
             "headwater-settings",
@@ -254,11 +294,16 @@ const TABLE: &[Rule] = &[
         krate: "headwater-cli",
         // broker and operator: one binary holds all programs (ADR 19).
         // crds: for the `k8s` commands, behind the `kubernetes` feature.
+        // core, kafka-client, mirror and record: `migrate` applies a mirror's own rules (ADR 55).
         internal: &[
             "headwater-broker",
             "headwater-client",
+            "headwater-core",
             "headwater-crds",
+            "headwater-kafka-client",
+            "headwater-mirror",
             "headwater-operator",
+            "headwater-record",
             "headwater-schemas",
             "headwater-settings",
             "headwater-tls",
@@ -322,6 +367,7 @@ const TABLE: &[Rule] = &[
             "headwater-auth",
             "headwater-core",
             "headwater-log",
+            "headwater-mirror",
             "headwater-record",
             "headwater-tier",
         ],

@@ -456,6 +456,14 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
         help: "The longest transaction timeout that a producer may choose. An open transaction delays readers of committed records.",
     },
     Key {
+        name: "mirror.sources_dir",
+        // The operator mounts a Secret here. It cannot set the key, which version 0.1.0 rejects.
+        default: "/etc/headwater/mirrors",
+        form: None,
+        help: "Directory with a file NAME.properties for each source of a mirror, read at each \
+               connect. Every broker needs the same files. none: mirrors cannot be created.",
+    },
+    Key {
         name: "replication.reclaim_leadership",
         default: "true",
         form: Some(Form::Switch),

@@ -53,6 +53,8 @@ pub struct Settings {
     pub first_rebalance_delay: Duration,
     /// The longest timeout that a transactional producer may choose.
     pub transaction_timeout_max: Duration,
+    /// Directory with the addresses and credentials of the mirrors' sources. It may be absent.
+    pub mirror_sources_dir: Option<PathBuf>,
     /// Whether the broker takes back the leadership of partitions for which it is the preferred
     /// leader.
     pub reclaim_leadership: bool,

@@ -256,7 +256,7 @@ impl Broker {
     }
 
     /// Checks that `added` more partitions stay within this broker's limit.
-    fn check_partition_limit(&self, added: usize) -> Result<(), BrokerError> {
+    pub(super) fn check_partition_limit(&self, added: usize) -> Result<(), BrokerError> {
         let (current_count, max) = (self.registry.count(), self.settings.limits.partitions_max);
         if current_count + added <= max {
             return Ok(());

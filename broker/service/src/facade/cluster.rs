@@ -1,5 +1,7 @@
 //! This broker's view of the cluster.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::quorum::Status;
 use tokio::sync::watch;
@@ -17,6 +19,11 @@ impl Broker {
     /// cluster.
     pub fn cluster_id(&self) -> ClusterId {
         self.identity.cluster_id
+    }
+
+    /// Returns the cluster id in the form that Kafka clients see.
+    pub fn kafka_cluster_id(&self) -> String {
+        URL_SAFE_NO_PAD.encode(self.cluster_id().0)
     }
 
     /// The revision of the last applied change of topics, leaders or brokers.

@@ -72,6 +72,7 @@ impl Broker {
             | Request::Leave(_)
             | Request::Commit { .. }
             | Request::CommitInTransaction(_)
+            | Request::CommitMirrored(_)
             | Request::Classic(_)
             | Request::Consumer(_) => Action::Read,
             Request::FetchOffsets { .. } | Request::Describe => Action::Describe,

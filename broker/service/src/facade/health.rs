@@ -120,6 +120,7 @@ impl Broker {
         findings.extend(self.cleanup_finding());
         findings.extend(self.topic_defaults_finding());
         findings.extend(self.groups.findings());
+        findings.extend(self.mirror_findings());
         findings.extend(self.stalled_partition_findings());
         findings.extend(self.missing_topic_findings());
         if let Some(retired) = self.metadata.decommission_message() {

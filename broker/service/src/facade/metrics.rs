@@ -43,6 +43,7 @@ impl Broker {
         metrics.log_bytes.set(sum.0);
         metrics.segments.set(sum.1);
         metrics.findings.update(&self.all_findings());
+        self.refresh_mirror_metrics();
         let quorum = self.metadata.quorum();
         metrics.cluster.update(&self.image(), &quorum);
     }

@@ -10,8 +10,8 @@ use headwater_core::metadata::{KAFKA_LEVEL, Topic};
 use headwater_core::names::ProducerName;
 use headwater_core::produce::Partitioner;
 use headwater_core::replica::{
-    Acks, Append, DuplicateMatch, Input, Order, OrderStream, Outcome, PipelinePosition, Rejection,
-    TransactionRole,
+    Acks, Append, DuplicateMatch, Input, Order, OrderStream, Origin, Outcome, PipelinePosition,
+    Rejection, TransactionRole,
 };
 use headwater_core::step::Ticket;
 use headwater_core::transaction::TransactionRef;
@@ -151,6 +151,7 @@ impl Broker {
         };
         let append = Append {
             ticket: Ticket(0),
+            origin: Origin::Local,
             batch,
             acks,
             expected_offset,

@@ -1,7 +1,8 @@
 //! All traffic between brokers: connections, clients, services and their wire formats.
 //!
 //! This module is layered below the facade, which calls its clients. A service cannot import the
-//! facade, so it calls the local broker through the traits `ForwardHandler` and `LocalReplicas`.
+//! facade, so it calls the local broker through the traits `ForwardHandler`, `LocalReplicas` and
+//! `LocalMirrors`.
 //! `broker/grpc/src/internal.rs` mounts the services on the internal listener.
 
 mod connections;
@@ -12,6 +13,7 @@ pub mod finding_service;
 pub mod forward;
 mod hosts;
 mod inbound;
+pub mod mirror_reports;
 pub mod origin;
 pub mod peer_service;
 pub mod quorum_service;

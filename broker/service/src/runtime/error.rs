@@ -14,6 +14,7 @@ use headwater_core::replica::Rejection;
 use headwater_core::security::{LoginError, SecurityError};
 use headwater_core::transaction::TransactionError;
 use headwater_log::LogError;
+use headwater_mirror::MirrorError;
 use headwater_record::{LeaderEpoch, Offset, RecordError};
 use headwater_tier::TierError;
 use uuid::Uuid;
@@ -184,6 +185,9 @@ pub enum BrokerError {
     /// The metadata state machine rejected a change.
     #[error(transparent)]
     Metadata(#[from] Rejected),
+    /// A mirror's source, or a part of this cluster, has failed an operation on the mirror.
+    #[error("{0}")]
+    MirrorUnavailable(String),
     /// No majority of the quorum can be reached.
     #[error("the metadata quorum has no leader")]
     NoQuorum,
@@ -244,6 +248,24 @@ pub enum BrokerError {
 impl From<SecurityError> for BrokerError {
     fn from(error: SecurityError) -> BrokerError {
         Rejected::from(error).into()
+    }
+}
+
+impl From<MirrorError> for BrokerError {
+    fn from(error: MirrorError) -> BrokerError {
+        match error {
+            MirrorError::Rejected(rejected) => rejected.into(),
+            other => BrokerError::MirrorUnavailable(other.to_string()),
+        }
+    }
+}
+
+impl From<BrokerError> for MirrorError {
+    fn from(error: BrokerError) -> MirrorError {
+        match error {
+            BrokerError::Metadata(rejected) => rejected.into(),
+            other => MirrorError::Local(other.message()),
+        }
     }
 }
 
@@ -336,6 +358,7 @@ impl BrokerError {
             BrokerError::UndecodableBatch { .. } => Reason::DataLoss,
             BrokerError::TierNotConfigured => Reason::TierNotConfigured,
             BrokerError::Metadata(rejected) => rejected.reason(),
+            BrokerError::MirrorUnavailable(_) => Reason::MirrorUnavailable,
             BrokerError::NoQuorum => Reason::QuorumLost,
             BrokerError::CommandOutcomeUnknown => Reason::ChangeUnknown,
             BrokerError::NotCoordinator { .. } => Reason::NotCoordinator,

@@ -388,6 +388,17 @@ pub const LIST_REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 /// KiB.
 pub const REPORT_BYTES_MAX: usize = 32 << 20;
 
+/// Maximum size of a request to `MirrorService`, enough for a thousand of the longest topic names in
+/// each of its lists. Decoded, empty patterns take twelve times their size.
+pub const MIRROR_REQUEST_BYTES_MAX: usize = 1 << 20;
+/// Maximum concurrent verifications of mirrored partitions. Each keeps a key table outside the budgets.
+pub const MIRROR_VERIFICATIONS_MAX: usize = 2;
+/// Maximum concurrent planned promotions, each of which may verify. They have their own permits,
+/// because clients are down while they wait.
+pub const MIRROR_PROMOTIONS_MAX: usize = 2;
+/// Timeout of a mirror's request to this cluster. It exceeds [`MEMORY_WAIT_MAX`].
+pub const MIRROR_LOCAL_TIMEOUT: Duration = Duration::from_secs(60);
+
 /// Maximum concurrent manifest writes, retention checks and garbage collections, over all
 /// partitions.
 pub const TIER_SMALL_REQUESTS_MAX: usize = 32;

@@ -8,6 +8,7 @@ mod allocator;
 mod detect;
 mod followers;
 mod held;
+mod mirrors;
 mod pool;
 mod pressure;
 mod requests;
@@ -20,6 +21,7 @@ mod tests;
 pub use followers::FollowerMemory;
 use headwater_core::groups_topic::GroupMemory;
 pub use held::HeldMemory;
+pub use mirrors::MirrorBudget;
 pub use pool::{Pool, Reservation, Tenant};
 pub use pressure::relieve_pressure;
 pub use requests::{IngestBudget, PeerBudget};
@@ -33,6 +35,8 @@ pub use split::{
 pub struct Memory {
     /// Client requests, until they are completed.
     pub ingest: IngestBudget,
+    /// The part of `ingest` that responses of the mirrors' sources may use.
+    pub mirrors: MirrorBudget,
     /// Responses to clients, until they are sent.
     pub responses: ResponseBudget,
     /// The cluster's internal requests, until they are completed.
@@ -55,8 +59,10 @@ impl Memory {
     /// Creates the shares of `split`. With a tier, part of the response memory is set aside for
     /// tier reads.
     pub fn new(split: &MemorySplit, has_tier: bool) -> Memory {
+        let ingest = Pool::new(split.produce_bytes);
         Memory {
-            ingest: IngestBudget(Pool::new(split.produce_bytes)),
+            mirrors: MirrorBudget::new(ingest.clone()),
+            ingest: IngestBudget(ingest),
             responses: ResponseBudget::new(split.fetch_bytes, has_tier),
             peers: PeerBudget(Pool::new(split.peers_bytes / 2)),
             forwarded: PeerBudget(Pool::new(split.peers_bytes / 2)),

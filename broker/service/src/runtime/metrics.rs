@@ -7,6 +7,7 @@ mod cluster;
 mod compaction;
 mod findings;
 mod groups;
+mod mirrors;
 mod process;
 mod scrub;
 mod security;
@@ -29,6 +30,7 @@ use cluster::ClusterMetrics;
 pub use compaction::{CompactionMetrics, LocationMetrics};
 use findings::FindingMetrics;
 pub use groups::{GroupLag, GroupMetrics, GroupTopic};
+pub use mirrors::MirrorMetrics;
 use process::ProcessCollector;
 pub use scrub::ScrubMetrics;
 pub use security::SecurityMetrics;
@@ -67,6 +69,7 @@ pub struct Metrics {
     recovery: RecoveryMetrics,
     pub scrub: ScrubMetrics,
     pub compaction: CompactionMetrics,
+    pub mirrors: MirrorMetrics,
     pub tls: TlsMetrics,
     pub security: SecurityMetrics,
     /// Local segments deleted by retention, delete-records or after upload.
@@ -191,6 +194,7 @@ impl Metrics {
             recovery: RecoveryMetrics::register(registrar),
             scrub: ScrubMetrics::register(registrar),
             compaction: CompactionMetrics::register(registrar),
+            mirrors: MirrorMetrics::register(registrar),
             tls: TlsMetrics::register(registrar),
             security: SecurityMetrics::register(registrar),
             segments_deleted: registrar

@@ -85,6 +85,8 @@ groups:
   first_rebalance_delay: 3s  # default
 transactions:
   timeout_max: 15m  # default
+mirror:
+  sources_dir: /etc/headwater/mirrors  # default
 replication:
   reclaim_leadership: true  # default
   move_bytes_per_second: 100MiB  # default

@@ -23,7 +23,7 @@ use crate::runtime::limits::{
 };
 
 /// Limits the number of responses that are decoded concurrently.
-pub(in crate::facade) struct DecodePermits(Arc<Semaphore>);
+pub(in crate::facade) struct DecodePermits(pub(in crate::facade) Arc<Semaphore>);
 
 impl Default for DecodePermits {
     fn default() -> DecodePermits {

@@ -9,7 +9,7 @@ mod appends;
 mod groups;
 mod partitions;
 mod service;
-mod wire;
+pub(super) mod wire;
 
 use std::collections::HashMap;
 use std::sync::Arc;

@@ -36,6 +36,13 @@ fn with_samples() -> Registry {
     metrics.observe_error(Reason::Denied);
     metrics.observe_request("Produce", Duration::ZERO);
     metrics.findings.update(&[]);
+    let mirror = headwater_mirror::MirrorMetrics {
+        lag: Some(0),
+        caught_up_time_ms: Some(0),
+        checkpoint_time_ms: Some(0),
+        ..Default::default()
+    };
+    metrics.mirrors.update(&[mirror], 0);
     let topic = GroupTopic {
         namespace: String::new(),
         group: String::new(),

@@ -127,7 +127,7 @@ impl PartitionHandle {
         acks: Acks,
         bytes: usize,
     ) -> oneshot::Receiver<Result<Outcome, Rejection>> {
-        use headwater_core::replica::{DuplicateMatch, PipelinePosition};
+        use headwater_core::replica::{DuplicateMatch, Origin, PipelinePosition};
         use headwater_core::step::Ticket;
         use headwater_record::{BatchBuilder, Compression, Record};
 
@@ -143,6 +143,7 @@ impl PartitionHandle {
             batch: builder.build().unwrap(),
             acks,
             expected_offset: None,
+            origin: Origin::Local,
             order: None,
             duplicate_match: DuplicateMatch::SameBytes,
             pipeline: PipelinePosition::Unknown,

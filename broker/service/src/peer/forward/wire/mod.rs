@@ -15,7 +15,7 @@ use headwater_core::transaction::TransactionRef;
 use headwater_record::Offset;
 
 use self::legacy::Legacy;
-pub(super) use self::proto::Proto;
+pub(in crate::peer) use self::proto::Proto;
 
 pub(crate) const APPEND: &str = "/headwater.internal.v1.ForwardService/Append";
 
@@ -69,7 +69,7 @@ pub(super) fn decode<P, T: Proto<P> + Legacy>(
 }
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum DecodeError {
+pub(in crate::peer) enum DecodeError {
     /// A field is absent, or holds a `oneof` case that this version does not know. Protobuf drops
     /// unknown cases, so the two are indistinguishable.
     #[error("{0} is missing or of an unknown kind")]

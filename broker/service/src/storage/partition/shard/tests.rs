@@ -161,6 +161,7 @@ fn config() -> ReplicaConfig {
         durability: Durability::Fsync,
         message_bytes_max: 1 << 20,
         stamps_append_time: false,
+        read_only: None,
         timestamp_ahead_ms_max: 3_600_000,
         timestamp_age_ms_max: None,
         min_in_sync: 1,

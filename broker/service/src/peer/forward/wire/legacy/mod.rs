@@ -4,6 +4,7 @@
 //! the same representation as in protobuf, except for bytes and UUIDs.
 
 use std::borrow::Cow;
+use std::num::{NonZeroI64, NonZeroU64};
 
 use bytes::Bytes;
 use headwater_core::group::classic::GenerationId;
@@ -126,9 +127,9 @@ macro_rules! scalars {
 scalars! {
     bool: bool;
     i32: i16, i32, GenerationId, MemberEpoch;
-    i64: i64;
+    i64: i64, NonZeroI64;
     u32: u32, LeaderEpoch, PartitionIdx;
-    u64: u64, usize, Offset, OrderStream, GroupEpoch;
+    u64: u64, NonZeroU64, usize, Offset, OrderStream, GroupEpoch;
     String: String, Box<str>, Cow<'static, str>, GroupKey, MemberId, InstanceId, TopicName, TopicPattern;
 }
 
@@ -181,6 +182,7 @@ embedded! {
     transaction::TransactionError => TransactionError,
     transaction::TransactionRef => TransactionRef,
     headwater_core::group::CommitInTransaction => CommitInTransaction,
+    headwater_core::group::CommitMirrored => CommitMirrored,
 }
 
 #[derive(Serialize, Deserialize)]

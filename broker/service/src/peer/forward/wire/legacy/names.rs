@@ -1,6 +1,7 @@
 //! The frozen JSON name of every field and variant. Never change a string literal here.
 
 use std::borrow::Cow;
+use std::num::{NonZeroI64, NonZeroU64};
 
 use bytes::Bytes;
 use headwater_core::group::classic::{self, GenerationId};
@@ -84,6 +85,7 @@ tagged!(replica::Rejection {
     "TooManyUnacked" => TooManyUnacked { "max" => max: usize },
     "NotEnoughReplicas" => NotEnoughReplicas { "in_sync" => in_sync: usize, "min" => min: usize },
     "StorageFull" => StorageFull,
+    "ReadOnly" => ReadOnly { "mirror" => mirror: String },
     "StorageQuotaExceeded" => StorageQuotaExceeded { "max" => max: usize },
     "AboveHighWatermark" => AboveHighWatermark {
         "asked" => requested: Offset,
@@ -133,6 +135,7 @@ tagged!(group::Request {
         "condition" => condition: CommitCondition,
     },
     "CommitInTransaction" => CommitInTransaction(value: Box<group::CommitInTransaction>),
+    "CommitMirrored" => CommitMirrored(value: group::CommitMirrored),
     "FetchOffsets" => FetchOffsets {
         "partitions" => partitions: Option<Vec<PartitionKey>>,
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -203,7 +206,9 @@ object!(CommittedOffset {
     "metadata" => metadata: Box<str>,
     // Set only at feature level 8, in a response to a broker whose metadata is stale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    "sentinel" => sentinel: Option<i64>,
+    "sentinel" => sentinel: Option<NonZeroI64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    "checkpoint" => checkpoint: Option<NonZeroU64>,
 });
 
 object!(Client {

@@ -70,6 +70,7 @@ oneof!(Rejection => AppendError in append_error {
     TooManyUnacked { max } => TooManyUnacknowledged(LimitExceeded { max }),
     NotEnoughReplicas { in_sync, min: min_in_sync }
         => NotEnoughReplicas(NotEnoughReplicas { in_sync, min_in_sync }),
+    ReadOnly { mirror } => ReadOnly(mirror),
     StorageQuotaExceeded { max } => StorageQuotaExceeded(LimitExceeded { max }),
     StorageFull => StorageFull(Empty {}),
     AboveHighWatermark { requested: offset, high_watermark }

@@ -27,6 +27,7 @@ oneof!(group::Request => GroupRequest in group_request {
     Leave(member) => Leave(member),
     Commit { caller: member, offsets, condition } => Commit(Commit { member, offsets, condition }),
     CommitInTransaction(commit) => CommitInTransaction(commit),
+    CommitMirrored(commit) => CommitMirrored(commit),
     FetchOffsets { partitions, requires_stable } => FetchOffsets(FetchOffsets { partitions, requires_stable }),
     DeleteOffsets(partitions) => DeleteOffsets(partitions),
     Classic(request) => Classic(request),
@@ -72,6 +73,16 @@ message!(CommittedOffset => CommittedOffset {
     leader_epoch => leader_epoch,
     metadata => metadata,
     sentinel => sentinel,
+    checkpoint => checkpoint,
+});
+
+message!(group::CommitMirrored => CommitMirrored { serial => serial, offsets => offsets });
+
+message!(group::MirroredOffset => MirroredOffset {
+    partition => partition,
+    offset => offset,
+    metadata => metadata,
+    replaces_own => replaces_own,
 });
 
 pair!((PartitionKey, Progress) => PartitionProgress { partition, progress });

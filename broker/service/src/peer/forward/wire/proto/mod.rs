@@ -3,12 +3,13 @@
 //! One table entry generates both directions. The compiler rejects an entry that omits a field or a case on either side.
 
 use std::borrow::Cow;
+use std::num::{NonZeroI64, NonZeroU64};
 
 use bytes::Bytes;
 use headwater_core::group::classic::GenerationId;
 use headwater_core::group::consumer::MemberEpoch;
 use headwater_core::group::{GroupEpoch, InstanceId, MemberId, Subscription, TopicPattern};
-use headwater_core::ids::PartitionIdx;
+use headwater_core::ids::{PartitionIdx, Revision};
 use headwater_core::names::{GroupKey, TopicName, TransactionalId};
 use headwater_core::replica::OrderStream;
 use headwater_core::transaction::Serial;
@@ -20,7 +21,7 @@ use uuid::Uuid;
 use super::DecodeError;
 
 /// A lossless conversion to and from the protobuf type `P`.
-pub(in crate::peer::forward) trait Proto<P>: Sized {
+pub(in crate::peer) trait Proto<P>: Sized {
     fn into_proto(self) -> P;
     fn from_proto(proto: P) -> Result<Self, DecodeError>;
 }
@@ -143,6 +144,7 @@ macro_rules! enumeration {
 // The tables use the macros above.
 mod append;
 mod group;
+mod mirror;
 mod transaction;
 
 /// `Type => Proto: encode, decode;`
@@ -172,6 +174,8 @@ scalars! {
     () => v1::Empty: |()| v1::Empty {}, |_| Ok(());
     i16 => i32: i32::from, |it| checked("producer epoch", it.try_into());
     usize => u64: |it| it as u64, |it| checked("size", it.try_into());
+    NonZeroI64 => i64: i64::from, |it| checked("sentinel", it.try_into());
+    NonZeroU64 => u64: u64::from, |it| checked("serial", it.try_into());
     Box<str> => String: String::from, |it| Ok(it.into());
     Cow<'static, str> => String: String::from, |it| Ok(it.into());
     // A group keeps these bytes, and a slice would keep the whole request in memory.
@@ -184,6 +188,7 @@ scalars! {
     GroupEpoch => u64: |it| it.0, |it| Ok(GroupEpoch(it));
     GenerationId => i32: |it| it.0, |it| Ok(GenerationId(it));
     MemberEpoch => i32: |it| it.0, |it| Ok(MemberEpoch(it));
+    Revision => u64: |it| it.0, |it| Ok(Revision(it));
     Serial => u64: |it| it.0, |it| Ok(Serial(it));
     TransactionalId => String: |it| it.as_str().into(), |it| checked("transactional id", TransactionalId::parse(&it));
     GroupKey => String: |it| it.as_str().into(), |it| checked("group", GroupKey::parse(&it));

@@ -125,11 +125,20 @@ fn values_that_cef6a7d_lacks_survive_both_encodings() {
     check::<v1::CommittedOffset, _>(
         || {
             vec![CommittedOffset {
-                sentinel: Some(-2),
+                sentinel: std::num::NonZeroI64::new(-2),
                 ..CommittedOffset::at(Offset::ZERO)
             }]
         },
         r#"{"offset":0,"leader_epoch":null,"metadata":"","sentinel":-2}"#,
+    );
+    check::<v1::CommittedOffset, _>(
+        || {
+            vec![CommittedOffset {
+                checkpoint: std::num::NonZeroU64::new(7),
+                ..CommittedOffset::at(Offset::ZERO)
+            }]
+        },
+        r#"{"offset":0,"leader_epoch":null,"metadata":"","checkpoint":7}"#,
     );
 }
 

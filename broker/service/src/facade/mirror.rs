@@ -1,0 +1,300 @@
+//! Authorises the operations on mirrors and read-only topics. `headwater-mirror` carries them out.
+
+mod host;
+mod responses;
+mod unconfigured;
+
+use futures::future::{BoxFuture, join_all};
+use headwater_core::limits::{MIRROR_PATTERNS_MAX, MIRROR_TEXT_BYTES_MAX};
+use headwater_core::metadata::{Applied, Command, MirrorChange, MirrorConfig, Rejected};
+use headwater_core::security::Owner;
+use headwater_mirror::{MirrorError, PromoteRequest};
+use headwater_proto::v1;
+use tokio::sync::Semaphore;
+
+use self::host::MirrorHost;
+use self::unconfigured::Unconfigured;
+use super::Broker;
+use super::admin::preview;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{MIRROR_PROMOTIONS_MAX, MIRROR_VERIFICATIONS_MAX};
+
+/// Limits the operations that may read whole partitions. Further ones wait.
+pub(super) struct MirrorPermits {
+    verifications: Semaphore,
+    promotions: Semaphore,
+}
+
+impl Default for MirrorPermits {
+    fn default() -> MirrorPermits {
+        MirrorPermits {
+            verifications: Semaphore::new(MIRROR_VERIFICATIONS_MAX),
+            promotions: Semaphore::new(MIRROR_PROMOTIONS_MAX),
+        }
+    }
+}
+
+impl Broker {
+    /// The source's file need not exist yet, because a mounted Secret arrives late.
+    pub async fn create_mirror(
+        &self,
+        principal: &Principal,
+        name: String,
+        config: MirrorConfig,
+    ) -> Result<(), BrokerError> {
+        self.authorize_mirror_config(principal, &config).await?;
+        if self.settings.mirror_sources_dir.is_none() {
+            return Err(BrokerError::invalid(
+                "config.source",
+                Unconfigured(self.id()).to_string(),
+            ));
+        }
+        let description = format!("CreateMirror {name} {}", summary(&config));
+        self.submit_mirror_command(
+            principal,
+            Command::CreateMirror { name, config },
+            &description,
+        )
+        .await
+    }
+
+    pub async fn update_mirror(
+        &self,
+        principal: &Principal,
+        name: &str,
+        config: MirrorConfig,
+    ) -> Result<(), BrokerError> {
+        self.authorize_mirror_config(principal, &config).await?;
+        let description = format!("UpdateMirror {name} {}", summary(&config));
+        let command = self
+            .image()
+            .mirror(name)?
+            .command(MirrorChange::Configure(config));
+        self.submit_mirror_command(principal, command, &description)
+            .await
+    }
+
+    pub async fn delete_mirror(
+        &self,
+        principal: &Principal,
+        name: &str,
+    ) -> Result<(), BrokerError> {
+        self.authorize_mirror_change(principal).await?;
+        let command = self.image().mirror(name)?.command(MirrorChange::Delete);
+        self.submit_mirror_command(principal, command, &format!("DeleteMirror {name}"))
+            .await
+    }
+
+    pub fn get_mirror<'a>(
+        &'a self,
+        principal: &'a Principal,
+        name: &'a str,
+    ) -> BoxFuture<'a, Result<v1::Mirror, BrokerError>> {
+        Box::pin(async move {
+            self.authorize(principal, Action::Describe, Resource::Cluster)?;
+            if self.image().mirror(name).is_err() {
+                self.metadata.confirm_image_shared().await;
+            }
+            Ok(responses::mirror(
+                headwater_mirror::describe(&MirrorHost(self), name).await?,
+            ))
+        })
+    }
+
+    /// Returns all mirrors in name order.
+    pub async fn list_mirrors(
+        &self,
+        principal: &Principal,
+    ) -> Result<Vec<v1::Mirror>, BrokerError> {
+        self.authorize(principal, Action::Describe, Resource::Cluster)?;
+        let image = self.image();
+        let calls = Vec::from_iter(
+            image
+                .mirrors()
+                .map(|it| self.get_mirror(principal, &it.name)),
+        );
+        let mirrors = join_all(calls).await.into_iter();
+        mirrors
+            .filter(|it| {
+                !matches!(
+                    it,
+                    Err(BrokerError::Metadata(Rejected::MirrorNotFound { .. }))
+                )
+            })
+            .collect()
+    }
+
+    /// Without patterns of topics, this applies to the whole mirror.
+    pub async fn set_mirror_paused(
+        &self,
+        principal: &Principal,
+        name: &str,
+        topics: &[String],
+        is_paused: bool,
+    ) -> Result<(), BrokerError> {
+        self.authorize_mirror_change(principal).await?;
+        check_patterns(topics)?;
+        headwater_mirror::set_paused(&MirrorHost(self), name, topics, is_paused).await?;
+        let method = if is_paused {
+            "PauseMirror"
+        } else {
+            "ResumeMirror"
+        };
+        self.audit_change(principal, &format!("{method} {name} topics={topics:?}"));
+        Ok(())
+    }
+
+    /// Compares one partition with its source, however long that takes.
+    pub async fn verify_mirror(
+        &self,
+        principal: &Principal,
+        name: &str,
+        topic: &str,
+        partition: u32,
+    ) -> Result<v1::VerifyMirrorResponse, BrokerError> {
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
+        let verification = self.until_draining(Box::pin(async {
+            let _permit = self.shared.mirror_permits.verifications.acquire().await;
+            headwater_mirror::verify(&MirrorHost(self), name, topic, partition).await
+        }));
+        Ok(responses::verification(verification.await?))
+    }
+
+    pub async fn promote_mirror(
+        &self,
+        principal: &Principal,
+        name: &str,
+        request: &PromoteRequest,
+    ) -> Result<v1::PromoteMirrorResponse, BrokerError> {
+        self.authorize_mirror_change(principal).await?;
+        let PromoteRequest {
+            topics,
+            accepts_loss,
+            validate_only,
+        } = request;
+        check_patterns(topics)?;
+        let promotion = self.until_draining(Box::pin(async {
+            // A failover reads no records, and must not queue behind calls to a lost source.
+            let permits = &self.shared.mirror_permits.promotions;
+            let _permit = if *accepts_loss {
+                None
+            } else {
+                permits.acquire().await.ok()
+            };
+            headwater_mirror::promote(&MirrorHost(self), name, request).await
+        }));
+        let promotion = promotion.await?;
+        if promotion.blockers.is_empty() && !validate_only {
+            self.audit_change(
+                principal,
+                &format!("PromoteMirror {name} topics={topics:?} accept_loss={accepts_loss}"),
+            );
+        }
+        Ok(responses::promotion(promotion))
+    }
+
+    /// Leaders on other brokers apply the change when their metadata has it.
+    pub async fn set_topic_read_only(
+        &self,
+        principal: &Principal,
+        topic: &str,
+        is_read_only: bool,
+    ) -> Result<(), BrokerError> {
+        let name = self.topic_name("topic", topic)?;
+        self.authorize(principal, Action::AlterConfigs, Resource::Topic(&name))?;
+        self.catch_up().await;
+        let id = self.image().topic(&name).map(|it| it.id);
+        let id = id.ok_or_else(|| BrokerError::TopicNotFound {
+            topic: name.to_string(),
+            similar_topics: Vec::new(),
+        })?;
+        let description = format!("SetTopicReadOnly {name} read_only={is_read_only}");
+        self.submit_mirror_command(
+            principal,
+            Command::SetReadOnly { id, is_read_only },
+            &description,
+        )
+        .await
+    }
+
+    /// Also catches up with the quorum, because the previous change may have reached another broker.
+    async fn authorize_mirror_change(&self, principal: &Principal) -> Result<(), BrokerError> {
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
+        self.catch_up().await;
+        Ok(())
+    }
+
+    /// Copied rules remain once logins are required, so an anonymous caller must not choose them.
+    async fn authorize_mirror_config(
+        &self,
+        principal: &Principal,
+        config: &MirrorConfig,
+    ) -> Result<(), BrokerError> {
+        self.authorize_mirror_change(principal).await?;
+        let owner = self
+            .image()
+            .security()
+            .owner_of_changes(&principal.identity(), Action::Alter);
+        if config.copies_acls && owner == Owner::Anonymous {
+            let message = "an anonymous client, or a user that one has created, cannot configure a \
+                           mirror that copies ACLs; log in as an administrator";
+            return Err(BrokerError::invalid("config.copy_acls", message));
+        }
+        Ok(())
+    }
+
+    async fn submit_mirror_command(
+        &self,
+        principal: &Principal,
+        command: Command,
+        description: &str,
+    ) -> Result<(), BrokerError> {
+        let (image, level) = (self.image(), command.feature_level());
+        if image.feature_level() < level {
+            // A command that fails or has no effect must not rule out a downgrade.
+            let mut raised = preview(&image, &Command::RaiseFeatureLevel { level })?;
+            if raised.apply(&command)? == Applied::NoChange {
+                return Ok(());
+            }
+            image.check_implicit_raise(level)?;
+            self.metadata.raise_feature_level(level).await?;
+        }
+        if self.metadata.propose(command).await? != Applied::NoChange {
+            self.audit_change(principal, description);
+        }
+        self.metadata.wait_reconciled().await;
+        Ok(())
+    }
+
+    /// Keeps an operation without a deadline from delaying a shutdown.
+    async fn until_draining<T>(
+        &self,
+        operation: BoxFuture<'_, Result<T, MirrorError>>,
+    ) -> Result<T, BrokerError> {
+        let mut draining = self.draining();
+        tokio::select! {
+            result = operation => Ok(result?),
+            _ = draining.wait_for(|draining| *draining) => Err(BrokerError::Draining),
+        }
+    }
+}
+
+fn summary(config: &MirrorConfig) -> String {
+    format!(
+        "source={} topics={:?} copy_acls={}",
+        config.source, config.topics.include, config.copies_acls
+    )
+}
+
+fn check_patterns(topics: &[String]) -> Result<(), BrokerError> {
+    if topics.len() <= MIRROR_PATTERNS_MAX
+        && topics.iter().all(|it| it.len() <= MIRROR_TEXT_BYTES_MAX)
+    {
+        return Ok(());
+    }
+    let message = format!(
+        "give at most {MIRROR_PATTERNS_MAX} patterns of up to {MIRROR_TEXT_BYTES_MAX} bytes; * matches any text"
+    );
+    Err(BrokerError::invalid("topics", message))
+}
