@@ -195,3 +195,44 @@ pub(crate) fn group_settings(group: &str, values: &[(&str, &str)]) -> Command {
         ],
     })
 }
+
+pub(crate) fn mirror_config() -> super::MirrorConfig {
+    let filter = super::NameFilter {
+        include: vec!["*".into()],
+        exclude: vec!["tmp-*".into()],
+    };
+    super::MirrorConfig {
+        source: "kafka".into(),
+        topics: filter.clone(),
+        groups: filter,
+        copies_acls: true,
+        principals: [("User:till".into(), "shop/till".into())].into(),
+        bytes_per_second_max: Some(1 << 20),
+    }
+}
+
+/// Links the topic `orders` to the mirror `old`.
+pub(crate) fn link(state: super::LinkState) -> super::MirrorLink {
+    super::MirrorLink {
+        mirror: "old".into(),
+        source_name: "orders".into(),
+        source_id: Some(topic_id(99)),
+        state,
+        phase: super::CopyPhase::Adopted,
+        complete_time_ms: 7,
+    }
+}
+
+pub(crate) fn change_mirror(image: &Image, change: super::MirrorChange) -> Command {
+    image.mirror("old").unwrap().command(change)
+}
+
+pub(crate) fn set_link(image: &Image, state: super::LinkState) -> Command {
+    let updates = vec![
+        image
+            .topic(&name("orders"))
+            .unwrap()
+            .link_update(link(state)),
+    ];
+    change_mirror(image, super::MirrorChange::SetLinks { updates })
+}

@@ -15,6 +15,7 @@ mod follower;
 mod in_sync;
 mod lag;
 mod leadership;
+mod mirrored;
 mod produce;
 mod readers;
 mod rejection;

@@ -7,6 +7,7 @@ mod defaults;
 mod disruption;
 mod elections;
 mod group_settings;
+mod mirrors;
 mod groups;
 mod kafka_values;
 mod leadership;

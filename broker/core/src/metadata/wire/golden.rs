@@ -2,6 +2,7 @@
 
 mod cleanup;
 mod group_settings;
+mod mirrors;
 mod outcomes;
 mod security;
 

@@ -1,0 +1,93 @@
+//! The bytes of mirrors and their links.
+
+use super::*;
+use crate::metadata::testing::{
+    change_mirror, create, link, mirror_config, registration, set_link, update,
+};
+use crate::metadata::wire::Outcome;
+use crate::metadata::{LinkState, MirrorChange};
+
+#[test]
+fn mirrors_keep_their_bytes() {
+    let steps: [fn(&Image) -> Command; 15] = [
+        |_| Command::CreateMirror {
+            name: "old".into(),
+            config: mirror_config(),
+        },
+        |_| Command::CreateMirror {
+            name: "old".into(),
+            config: mirror_config(),
+        },
+        |image| change_mirror(image, MirrorChange::Configure(mirror_config())),
+        |image| change_mirror(image, MirrorChange::PinSource("cluster".into())),
+        |image| change_mirror(image, MirrorChange::SetPaused(true)),
+        |image| change_mirror(image, MirrorChange::RecordCheckpoint(8)),
+        |image| {
+            change_mirror(
+                image,
+                MirrorChange::CreateTopic {
+                    topic: create("orders", 1, 1),
+                    link: link(LinkState::Mirroring),
+                },
+            )
+        },
+        |image| match update(image, "orders", |it| it.partition_count = Some(2)) {
+            Command::UpdateTopic(update) => change_mirror(image, MirrorChange::UpdateTopic(update)),
+            other => unreachable!("{other:?}"),
+        },
+        |image| update(image, "orders", |it| it.partition_count = Some(3)),
+        |image| set_link(image, LinkState::Paused),
+        |image| set_link(image, LinkState::Failed("recreated".into())),
+        |image| {
+            set_link(
+                image,
+                LinkState::Promoted {
+                    ends: vec![Offset::new(9); 2],
+                },
+            )
+        },
+        |_| Command::SetReadOnly {
+            id: topic_id(1),
+            is_read_only: true,
+        },
+        |image| {
+            crate::metadata::Mirror {
+                id: Revision(1),
+                ..(**image.mirror("old").unwrap()).clone()
+            }
+            .command(MirrorChange::Delete)
+        },
+        |image| change_mirror(image, MirrorChange::Delete),
+    ];
+    let mut image = Image::empty_at(13);
+    image.apply(&form_cluster()).unwrap();
+    let broker = RegisterBroker {
+        feature_level_max: 13,
+        ..registration(1, &[1])
+    };
+    image.apply(&broker.into()).unwrap();
+    let (mut commands, mut outcomes) = (Vec::new(), Vec::new());
+    for step in steps {
+        let (before, command) = (image.clone(), step(&image));
+        let result = image.apply(&command);
+        let bytes = Outcome::encode(&before, &image, &result);
+        let mut outcome = Outcome::decode(&bytes).unwrap();
+        assert_eq!(outcome.apply(&before).unwrap().unwrap_or(before), image);
+        assert_eq!(outcome.result, result);
+        assert_eq!(Image::decode(&image.encode()).unwrap(), image);
+        commands.push(command);
+        outcomes.push(bytes);
+    }
+    check(
+        "metadata.Command-mirrors",
+        &commands,
+        encode_command,
+        |bytes| decode_command(bytes).unwrap(),
+    );
+    check(
+        "metadata.Outcome-mirrors",
+        &outcomes,
+        Vec::clone,
+        <[u8]>::to_vec,
+    );
+}
