@@ -43,6 +43,11 @@ annotations:
       name: consumergroups.headwater.dev
       displayName: ConsumerGroup
       description: A group's lag objective and offset reset.
+    - kind: Mirror
+      version: v1alpha1
+      name: mirrors.headwater.dev
+      displayName: Mirror
+      description: A copy of another cluster's topics, with the same offsets.
   artifacthub.io/crdsExamples: |
     - apiVersion: headwater.dev/v1alpha1
       kind: Cluster

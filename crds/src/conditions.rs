@@ -127,6 +127,19 @@ pub enum Reason {
     /// The deadline of a reset has passed, and the status does not record the reset.
     ResetExpired,
 
+    /// A mirror has not reached its source yet.
+    Connecting,
+    /// A mirror is copying the history of its topics.
+    Copying,
+    /// A mirror retries a part of its work.
+    MirrorDegraded,
+    /// The source no longer continues the copy of a topic.
+    MirrorFailed,
+    /// A promotion is in progress.
+    Promoting,
+    /// A check of a promotion has failed, and the operator repeats it.
+    PromotionBlocked,
+
     /// The operator hit a possibly transient error and will retry.
     Error,
 }

@@ -1,4 +1,5 @@
-//! The custom resources [`Cluster`], [`Topic`], [`User`] and [`ConsumerGroup`] in `headwater.dev/v1alpha1`.
+//! The custom resources [`Cluster`], [`Topic`], [`User`], [`ConsumerGroup`] and [`Mirror`] in
+//! `headwater.dev/v1alpha1`.
 //!
 //! This crate holds their types, schemas and status conditions, but no client or reconciler logic.
 //! `cargo xtask codegen` generates the YAML next to `src` from these types. The YAML includes every
@@ -11,6 +12,7 @@ mod cluster;
 mod conditions;
 mod group;
 mod limits;
+mod mirror;
 mod names;
 mod pod;
 mod quantity;
@@ -35,6 +37,10 @@ pub use group::{
     LAG_OBJECTIVE_MET, LagObjective, OffsetReset, ResetTarget,
 };
 pub use limits::BROKERS_MAX;
+pub use mirror::{
+    Mirror, MirrorAcls, MirrorSource, MirrorSpec, MirrorStatus, NameFilter, PROMOTED, Promote,
+    PromotionStatus, SourceSasl, SourceTls, TopicCounts,
+};
 pub use names::{
     CHECK_INTERVAL, CLUSTER_FINALIZER, FIELD_MANAGER, GROUP, INTERNAL_TLS_ANNOTATION,
     LEASE_SELECTOR, RECOVER_QUORUM_ANNOTATION, TOPIC_FINALIZER, VERSION, admin_account_name,
@@ -60,7 +66,7 @@ pub use user::{PasswordSecret, User, UserGrant, UserSpec, UserStatus};
 use kube::CustomResourceExt as _;
 
 /// Returns the file name and YAML of each CRD, as read by `kubectl apply -f crds/`.
-pub fn definitions() -> [(&'static str, String); 4] {
+pub fn definitions() -> [(&'static str, String); 5] {
     let yaml = |definition| {
         let text = serde_yaml::to_string(&definition).expect("a definition is plain data");
         format!("# Made from crds/src by `cargo xtask codegen`.\n{text}")
@@ -68,6 +74,7 @@ pub fn definitions() -> [(&'static str, String); 4] {
     [
         ("cluster.yaml", yaml(Cluster::crd())),
         ("consumergroup.yaml", yaml(ConsumerGroup::crd())),
+        ("mirror.yaml", yaml(Mirror::crd())),
         ("topic.yaml", yaml(Topic::crd())),
         ("user.yaml", yaml(User::crd())),
     ]

@@ -22,3 +22,9 @@ pub(crate) const NAMES_PER_GRANT_MAX: usize = 64;
 pub(crate) const ISSUERS_MAX: usize = 15;
 /// Maximum number of quotas in a Cluster.
 pub(crate) const QUOTAS_MAX: usize = 256;
+/// Maximum number of addresses of a mirror's source. One that responds is enough.
+pub(crate) const BOOTSTRAP_SERVERS_MAX: usize = 32;
+/// Maximum number of entries in each list of a Mirror, equal to the broker's limit.
+pub(crate) const MIRROR_PATTERNS_MAX: usize = 1_000;
+/// Maximum length of a pattern or a user name in a Mirror.
+pub(crate) const MIRROR_TEXT_CHARS_MAX: usize = 512;

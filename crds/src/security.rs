@@ -18,6 +18,7 @@ use crate::settings::{AMOUNT_MAX, SIZE};
 
 /// A name, or a prefix followed by `*`.
 pub(crate) const NAME_PATTERN: &str = r"^([^*]+|[^*]*\*)$";
+pub(crate) const HOST_AND_PORT: &str = r"^([-A-Za-z0-9.]+|\[[0-9A-Fa-f:]+\]):[1-9][0-9]{0,4}$";
 const DNS_LABEL: &str = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
 
 /// Encryption, logins and permissions.
@@ -216,7 +217,7 @@ pub struct ExternalSpec {
     /// `NodePort` the port on the nodes. Changing it restarts the brokers.
     #[schemars(
         length(max = 260),
-        regex(pattern = r"^([-A-Za-z0-9.]+|\[[0-9A-Fa-f:]+\]):[1-9][0-9]{0,4}$")
+        regex(pattern = HOST_AND_PORT)
     )]
     pub address: String,
     /// Secret with a `tls.crt` and `tls.key` for this address, such as those of a public CA. Defaults

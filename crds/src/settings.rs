@@ -163,6 +163,7 @@ pub fn reserved_setting(key: &str) -> Option<&'static str> {
             | "shutdown_delay" | "listen" | "internal" | "join",
             _,
         ) => "the operator sets it",
+        ("mirror", "sources_dir") => "the operator mounts the sources of Mirrors there",
         ("rack", _) => "the operator takes it from the zone of the node",
         ("tls", _) | ("security", "login") => "it is derived from spec.security",
         ("tier", "url" | "credentials_dir") => "it is derived from spec.tier",

@@ -29,7 +29,7 @@ fn schema(
 
 #[test]
 fn every_field_has_a_description() {
-    for definition in [Cluster::crd(), Topic::crd()] {
+    for definition in [Cluster::crd(), Topic::crd(), Mirror::crd()] {
         let schema = schema(&definition);
         let mut found = Vec::new();
         collect_properties(&schema, &definition.spec.names.kind, &mut found);
@@ -90,7 +90,12 @@ fn every_rule_has_a_message() {
             _ => {}
         }
     }
-    for definition in [Cluster::crd(), Topic::crd(), crate::User::crd()] {
+    for definition in [
+        Cluster::crd(),
+        Topic::crd(),
+        crate::User::crd(),
+        Mirror::crd(),
+    ] {
         let mut found = Vec::new();
         collect_rules(&schema(&definition), &mut found);
         assert!(found.len() >= 2, "{found:?}");

@@ -26,3 +26,4 @@ spec:
     - {<<: *ready, kind: Topic}
     - {<<: *ready, kind: User}
     - {<<: *ready, kind: ConsumerGroup}
+    - {<<: *ready, kind: Mirror}

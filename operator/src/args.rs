@@ -8,7 +8,7 @@ use tracing_subscriber::filter::LevelFilter;
 
 use crate::context::ALL_NAMESPACES;
 
-/// The Headwater operator: reconciles Cluster, Topic, User and ConsumerGroup resources.
+/// The Headwater operator: reconciles Cluster, Topic, User, ConsumerGroup and Mirror resources.
 ///
 /// Every flag can also be set as an environment variable: --http-listen is HEADWATER_HTTP_LISTEN.
 #[derive(Clone, Debug, Parser)]

@@ -1,6 +1,7 @@
 //! The operator's gRPC client for the brokers' internal listener.
 
 mod channels;
+mod mirrors;
 
 use std::fmt;
 use std::time::Duration;
@@ -32,6 +33,7 @@ use uuid::Uuid;
 
 use self::channels::Channels;
 pub use self::channels::Trust;
+pub(crate) use self::mirrors::{MirrorChange, MirrorService};
 
 /// Timeout for one call. Long enough to create 10,000 partitions.
 const CALL_TIMEOUT: Duration = Duration::from_secs(15);
@@ -160,6 +162,14 @@ pub trait Brokers: Send + Sync + 'static {
     ) -> ResponseFuture<Vec<String>>;
     /// Gets a topic by its full name, if it exists.
     fn topic(&self, endpoint: &BrokerEndpoint, name: String) -> ResponseFuture<Option<v1::Topic>>;
+    /// Returns the mirror that writes a topic. The default implementation reports none.
+    fn mirror_of_topic(
+        &self,
+        _endpoint: &BrokerEndpoint,
+        _topic: String,
+    ) -> ResponseFuture<Option<String>> {
+        async { Ok(None) }.boxed()
+    }
     fn create_topic(
         &self,
         endpoint: &BrokerEndpoint,
@@ -317,7 +327,7 @@ impl GrpcBrokers {
     {
         let connection = self.connection(endpoint);
         let address = endpoint.address.clone();
-        async move { with_deadline(&address, call(connection?)).await }.boxed()
+        async move { with_deadline(&address, CALL_TIMEOUT, call(connection?)).await }.boxed()
     }
 
     fn update(
@@ -344,16 +354,16 @@ impl GrpcBrokers {
     }
 }
 
-/// Awaits a call for at most `CALL_TIMEOUT`.
 async fn with_deadline<T>(
     address: &str,
+    timeout: Duration,
     call: impl Future<Output = Result<T, Status>>,
 ) -> Result<T, BrokerError> {
-    match tokio::time::timeout(CALL_TIMEOUT, call).await {
+    match tokio::time::timeout(timeout, call).await {
         Ok(response) => Ok(response?),
         Err(_) => Err(BrokerError::Unreachable(format!(
             "no response from {address} within {} s",
-            CALL_TIMEOUT.as_secs()
+            timeout.as_secs()
         ))),
     }
 }
@@ -391,6 +401,16 @@ fn require_topic(topic: Option<v1::Topic>) -> Result<v1::Topic, Status> {
 }
 
 impl Brokers for GrpcBrokers {
+    fn mirror_of_topic(
+        &self,
+        endpoint: &BrokerEndpoint,
+        topic: String,
+    ) -> ResponseFuture<Option<String>> {
+        self.call(endpoint, |connection| {
+            mirrors::mirror_of_topic(connection, topic)
+        })
+    }
+
     fn report_resources(
         &self,
         endpoint: &BrokerEndpoint,

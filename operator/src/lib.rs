@@ -1,4 +1,4 @@
-//! The Headwater operator, which reconciles Cluster, Topic, User and ConsumerGroup resources.
+//! The Headwater operator, which reconciles Cluster, Topic, User, ConsumerGroup and Mirror resources.
 //!
 //! Each kind has one controller with the same stages: dereference (all reads), validate and build
 //! or plan (pure), apply, and update the status. [`run`] elects a leader through a Lease and starts
@@ -21,6 +21,7 @@ pub mod http;
 pub mod lease;
 mod managed;
 pub mod metrics;
+mod mirror;
 pub mod program;
 mod secrets;
 mod tiering;
@@ -184,6 +185,7 @@ async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) 
     let background_tasks = async {
         tokio::select! {
             _ = join3(trigger_loop, remove_finalizers, access::revoke_forever(&context)) => {}
+            () = mirror::run(&context) => {}
             () = managed::report_forever(&context) => {}
             () = cluster::report_forbidden_namespaces(&context) => {}
             () = wait_for_stop(stopped) => {}

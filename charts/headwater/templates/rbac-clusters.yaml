@@ -48,7 +48,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [list, watch, patch, delete]
-  # The Secrets of Clusters and Users, and those that their specs name. They are fetched by name: the
+  # The Secrets of Clusters, Users and Mirrors, and those that their specs name. They are fetched by name: the
   # operator never lists Secrets.
   - apiGroups: [""]
     resources: [secrets]

@@ -55,7 +55,7 @@ use kube::runtime::reflector::ObjectRef;
 use kube::runtime::watcher;
 use tokio::sync::watch;
 
-pub(crate) use self::build::digest;
+pub(crate) use self::build::{digest, mirror_secret_name, mounts_mirror_sources, owned_secret};
 use self::dereference::ObservedState;
 pub(crate) use self::permissions::report_forbidden_namespaces;
 use self::volume::StrandedVolume;

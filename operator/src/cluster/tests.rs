@@ -180,10 +180,11 @@ fn a_resource_that_lost_its_status_keeps_the_running_image() {
 }
 
 #[test]
-fn pods_of_an_older_operator_get_the_anti_affinity_with_their_next_image() {
+fn pods_of_an_older_operator_get_new_fields_with_their_next_image() {
     let mut resource = cluster(MINIMAL);
     let mut older = valid(&resource);
     older.omits_anti_affinity = true;
+    older.omits_mirror_sources = true;
     let running = build::stateful_set(&resource, &older, "1Gi");
     let observed = ObservedState {
         stateful_set: Some(running.clone()),
@@ -196,6 +197,7 @@ fn pods_of_an_older_operator_get_the_anti_affinity_with_their_next_image() {
     assert_eq!(built(&resource), running);
     resource.spec.version = Some("9.9.9".to_owned());
     let pod = built(&resource).spec.unwrap().template.spec.unwrap();
+    assert!(build::mounts_mirror_sources(&pod));
     assert!(pod.affinity.unwrap().pod_anti_affinity.is_some());
 }
 

@@ -8,7 +8,7 @@ use headwater_crds::{
     reserved_setting, specified_settings,
 };
 use headwater_settings::Form;
-use k8s_openapi::api::core::v1::VolumeMount;
+use k8s_openapi::api::core::v1::{PodSpec, VolumeMount};
 use kube::ResourceExt as _;
 
 use super::dereference::ObservedState;
@@ -38,11 +38,12 @@ const MEMORY_DEFAULT: &str = "512Mi";
 const CPU_REQUEST_DEFAULT: &str = "100m";
 
 /// Volumes that the operator adds to a pod, some only with certain fields of the spec.
-const RESERVED_VOLUMES: [&str; 7] = [
+const RESERVED_VOLUMES: [&str; 8] = [
     "data",
     "config",
     "internal",
     "tier-credentials",
+    "mirror-sources",
     "tls",
     "client-ca",
     "external-tls",
@@ -70,6 +71,8 @@ pub(super) struct ValidCluster {
     /// operator get it only with their next image change, because upgrading the operator must not
     /// restart brokers.
     pub(super) omits_anti_affinity: bool,
+    /// Whether to leave out the volume with the sources of mirrors, for the same reason.
+    pub(super) omits_mirror_sources: bool,
     /// `None` without `spec.security`, and until the brokers can take its first step.
     pub(super) security: Option<PodSecurity>,
     pub(super) has_assigned_user_ids: bool,
@@ -163,7 +166,12 @@ pub(super) fn validate_spec(
         name: cluster.name_any(),
         namespace,
         pod_count: members::required_pod_count(cluster, observed),
-        omits_anti_affinity: runs_without_anti_affinity(cluster, observed, &image),
+        omits_anti_affinity: runs_older_pod(observed, &image, |pod| {
+            build::predates_anti_affinity(pod, &cluster.name_any())
+        }),
+        omits_mirror_sources: runs_older_pod(observed, &image, |pod| {
+            !build::mounts_mirror_sources(pod)
+        }),
         image,
         version,
         configuration,
@@ -294,7 +302,12 @@ fn check_security(
     Err(problem.to_owned())
 }
 
-fn runs_without_anti_affinity(cluster: &Cluster, observed: &ObservedState, image: &str) -> bool {
+/// Returns whether the template or a pod has `image` in the spec of an older operator.
+fn runs_older_pod(
+    observed: &ObservedState,
+    image: &str,
+    is_older: impl Fn(&PodSpec) -> bool,
+) -> bool {
     let set = observed.stateful_set.iter();
     let template = set.filter_map(|set| set.spec.as_ref()?.template.spec.as_ref());
     let pods = observed
@@ -303,8 +316,7 @@ fn runs_without_anti_affinity(cluster: &Cluster, observed: &ObservedState, image
         .filter_map(|slot| slot.pod.as_ref()?.spec.as_ref());
     template.chain(pods).any(|pod| {
         let mut containers = pod.containers.iter();
-        containers.any(|container| container.image.as_deref() == Some(image))
-            && build::predates_anti_affinity(pod, &cluster.name_any())
+        containers.any(|container| container.image.as_deref() == Some(image)) && is_older(pod)
     })
 }
 

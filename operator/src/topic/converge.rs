@@ -38,6 +38,10 @@ pub(super) async fn converge(
     }
     let is_deferred = applicable != valid;
     if let Some(before) = &before {
+        applicable.mirror = brokers
+            .mirror_of_topic(endpoint, valid.name.clone())
+            .await
+            .map_err(failed)?;
         let unsafe_resets = omission::check(&**brokers, &applicable, before).await;
         applicable.skipped.extend(unsafe_resets.map_err(failed)?);
     }
@@ -58,6 +62,7 @@ pub(super) async fn converge(
     Ok(TopicState {
         plan: plan.filter(|_| !valid.skipped.iter().any(keeps_replicas)),
         is_deferred,
+        mirror: applicable.mirror,
         skipped: applicable.skipped,
         topic: actual,
         partitions,

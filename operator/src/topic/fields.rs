@@ -1,7 +1,7 @@
 //! The groups in which a Topic's fields are applied. A rejected field holds back only its group.
 
 use headwater_crds::Readiness;
-use headwater_settings::{RETENTION_PATHS, TOPIC_SETTINGS};
+use headwater_settings::{MIRRORED_KEYS, RETENTION_PATHS, TOPIC_SETTINGS};
 
 /// Fields that are applied together or not at all.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -24,6 +24,12 @@ impl FieldGroup {
             _ => FieldGroup::Single(path.to_owned()),
         }
     }
+}
+
+pub(super) fn is_copied_by_mirrors(path: &str) -> bool {
+    let setting = TOPIC_SETTINGS.iter().find(|setting| setting.path == path);
+    let key = setting.and_then(|it| it.kafka);
+    path == "partitions" || key.is_some_and(|key| MIRRORED_KEYS.contains(&key))
 }
 
 /// A group that cannot be applied.

@@ -3,7 +3,7 @@
 use headwater_proto::v1;
 use headwater_settings::{Setting, TOPIC_SETTINGS};
 
-use super::fields::FieldGroup;
+use super::fields::{FieldGroup, is_copied_by_mirrors};
 use super::validate::ValidTopic;
 
 /// The action to take on a topic.
@@ -44,7 +44,8 @@ pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
             .skipped
             .iter()
             .any(|it| it.group == FieldGroup::of(path));
-        if from != to && !is_skipped {
+        let is_mirrored = valid.mirror.is_some() && is_copied_by_mirrors(path);
+        if from != to && !is_skipped && !is_mirrored {
             changes.push((path.to_owned(), format!("{field} from {from} to {to}")));
         }
     };

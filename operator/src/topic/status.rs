@@ -23,6 +23,7 @@ pub(super) struct TopicState {
     /// Whether part of the spec has not been sent to the cluster yet, because it is not safe to
     /// apply now.
     pub(super) is_deferred: bool,
+    pub(super) mirror: Option<String>,
     pub(super) skipped: Vec<SkippedFields>,
 }
 
@@ -109,6 +110,11 @@ fn applied_readiness(state: &TopicState) -> Readiness {
     if let Some(ReplicationPlan { to, .. }) = &state.plan {
         message += &format!(
             "; set spec.replicationFactor to {to} to use the other brokers, see status.plan"
+        );
+    }
+    if let Some(mirror) = &state.mirror {
+        message += &format!(
+            "; read-only, with the source's partitions and settings, until mirror {mirror} promotes it"
         );
     }
     Readiness::Ready { message }

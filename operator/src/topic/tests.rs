@@ -207,6 +207,17 @@ fn an_up_to_date_topic_is_left_alone() {
 }
 
 #[test]
+fn a_mirrored_topic_gets_its_local_settings() {
+    let mut valid = valid("  cleanupPolicy: compact\n  localRetention: {time: 1h}\n");
+    valid.mirror = Some("old".to_owned());
+    let step = plan(&valid, Some(actual_topic(v1::TopicConfig::default())));
+    assert!(
+        matches!(&step, Step::Update { paths, .. } if *paths == ["config.local_retention_ms"]),
+        "{step:?}"
+    );
+}
+
+#[test]
 fn only_changed_fields_are_updated_conditionally_on_the_revision() {
     let valid = valid("  partitions: 8\n  retention: {time: 7d}\n");
     let current = actual_topic(v1::TopicConfig {
@@ -317,6 +328,7 @@ fn topic_state(leaders: &[i32]) -> TopicState {
         skipped: Vec::new(),
         plan: None,
         is_deferred: false,
+        mirror: None,
         topic,
         partitions: leaders.iter().enumerate().map(partition).collect(),
     }

@@ -30,6 +30,8 @@ pub(super) struct ValidTopic {
     pub(super) declares_compaction: bool,
     /// Whether the cluster has a tier.
     pub(super) has_tier: bool,
+    /// The mirror that owns the partition count and the copied settings, once the brokers are queried.
+    pub(super) mirror: Option<String>,
     /// The fields that an existing topic does not get.
     pub(super) skipped: Vec<SkippedFields>,
 }
@@ -96,6 +98,7 @@ pub(super) fn validate(topic: &Topic, observed: &ObservedState) -> Result<ValidT
         config,
         declares_compaction: spec.compaction.is_some(),
         has_tier: cluster.spec.tier.is_some(),
+        mirror: None,
         skipped,
     })
 }

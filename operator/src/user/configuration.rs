@@ -7,6 +7,7 @@ use kube::ResourceExt as _;
 use serde_json::json;
 
 use super::validate::ValidUser;
+use crate::secrets::escape_property;
 
 pub(super) const PASSWORD_KEY: &str = "password";
 /// librdkafka's file cannot hold a certificate, so it expects the Secret at this mount path.
@@ -86,15 +87,4 @@ pub(super) fn files(
     let external = valid.cluster.spec.external.as_ref();
     files.extend(external.map(|it| ("external-address", it.address.clone())));
     files
-}
-
-/// Escapes a value for a Java properties file, which is read as ISO 8859-1.
-fn escape_property(value: &str) -> String {
-    let escape = |unit: u16| match char::from_u32(unit.into()) {
-        Some('\\') => "\\\\".to_owned(),
-        Some('\n') => "\\n".to_owned(),
-        Some(printable @ ' '..='~') => printable.to_string(),
-        _ => format!("\\u{unit:04x}"),
-    };
-    value.encode_utf16().map(escape).collect()
 }

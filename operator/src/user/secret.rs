@@ -14,7 +14,6 @@ use crate::secrets;
 
 const COMPONENT_LABEL: &str = "app.kubernetes.io/component";
 const COMPONENT: &str = "user";
-const PASSWORD_BYTES_MAX: usize = 1024;
 
 /// Returns the password, or `None` for a ServiceAccount. Fails if the User's Secret is another's.
 pub(super) async fn password(context: &Context, user: &User) -> Result<Option<String>, Readiness> {
@@ -49,7 +48,7 @@ pub(super) async fn password(context: &Context, user: &User) -> Result<Option<St
     };
     let key = key.unwrap_or(PASSWORD_KEY);
     let password = match source.as_ref().and_then(|it| secrets::bytes(it, key)) {
-        Some(bytes) => parse_password(bytes),
+        Some(bytes) => secrets::parse_password(bytes),
         None if user.spec.password_secret.is_none() => Ok(secrets::generate()),
         None => Err("does not exist; create it".to_owned()),
     };
@@ -59,23 +58,6 @@ pub(super) async fn password(context: &Context, user: &User) -> Result<Option<St
             reason: Reason::PasswordMissing,
             message: format!("key {key} of Secret {name} {problem}"),
         })
-}
-
-/// Ignores the byte order mark and the line ending that editors add.
-fn parse_password(bytes: &[u8]) -> Result<String, String> {
-    let text = str::from_utf8(bytes).map_err(|_| "is not UTF-8")?;
-    let text = text
-        .trim_start_matches('\u{feff}')
-        .trim_end_matches(['\r', '\n']);
-    if !(1..=PASSWORD_BYTES_MAX).contains(&text.len())
-        || text.contains(char::is_control)
-        || text.trim() != text
-    {
-        return Err(format!(
-            "must be one line of 1 to {PASSWORD_BYTES_MAX} bytes, without spaces at its ends"
-        ));
-    }
-    Ok(text.to_owned())
 }
 
 pub(super) fn build(user: &User, files: BTreeMap<&str, String>) -> Secret {

@@ -20,7 +20,7 @@ use serde_json::Value;
 pub(super) use self::network::external_name;
 pub(super) use self::pod::BROKER_CONTAINER;
 pub(super) use self::pod::USER_ID;
-pub(crate) use self::pod::digest;
+pub(crate) use self::pod::{digest, mirror_secret_name, mounts_mirror_sources};
 pub(super) use self::spread::predates_anti_affinity;
 pub(super) use self::stateful_set::{claim_metadata, stateful_set};
 use super::validate::ValidCluster;
@@ -238,7 +238,7 @@ pub(super) fn disruption_budget(cluster: &Cluster, max_unavailable: i32) -> PodD
     }
 }
 
-pub(super) fn owned_secret<'a>(
+pub(crate) fn owned_secret<'a>(
     cluster: &Cluster,
     name: &str,
     values: impl IntoIterator<Item = (&'a str, String)>,

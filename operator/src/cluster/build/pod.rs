@@ -24,6 +24,10 @@ const CONFIGURATION_DIR: &str = "/etc/headwater/config";
 pub(super) const INTERNAL_VOLUME: &str = "internal";
 /// Name of the volume with the tier's credentials.
 const TIER_CREDENTIALS_VOLUME: &str = "tier-credentials";
+const MIRROR_SOURCES_VOLUME: &str = "mirror-sources";
+/// The default of `mirror.sources_dir`. The operator does not set that key, because a broker of 0.1.0
+/// exits on an unknown one.
+const MIRROR_SOURCES_DIR: &str = "/etc/headwater/mirrors";
 pub(in crate::cluster) const BROKER_CONTAINER: &str = "broker";
 /// UID and GID of the image's user.
 pub(in crate::cluster) const USER_ID: i64 = 65532;
@@ -188,6 +192,9 @@ fn volume_mounts(valid: &ValidCluster) -> Vec<VolumeMount> {
     if valid.tier_secret.is_some() {
         mounts.push(mount(TIER_CREDENTIALS_VOLUME, TIER_CREDENTIALS_DIR, true));
     }
+    if !valid.omits_mirror_sources {
+        mounts.push(mount(MIRROR_SOURCES_VOLUME, MIRROR_SOURCES_DIR, true));
+    }
     mounts
 }
 
@@ -229,7 +236,29 @@ fn volumes(valid: &ValidCluster) -> Vec<Volume> {
         }),
         ..Volume::default()
     }));
+    volumes.extend((!valid.omits_mirror_sources).then(|| Volume {
+        name: MIRROR_SOURCES_VOLUME.to_owned(),
+        secret: Some(SecretVolumeSource {
+            secret_name: Some(mirror_secret_name(&valid.name)),
+            items: None,
+            default_mode: Some(0o440),
+            // The first Mirror creates the Secret, and must restart no broker.
+            optional: Some(true),
+        }),
+        ..Volume::default()
+    }));
     volumes
+}
+
+pub(crate) fn mirror_secret_name(cluster: &str) -> String {
+    format!("{cluster}-{MIRROR_SOURCES_VOLUME}")
+}
+
+pub(crate) fn mounts_mirror_sources(pod: &PodSpec) -> bool {
+    pod.volumes
+        .iter()
+        .flatten()
+        .any(|it| it.name == MIRROR_SOURCES_VOLUME)
 }
 
 fn pull_secrets(image: &ImageSpec) -> Option<Vec<LocalObjectReference>> {

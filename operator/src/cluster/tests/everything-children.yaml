@@ -342,6 +342,9 @@ spec:
         - mountPath: /etc/headwater/tier-credentials
           name: tier-credentials
           readOnly: true
+        - mountPath: /etc/headwater/mirrors
+          name: mirror-sources
+          readOnly: true
       enableServiceLinks: false
       imagePullSecrets:
       - name: registry
@@ -380,6 +383,11 @@ spec:
           defaultMode: 288
           optional: true
           secretName: tier-key
+      - name: mirror-sources
+        secret:
+          defaultMode: 288
+          optional: true
+          secretName: demo-mirror-sources
   updateStrategy:
     type: OnDelete
   volumeClaimTemplates:

@@ -310,6 +310,9 @@ spec:
         - mountPath: /etc/headwater/internal
           name: internal
           readOnly: true
+        - mountPath: /etc/headwater/mirrors
+          name: mirror-sources
+          readOnly: true
       enableServiceLinks: false
       securityContext:
         fsGroup: 65532
@@ -349,6 +352,11 @@ spec:
           - key: secret
             path: secret
           secretName: demo-internal
+      - name: mirror-sources
+        secret:
+          defaultMode: 288
+          optional: true
+          secretName: demo-mirror-sources
   updateStrategy:
     type: OnDelete
   volumeClaimTemplates:

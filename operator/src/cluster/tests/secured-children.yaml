@@ -384,6 +384,9 @@ spec:
         - mountPath: /etc/headwater/internal
           name: internal
           readOnly: true
+        - mountPath: /etc/headwater/mirrors
+          name: mirror-sources
+          readOnly: true
         - mountPath: /etc/headwater/tls
           name: tls
           readOnly: true
@@ -435,6 +438,11 @@ spec:
             path: accepted
           optional: true
           secretName: demo-internal
+      - name: mirror-sources
+        secret:
+          defaultMode: 288
+          optional: true
+          secretName: demo-mirror-sources
       - name: tls
         secret:
           defaultMode: 288

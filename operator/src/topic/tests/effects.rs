@@ -39,6 +39,7 @@ fn effective(config: v1::TopicConfig) -> v1::TopicConfig {
 #[derive(Default)]
 struct FakeBrokers {
     config: v1::TopicConfig,
+    mirror: Option<String>,
     log: RequestLog,
     /// The events that had been published when the update was requested.
     events_at_update: Mutex<Option<Vec<[String; 3]>>>,
@@ -154,6 +155,10 @@ impl Brokers for FakeBrokers {
 
     fn topic(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Option<v1::Topic>> {
         respond(Some(FakeBrokers::topic_with(self.config)))
+    }
+
+    fn mirror_of_topic(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Option<String>> {
+        respond(self.mirror.clone())
     }
 
     fn create_topic(&self, _: &BrokerEndpoint, _: v1::Topic) -> ResponseFuture<v1::Topic> {
@@ -384,5 +389,37 @@ async fn an_omitted_field_deletes_no_records() {
         });
         assert_eq!(named, required, "{current} to {spec}");
         assert_eq!(state.topic.config == Some(config), required.is_some());
+    }
+}
+
+#[tokio::test]
+async fn copied_settings_stay_until_the_promotion_and_their_omission_then_deletes_nothing() {
+    let config = valid("  retention: {time: forever}\n").config;
+    for (mirror, spec, reason) in [
+        (
+            Some("old"),
+            "  partitions: 9\n  retention: {time: 1h}\n  maxMessageBytes: 2Mi\n",
+            "Ready",
+        ),
+        (Some("old"), "", "Ready"),
+        (None, "  partitions: 6\n", "FieldRequired"),
+    ] {
+        let brokers = Arc::new(FakeBrokers {
+            config,
+            mirror: mirror.map(str::to_owned),
+            ..FakeBrokers::default()
+        });
+        let context = Context::new(
+            server(Vec::new()).0,
+            Settings::default(),
+            brokers,
+            Metrics::default(),
+        );
+        let state = converge(&context, &topic(spec), valid(spec)).await.unwrap();
+        assert_eq!(state.topic.config, Some(config), "{spec}");
+        assert_eq!(
+            crate::topic::status::readiness(&state).reason().as_str(),
+            reason
+        );
     }
 }

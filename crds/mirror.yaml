@@ -1,0 +1,401 @@
+# Made from crds/src by `cargo xtask codegen`.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: mirrors.headwater.dev
+spec:
+  group: headwater.dev
+  names:
+    categories:
+    - headwater
+    kind: Mirror
+    plural: mirrors
+    shortNames:
+    - hwm
+    singular: mirror
+  scope: Namespaced
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: .spec.clusterRef.name
+      name: Cluster
+      type: string
+    - jsonPath: .status.topics.total
+      name: Topics
+      type: integer
+    - jsonPath: .status.topics.promoted
+      name: Promoted
+      type: integer
+    - jsonPath: .status.lag
+      name: Lag
+      type: integer
+    - jsonPath: .status.checkpointTime
+      name: Checkpoint
+      type: date
+    - jsonPath: .status.conditions[?(@.type=="Ready")].status
+      name: Ready
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    - jsonPath: .status.conditions[?(@.type=="Ready")].message
+      name: Message
+      priority: 1
+      type: string
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: A copy of topics and group offsets from Kafka or another Headwater cluster, with the same offsets. Deleting the resource keeps the topics, and those that were not promoted stay read-only.
+        properties:
+          spec:
+            description: The desired state of a mirror.
+            properties:
+              acls:
+                description: |-
+                  If set, even to `{}`, ACLs are copied. The source's administrator can then grant access to
+                  this cluster.
+                nullable: true
+                properties:
+                  principals:
+                    additionalProperties:
+                      type: string
+                    description: Maps a principal of the source, such as `User:shop`, to one of this cluster.
+                    maxProperties: 1000
+                    type: object
+                type: object
+              bytesPerSecond:
+                description: The rate at which each broker may fetch, such as `50Mi`. If unset, there is no limit.
+                maxLength: 24
+                nullable: true
+                pattern: ^[0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?$
+                x-kubernetes-int-or-string: true
+              clusterRef:
+                description: The Cluster that receives the copy. It must be in this resource's namespace.
+                properties:
+                  name:
+                    description: Name of the Cluster.
+                    maxLength: 63
+                    minLength: 1
+                    type: string
+                  namespace:
+                    description: |-
+                      Namespace of the Cluster. Defaults to this resource's namespace. The Cluster must allow this
+                      resource's namespace in `spec.topicNamespaces`.
+                    maxLength: 63
+                    minLength: 1
+                    nullable: true
+                    type: string
+                required:
+                - name
+                type: object
+              groups:
+                description: The groups whose offsets are copied. Defaults to all.
+                nullable: true
+                properties:
+                  exclude:
+                    description: Patterns of names that are not copied, even if they are included.
+                    items:
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    maxItems: 1000
+                    type: array
+                  include:
+                    default:
+                    - '*'
+                    description: Patterns of the names to copy, in which `*` matches any text.
+                    items:
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    maxItems: 1000
+                    type: array
+                type: object
+              paused:
+                default: false
+                description: Stops copying. The topics stay read-only.
+                type: boolean
+              promote:
+                description: |-
+                  Ends the mirroring of topics and makes them writable, once. Changing any of its fields
+                  requests another promotion. Removing it undoes nothing.
+                nullable: true
+                properties:
+                  acceptLoss:
+                    default: false
+                    description: Promotes without the source. Records that have not been copied are lost.
+                    type: boolean
+                  topics:
+                    description: Patterns of topics, by their names at the source. `*` promotes all.
+                    items:
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    maxItems: 1000
+                    type: array
+                required:
+                - topics
+                type: object
+              source:
+                description: The cluster to copy, which is never written. Changes restart no broker.
+                properties:
+                  bootstrapServers:
+                    description: Kafka addresses of the source, each as `host:port`.
+                    items:
+                      maxLength: 260
+                      pattern: ^([-A-Za-z0-9.]+|\[[0-9A-Fa-f:]+\]):[1-9][0-9]{0,4}$
+                      type: string
+                    maxItems: 32
+                    minItems: 1
+                    type: array
+                  sasl:
+                    description: A login with a password.
+                    nullable: true
+                    properties:
+                      mechanism:
+                        description: The mechanism. Without TLS, `PLAIN` sends the password unencrypted.
+                        enum:
+                        - PLAIN
+                        - SCRAM-SHA-256
+                        - SCRAM-SHA-512
+                        type: string
+                      passwordSecret:
+                        description: The Secret with the password.
+                        properties:
+                          key:
+                            description: The key. Defaults to `password`.
+                            maxLength: 253
+                            minLength: 1
+                            nullable: true
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      username:
+                        description: The user's name at the source.
+                        maxLength: 512
+                        minLength: 1
+                        type: string
+                    required:
+                    - mechanism
+                    - passwordSecret
+                    - username
+                    type: object
+                  tls:
+                    description: If set, even to `{}`, connections use TLS.
+                    nullable: true
+                    properties:
+                      caSecret:
+                        description: Secret whose `ca.crt` holds the source's CAs. Defaults to the public CAs.
+                        maxLength: 253
+                        minLength: 1
+                        nullable: true
+                        type: string
+                      certificateSecret:
+                        description: |-
+                          Secret with a client certificate, as `tls.crt` and `tls.key`, or as Strimzi's `user.crt` and
+                          `user.key`.
+                        maxLength: 253
+                        minLength: 1
+                        nullable: true
+                        type: string
+                    type: object
+                required:
+                - bootstrapServers
+                type: object
+              topics:
+                description: The topics to copy, by their names at the source. Defaults to all.
+                nullable: true
+                properties:
+                  exclude:
+                    description: Patterns of names that are not copied, even if they are included.
+                    items:
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    maxItems: 1000
+                    type: array
+                  include:
+                    default:
+                    - '*'
+                    description: Patterns of the names to copy, in which `*` matches any text.
+                    items:
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    maxItems: 1000
+                    type: array
+                type: object
+            required:
+            - clusterRef
+            - source
+            type: object
+            x-kubernetes-validations:
+            - message: 'spec.promote.topics is empty: name the topics, or * for all'
+              rule: '!has(self.promote) || size(self.promote.topics) > 0'
+            - message: 'spec.topics.include is empty: name the topics, or * for all'
+              rule: '!has(self.topics) || size(self.topics.include) > 0'
+          status:
+            description: The most recently observed state of a mirror.
+            nullable: true
+            properties:
+              checkpointTime:
+                description: The time at which the last copied group offsets were read.
+                format: date-time
+                nullable: true
+                type: string
+              conditions:
+                description: The Ready, Reconciling and Stalled conditions, and Promoted if the spec has `promote`.
+                items:
+                  description: Condition contains details for one aspect of the current state of this API Resource.
+                  properties:
+                    lastTransitionTime:
+                      description: lastTransitionTime is the last time the condition transitioned from one status to another. This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      format: date-time
+                      type: string
+                    message:
+                      description: message is a human readable message indicating details about the transition. This may be an empty string.
+                      type: string
+                    observedGeneration:
+                      description: observedGeneration represents the .metadata.generation that the condition was set based upon. For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date with respect to the current state of the instance.
+                      format: int64
+                      type: integer
+                    reason:
+                      description: reason contains a programmatic identifier indicating the reason for the condition's last transition. Producers of specific condition types may define expected values and meanings for this field, and whether the values are considered a guaranteed API. The value should be a CamelCase string. This field may not be empty.
+                      type: string
+                    status:
+                      description: status of the condition, one of True, False, Unknown.
+                      type: string
+                    type:
+                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              ignored:
+                description: The first 16 settings, ACLs and group offsets that are not copied, each with the reason.
+                items:
+                  type: string
+                type: array
+              lag:
+                description: The number of offsets that remain to be copied. Unset if it is unknown for any partition.
+                format: int64
+                nullable: true
+                type: integer
+              observedGeneration:
+                description: The generation of the spec that this status reflects.
+                format: int64
+                nullable: true
+                type: integer
+              problems:
+                description: The first 16 conditions that need attention.
+                items:
+                  type: string
+                type: array
+              promotion:
+                description: The result of the last attempt to apply `spec.promote`.
+                nullable: true
+                properties:
+                  blockers:
+                    description: The first 16 checks that failed, each with its remedy.
+                    items:
+                      type: string
+                    type: array
+                  completedAt:
+                    description: The time of the promotion. Unset while it is blocked.
+                    format: date-time
+                    nullable: true
+                    type: string
+                  request:
+                    description: The value of `spec.promote` at the attempt.
+                    properties:
+                      acceptLoss:
+                        default: false
+                        description: Promotes without the source. Records that have not been copied are lost.
+                        type: boolean
+                      topics:
+                        description: Patterns of topics, by their names at the source. `*` promotes all.
+                        items:
+                          maxLength: 512
+                          minLength: 1
+                          type: string
+                        maxItems: 1000
+                        type: array
+                    required:
+                    - topics
+                    type: object
+                  warnings:
+                    description: The first 16 warnings, which do not prevent the promotion.
+                    items:
+                      type: string
+                    type: array
+                required:
+                - request
+                type: object
+              sourceClusterId:
+                description: The source's cluster id. After the first contact, no other cluster is accepted.
+                nullable: true
+                type: string
+              topics:
+                description: The number of topics in each state.
+                nullable: true
+                properties:
+                  failed:
+                    description: Topics whose source no longer continues the copy.
+                    format: int32
+                    type: integer
+                  firstCopy:
+                    description: Topics whose history is being copied.
+                    format: int32
+                    type: integer
+                  mirroring:
+                    description: Topics whose records and group offsets follow the source.
+                    format: int32
+                    type: integer
+                  paused:
+                    description: Topics that are not copied until they are resumed.
+                    format: int32
+                    type: integer
+                  promoted:
+                    description: Topics that are writable.
+                    format: int32
+                    type: integer
+                  total:
+                    description: All topics of the mirror.
+                    format: int32
+                    type: integer
+                required:
+                - failed
+                - firstCopy
+                - mirroring
+                - paused
+                - promoted
+                - total
+                type: object
+            type: object
+        required:
+        - spec
+        title: Mirror
+        type: object
+        x-kubernetes-validations:
+        - message: metadata.name must have at most 63 characters, and no dot
+          rule: size(self.metadata.name) <= 63 && !self.metadata.name.contains('.')
+    served: true
+    storage: true
+    subresources:
+      status: {}
