@@ -58,6 +58,13 @@ pub(crate) enum Command {
     /// Show and abort transactions
     #[command(subcommand)]
     Transaction(commands::transaction::Command),
+    /// Copy topics from Kafka or Headwater, with the same offsets
+    #[command(subcommand)]
+    Mirror(commands::mirror::Command),
+    /// Prepare a move from Kafka
+    #[cfg(feature = "embedded")]
+    #[command(subcommand)]
+    Migrate(commands::migrate::Command),
     /// Open the web console
     Console(commands::console::Args),
     /// Show health, traffic and disks, and refresh them until Ctrl-C

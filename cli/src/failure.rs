@@ -185,6 +185,11 @@ fn remedy(error: &Error, reason: &str) -> Option<String> {
         "TOPIC_EXISTS" => "`headwater topic list` shows it; choose another name, or \
                                    change it with `headwater topic edit`"
             .to_owned(),
+        "TOPIC_READ_ONLY" => "`headwater topic edit TOPIC --read-only=false` allows writes; for a \
+                              mirrored topic, `headwater mirror promote MIRROR` does"
+            .to_owned(),
+        "MIRROR_NOT_FOUND" => "`headwater mirror list` lists mirrors".to_owned(),
+        "MIRROR_EXISTS" => "choose another name, or use `headwater mirror edit`".to_owned(),
         "PARTITION_NOT_FOUND" => {
             "`headwater topic describe TOPIC` shows the partitions; they count from 0".to_owned()
         }

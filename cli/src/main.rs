@@ -127,6 +127,9 @@ async fn run(command: Command, session: &Session) -> Outcome {
             interruptible(commands::transaction::run(command, session)).await
         }
         Command::Topic(command) => interruptible(commands::topic::run(command, session)).await,
+        Command::Mirror(command) => interruptible(commands::mirror::run(command, session)).await,
+        #[cfg(feature = "embedded")]
+        Command::Migrate(command) => interruptible(commands::migrate::run(command, session)).await,
         Command::Produce(args) => commands::produce::run(args, session).await,
         Command::Consume(args) => commands::consume::run(args, session).await,
         Command::Tail(args) => commands::consume::tail(args, session).await,

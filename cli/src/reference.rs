@@ -63,7 +63,12 @@ fn option(arg: &Arg) -> String {
     let mut name = format!("{}--{}", short.unwrap_or_default(), arg.get_long().unwrap());
     let mut help = arg.get_help().unwrap().to_string();
     if arg.get_action().takes_values() {
-        name += &format!(" {}", arg.get_value_names().unwrap()[0]);
+        let value = &arg.get_value_names().unwrap()[0];
+        name += &if arg.is_require_equals_set() {
+            format!("[={value}]")
+        } else {
+            format!(" {value}")
+        };
         if let [default] = arg.get_default_values()
             && !default.is_empty()
         {

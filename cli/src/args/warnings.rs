@@ -15,7 +15,7 @@ use crate::units::{format_count, parse_count};
 #[rustfmt::skip]
 const OFFLINE: &[&str] = &[
     "quickstart", "restore", "tls", "completion", "cluster start", "cluster restart", "quorum recover",
-    "tier check", "tier release", "context use", "context list", "context remove",
+    "tier check", "tier release", "context use", "context list", "context remove", "migrate check",
 ];
 
 /// Commands that no namespace limits.
@@ -23,7 +23,7 @@ const OFFLINE: &[&str] = &[
 const CLUSTER_WIDE: &[&str] = &[
     "broker", "quorum", "top", "console", "security", "cluster info", "cluster health", "cluster brokers",
     "cluster rebalance", "cluster upgrade", "cluster resume-cleanup", "user list", "user describe",
-    "user delete", "user password", "user quota", "user whoami",
+    "user delete", "user password", "user quota", "user whoami", "mirror",
 ];
 
 /// A command, its ignored arguments, and the argument that overrides them.

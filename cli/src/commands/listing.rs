@@ -29,3 +29,14 @@ impl ListArgs {
         Some(namespace)
     }
 }
+
+/// Matches a whole name against a pattern in which `*` stands for any text.
+pub(crate) fn matches_pattern(pattern: &str, name: &str) -> bool {
+    let mut parts = pattern.split('*');
+    let (Some(first), Some(last)) = (parts.next(), parts.next_back()) else {
+        return name == pattern;
+    };
+    name.strip_prefix(first)
+        .and_then(|rest| parts.try_fold(rest, |rest, part| Some(rest.split_once(part)?.1)))
+        .is_some_and(|rest| rest.ends_with(last))
+}

@@ -15,6 +15,9 @@ pub(crate) mod listing;
 #[cfg(feature = "embedded")]
 mod local;
 pub(crate) mod manual;
+#[cfg(feature = "embedded")]
+pub(crate) mod migrate;
+pub(crate) mod mirror;
 pub(crate) mod operation;
 pub(crate) mod perf;
 pub(crate) mod produce;

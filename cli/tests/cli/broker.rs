@@ -18,11 +18,12 @@ pub(crate) struct Broker {
 impl Broker {
     /// Starts a broker and waits until it is serving.
     pub(crate) fn start() -> Broker {
-        Broker::start_in(tempfile::tempdir().expect("a directory"))
+        Broker::start_in(tempfile::tempdir().expect("a directory"), &[])
     }
 
-    fn start_in(dir: tempfile::TempDir) -> Broker {
+    pub(crate) fn start_in(dir: tempfile::TempDir, flags: &[&str]) -> Broker {
         let mut child = quickstart(dir.path(), "127.0.0.1:0")
+            .args(flags)
             .stdout(Stdio::piped())
             .spawn()
             .expect("the program starts");
@@ -70,7 +71,12 @@ impl Broker {
     pub(crate) fn restart(mut self) -> Broker {
         assert_eq!(self.interrupt(), Some(0));
         let dir = std::mem::replace(&mut self.dir, tempfile::tempdir().expect("a directory"));
-        Broker::start_in(dir)
+        Broker::start_in(dir, &[])
+    }
+
+    pub(crate) fn kafka_endpoint(&self) -> &str {
+        let (before, _) = self.startup_output.split_once(" for Kafka").unwrap();
+        before.rsplit(' ').next().unwrap()
     }
 
     pub(crate) fn dir(&self) -> &Path {

@@ -22,6 +22,10 @@ mod input;
 mod kubernetes;
 #[cfg(feature = "embedded")]
 mod local;
+#[cfg(feature = "embedded")]
+mod migrate_check;
+#[cfg(feature = "embedded")]
+mod mirror;
 #[path = "../../../e2e/src/port.rs"]
 pub mod port;
 #[cfg(feature = "embedded")]

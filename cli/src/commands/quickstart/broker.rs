@@ -8,7 +8,7 @@ use headwater_broker::config::Settings;
 use headwater_broker::runtime::limits::WEB_PORT;
 use headwater_broker::{RunningBroker, start};
 
-use super::STOP_TIMEOUT;
+use super::{STOP_TIMEOUT, mirror};
 use crate::commands::local::{self, LocalArgs, advertised};
 use crate::failure::{Failure, Outcome};
 use crate::ui::Ui;
@@ -23,6 +23,7 @@ impl LocalBroker {
     pub(super) async fn start(
         args: &LocalArgs,
         web: Option<SocketAddr>,
+        is_mirroring: bool,
         ui: Ui,
     ) -> Outcome<LocalBroker> {
         let dir = &args.data_dir;
@@ -49,9 +50,13 @@ impl LocalBroker {
             ));
             SocketAddr::new(preferred.ip(), 0)
         };
-        let kafka = args
-            .kafka
-            .unwrap_or_else(|| or_free_port(local::default_kafka(listen), "--kafka"));
+        let kafka = match args.kafka {
+            Some(address) => address,
+            // Port 9092 may be the source's even if it can be bound: Kafka may be restarting, or
+            // behind a container's port mapping.
+            None if is_mirroring => SocketAddr::new(listen.ip(), 0),
+            None => or_free_port(local::default_kafka(listen), "--kafka"),
+        };
         let http = args
             .http
             .unwrap_or_else(|| or_free_port(local::default_http(listen), "--http"));
@@ -64,6 +69,10 @@ impl LocalBroker {
         let settings = Settings::embedded(&[
             ("data_dir", dir_text),
             ("form", "true"),
+            (
+                "mirror.sources_dir",
+                &mirror::sources_dir(dir).to_string_lossy(),
+            ),
             ("listen.client", &listen.to_string()),
             ("listen.kafka", &kafka.to_string()),
             ("listen.http", &http.to_string()),

@@ -4,6 +4,7 @@
 mod broker;
 mod flights;
 mod group;
+mod mirror;
 
 use std::net::SocketAddr;
 use std::ops::ControlFlow;
@@ -30,20 +31,32 @@ const TOPIC: &str = "flights";
 
 const PARTITIONS: u32 = 6;
 
-/// Suggested next commands and their descriptions.
-const NEXT_COMMANDS: [(&str, &str); 5] = [
-    (
-        "consume flights --from @2013-01-01T12:00-05:00 -o json",
-        "everything from 12:00 on",
-    ),
-    ("tail flights", "the newest ten, then whatever comes"),
-    (
-        "produce flights -k N730MQ <<< 'hello'",
-        "a record to the partition of that key",
-    ),
-    ("topic describe flights", "partitions, offsets, settings"),
-    ("perf e2e", "latency from producer to consumer"),
-];
+/// The next steps after a tour.
+struct Suggestions {
+    /// Each command with its description.
+    commands: &'static [(&'static str, &'static str)],
+    page_title: &'static str,
+    /// A path in the web console.
+    page: &'static str,
+}
+
+const SUGGESTIONS: Suggestions = Suggestions {
+    commands: &[
+        (
+            "consume flights --from @2013-01-01T12:00-05:00 -o json",
+            "everything from 12:00 on",
+        ),
+        ("tail flights", "the newest ten, then whatever comes"),
+        (
+            "produce flights -k N730MQ <<< 'hello'",
+            "a record to the partition of that key",
+        ),
+        ("topic describe flights", "partitions, offsets, settings"),
+        ("perf e2e", "latency from producer to consumer"),
+    ],
+    page_title: "See the flights",
+    page: "/records?topic=flights",
+};
 
 /// Start a local broker with 842 sample flights
 #[derive(Debug, clap::Args)]
@@ -56,6 +69,8 @@ pub(crate) struct Args {
     /// Address of the web console [default: 127.0.0.1:7690]
     #[arg(long, value_name = "IP:PORT")]
     console: Option<SocketAddr>,
+    #[command(flatten)]
+    mirror: mirror::MirrorArgs,
     /// Exit after the tour
     #[arg(long)]
     once: bool,
@@ -65,7 +80,9 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let started = Instant::now();
     let stop = stop_signal();
     tokio::pin!(stop);
-    let broker = LocalBroker::start(&args.local, args.console, session.ui).await?;
+    let servers = args.mirror.servers.as_deref();
+    let is_mirroring = servers.is_some() || mirror::source_file(&args.local.data_dir).exists();
+    let broker = LocalBroker::start(&args.local, args.console, is_mirroring, session.ui).await?;
     let console = Console {
         session,
         endpoint: broker.endpoint(),
@@ -83,14 +100,21 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         broker.http_endpoint()
     ))?;
     console.detail(&format!("data in {}", args.local.data_dir.display()))?;
+    let tour = async {
+        match servers {
+            Some(servers) => mirror::tour(&console, servers, &args).await,
+            None => tour(&console).await,
+        }
+    };
     let outcome = tokio::select! {
-        outcome = tour(&console) => outcome.map(|()| false),
+        outcome = tour => outcome.map(|()| false),
         _ = &mut stop => Ok(true),
     };
     if let Ok(false) = outcome
         && !args.once
     {
-        console.next_commands(broker.web_endpoint())?;
+        let suggestions = servers.map_or(SUGGESTIONS, |_| mirror::SUGGESTIONS);
+        console.next_commands(&suggestions, broker.web_endpoint())?;
         let failed = tokio::select! {
             _ = &mut stop => None,
             failure = broker.wait_for_failure() => Some(failure),
@@ -118,6 +142,12 @@ struct Console<'a> {
 }
 
 impl Console<'_> {
+    async fn connect(&self) -> Outcome<Client> {
+        Client::connect(self.session.client_config(&self.endpoint))
+            .await
+            .map_err(failed("connect to the new broker"))
+    }
+
     /// Prints a completed step and its duration.
     fn step(&self, name: &str, started: Instant, detail: &str) -> Outcome {
         let took = format_duration(started.elapsed());
@@ -139,7 +169,7 @@ impl Console<'_> {
         print_line(&format!("             {text}"))
     }
 
-    fn next_commands(&self, web_endpoint: Option<String>) -> Outcome {
+    fn next_commands(&self, suggestions: &Suggestions, web_endpoint: Option<String>) -> Outcome {
         let paint = self.session.ui.out;
         let program = local::program_name();
         print_line(&format!(
@@ -154,16 +184,16 @@ impl Console<'_> {
             );
             print_line(&format!("  {}", paint.cyan(export)))?;
         }
-        for (command, about) in NEXT_COMMANDS {
+        for (command, about) in suggestions.commands {
             let command = format!("{program} {command}");
             print_line(&format!("  {}", paint.dim(format_args!("# {about}"))))?;
             print_line(&format!("  {}", paint.cyan(command)))?;
         }
         if let Some(web) = web_endpoint {
-            let link = paint.cyan(format_args!("http://{web}/records?topic={TOPIC}"));
+            let link = paint.cyan(format_args!("http://{web}{}", suggestions.page));
             print_line(&format!(
                 "\n{} in the web console: {link}",
-                paint.bold("See the flights")
+                paint.bold(suggestions.page_title)
             ))?;
         }
         print_line(&format!(
@@ -176,10 +206,7 @@ impl Console<'_> {
 /// Loads the sample, then reads it back in five ways: in full, by key, by timestamp, the last five
 /// records, and as a consumer group.
 async fn tour(console: &Console<'_>) -> Outcome {
-    let config = console.session.client_config(&console.endpoint);
-    let client = Client::connect(config)
-        .await
-        .map_err(failed("connect to the new broker"))?;
+    let client = console.connect().await?;
     let admin = client.admin();
     let existing_records = ensure_topic(console, &admin).await?;
     if existing_records == 0 {

@@ -8,7 +8,7 @@ use headwater_client::types::{Partition, Topic};
 use serde::Serialize;
 
 use super::views::TopicList;
-use crate::commands::listing::{CONCURRENT_REQUESTS_MAX, ListArgs};
+use crate::commands::listing::{CONCURRENT_REQUESTS_MAX, ListArgs, matches_pattern};
 use crate::coverage::format_or_unknown;
 use crate::failure::{Failure, Outcome};
 use crate::output::{Printable, columns};
@@ -70,13 +70,11 @@ fn matches(pattern: &str, full_name: &str) -> bool {
         Some((_, name)) if !pattern.contains('/') => name,
         _ => full_name,
     };
-    let mut parts = pattern.split('*');
-    let (Some(first), Some(last)) = (parts.next(), parts.next_back()) else {
-        return name.contains(pattern);
-    };
-    name.strip_prefix(first)
-        .and_then(|rest| parts.try_fold(rest, |rest, part| Some(rest.split_once(part)?.1)))
-        .is_some_and(|rest| rest.ends_with(last))
+    if pattern.contains('*') {
+        matches_pattern(pattern, name)
+    } else {
+        name.contains(pattern)
+    }
 }
 
 #[derive(Serialize)]

@@ -3,6 +3,7 @@
 mod assignment;
 mod compaction;
 mod delete;
+mod edit;
 mod list;
 mod settings;
 mod tiering;
@@ -11,11 +12,9 @@ mod views;
 
 use headwater_client::types::Topic;
 use headwater_client::{Admin, Error};
-use headwater_settings::RETENTION_PATHS;
 use settings::SettingArgs;
 use views::{TopicDescription, TopicView};
 
-use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, print};
 use crate::session::Session;
@@ -58,20 +57,7 @@ pub(crate) enum Command {
     },
     /// Change a topic's settings
     #[command(aliases = ["alter", "alter-config"])]
-    #[command(mut_arg("yes", |arg| arg.help("Skip confirmation when deleting records or turning tiering off")))]
-    Edit {
-        /// `name` or `namespace/name`
-        topic: String,
-        /// New number of replicas per partition
-        #[arg(short, long, alias = "replicas", value_name = "N", value_parser = clap::value_parser!(i32).range(1..))]
-        replication_factor: Option<i32>,
-        #[command(flatten)]
-        confirm: ConfirmArgs,
-        #[command(flatten)]
-        output: OutputArgs,
-        #[command(flatten)]
-        settings: SettingArgs,
-    },
+    Edit(edit::Args),
     /// Delete topics and their records permanently
     #[command(visible_alias = "rm")]
     Delete(delete::TopicArgs),
@@ -146,53 +132,15 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 .describe_partitions(&name)
                 .await
                 .map_err(|error| topic_failure("describe", &name, &error))?;
-            let description = TopicDescription::new(topic, listed.partitions);
+            let read_only = admin
+                .topic_read_only(&name)
+                .await
+                .map_err(|error| topic_failure("describe", &name, &error))?;
+            let description = TopicDescription::new(topic, read_only, listed.partitions);
             let coverage = coverage.for_metadata().with_unanswered(listed.unanswered);
             coverage.print(session, output.output, &description)
         }
-        Command::Edit {
-            topic,
-            replication_factor,
-            settings,
-            confirm: ConfirmArgs { dry_run, yes },
-            output,
-        } => {
-            let SettingArgs { config, mut paths } = settings;
-            paths.extend(replication_factor.map(|_| "replication_factor"));
-            if paths.is_empty() {
-                return Err(Failure::usage("no setting was given")
-                    .fix(format!("headwater topic edit {topic} --retention 7d")));
-            }
-            let (admin, target) = session.admin("change a topic").await?;
-            let name = target.qualify_name(&topic);
-            let mut desired = Topic {
-                name: name.clone(),
-                replication_factor: replication_factor.unwrap_or_default(),
-                config: Some(config),
-                ..Topic::default()
-            };
-            if paths.iter().any(|path| RETENTION_PATHS.contains(path)) {
-                let skip_prompt = yes || dry_run;
-                tiering::preview(&admin, session, &mut desired, &paths, skip_prompt).await?;
-            }
-            let changed = admin
-                .update_topic(desired, &paths, dry_run)
-                .await
-                .map_err(|error| topic_failure("change", &name, &error))?;
-            let done = if dry_run {
-                "could be changed"
-            } else {
-                "changed"
-            };
-            session.ui.note(format!("{} {done}", changed.name));
-            // A new replication factor takes effect only as the replicas move.
-            let requested = Topic {
-                config: Some(config),
-                ..Topic::default()
-            };
-            unapplied::warn(session.ui, &requested, &changed);
-            print_topic(output, &changed)
-        }
+        Command::Edit(args) => edit::run(args, session).await,
         Command::AddPartitions {
             topic,
             to,

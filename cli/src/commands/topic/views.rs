@@ -1,5 +1,6 @@
 //! Output views of topics. Field names match the API.
 
+use headwater_client::TopicReadOnly;
 use headwater_client::types::{CleanupPolicy, Partition, Topic, TopicConfig};
 use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 use serde::{Serialize, Serializer};
@@ -142,6 +143,9 @@ impl Printable for TopicList {
 #[derive(Serialize)]
 pub(super) struct TopicDescription {
     topic: TopicView,
+    read_only: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    mirror: Option<String>,
     partitions: Vec<PartitionView>,
 }
 
@@ -188,10 +192,16 @@ impl From<Partition> for PartitionView {
 }
 
 impl TopicDescription {
-    pub(super) fn new(topic: Topic, partitions: Vec<Partition>) -> TopicDescription {
+    pub(super) fn new(
+        topic: Topic,
+        state: TopicReadOnly,
+        partitions: Vec<Partition>,
+    ) -> TopicDescription {
         let partitions = partitions.into_iter().map(PartitionView::from).collect();
         TopicDescription {
             topic: topic.into(),
+            read_only: state.read_only,
+            mirror: state.mirror,
             partitions,
         }
     }
@@ -209,10 +219,13 @@ impl Printable for TopicDescription {
             .collect();
         let has_gaps = compacted.iter().any(|(_, it)| it.has_started());
         let unit = if has_gaps { "offsets" } else { "records" };
-        let summary = key_values(&[
+        let mut summary = vec![
             (unit, count(total)),
             ("size", format_or_unknown(bytes, format_bytes)),
-        ]);
+        ];
+        summary.extend(self.read_only.then(|| ("read-only", "yes".to_owned())));
+        summary.extend(self.mirror.clone().map(|name| ("mirror", name)));
+        let summary = key_values(&summary);
         let setting = |(setting, number): (&Setting, i64)| {
             let source = match self.topic.config.0.get(setting) {
                 Some(_) => "set",

@@ -1,0 +1,57 @@
+//! The arguments that select a mirror, or some of its topics.
+
+use std::fmt;
+
+use headwater_client::{Mirror, MirroredTopic};
+
+use crate::commands::listing::matches_pattern;
+use crate::failure::{Exit, Failure, Outcome};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Selection {
+    /// The mirror
+    pub(super) name: String,
+    /// Only these topics, by their names at the source, comma-separated; * matches any text
+    #[arg(long, value_name = "PATTERN", value_delimiter = ',')]
+    pub(super) topics: Vec<String>,
+}
+
+impl Selection {
+    pub(super) fn patterns(&self) -> Vec<&str> {
+        self.topics.iter().map(String::as_str).collect()
+    }
+
+    /// Fails if a pattern matches no topic, or the mirror has none.
+    pub(super) fn resolve<'a>(&self, mirror: &'a Mirror) -> Outcome<Vec<&'a MirroredTopic>> {
+        let (name, mut patterns) = (&mirror.name, self.patterns());
+        if patterns.is_empty() {
+            patterns.push("*");
+        }
+        let matches =
+            |pattern: &str, topic: &MirroredTopic| matches_pattern(pattern, &topic.source_topic);
+        for pattern in &patterns {
+            if !mirror.topics.iter().any(|topic| matches(pattern, topic)) {
+                return Err(
+                    Failure::new(format!("no topic of mirror {name} matches {pattern:?}"))
+                        .fix(format!(
+                            "`headwater mirror describe {name}` lists their names at the source"
+                        ))
+                        .exit(Exit::NotFound),
+                );
+            }
+        }
+        let topics = mirror.topics.iter();
+        Ok(topics
+            .filter(|topic| patterns.iter().any(|it| matches(it, topic)))
+            .collect())
+    }
+}
+
+impl fmt::Display for Selection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.topics.is_empty() {
+            write!(f, "{} of ", self.topics.join(", "))?;
+        }
+        write!(f, "mirror {}", self.name)
+    }
+}
