@@ -103,6 +103,10 @@ pub(super) fn group_link(group: &str) -> String {
     link("/group", &[("group", group)])
 }
 
+pub(super) fn mirror_link(mirror: &str) -> String {
+    link("/mirror", &[("mirror", mirror)])
+}
+
 pub(super) fn record_link(topic: &str, partition: u32, offset: u64) -> String {
     link(
         "/record",

@@ -8,7 +8,7 @@ use headwater_core::reason::ErrorClass;
 use http::StatusCode;
 use maud::{DOCTYPE, Markup, html};
 
-use super::call::{Call, Reply, link};
+use super::call::{Call, Reply, link, mirror_link};
 use super::text::exact;
 
 pub(super) struct Page<'a> {
@@ -86,6 +86,7 @@ fn navigation(call: &Call, section: &str) -> Markup {
         ("/topics", "Topics", true),
         ("/groups", "Groups", true),
         ("/brokers", "Brokers", sees_cluster),
+        ("/mirrors", "Mirrors", sees_cluster),
         ("/users", "Users", true),
     ];
     html! {
@@ -239,7 +240,7 @@ pub(super) fn topic_heading(call: &Call, topic: &Topic, current: &str) -> Markup
         (
             "/produce",
             "Produce",
-            call.may_change(Action::Write, resource),
+            !topic.is_read_only && call.may_change(Action::Write, resource),
         ),
         ("/topic", "Partitions", true),
         (
@@ -252,6 +253,14 @@ pub(super) fn topic_heading(call: &Call, topic: &Topic, current: &str) -> Markup
         h1 { (qualified(topic.name.as_str())) }
         nav .tabs aria-label="Topic" { @for (path, name, _) in tabs.into_iter().filter(|it| it.2) {
             a href=(link(path, &[("topic", topic.name.as_str())])) aria-current=[(path == current).then_some("page")] { (name) }
+        } }
+        @if topic.is_read_only { p .notice .info {
+            "This topic is read-only."
+            @if let Some(source) = topic.unpromoted_link() {
+                " The mirror "
+                a href=[call.may(Action::Describe, Resource::Cluster).then(|| mirror_link(&source.mirror))] { (source.mirror) }
+                " copies its records, partitions and settings until it is promoted."
+            }
         } }
     }
 }

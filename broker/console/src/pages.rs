@@ -7,6 +7,7 @@ pub(super) mod edit;
 pub(super) mod group;
 pub(super) mod groups;
 pub(super) mod login;
+pub(super) mod mirrors;
 pub(super) mod overview;
 pub(super) mod plan;
 pub(super) mod reset;

@@ -19,8 +19,8 @@ use url::form_urlencoded;
 
 use super::call::{Call, Reply, link, redirect};
 use super::pages::{
-    brokers, create, delete_group, edit, group, groups, login, overview, plan, reset, topic,
-    topics, users,
+    brokers, create, delete_group, edit, group, groups, login, mirrors, overview, plan, reset,
+    topic, topics, users,
 };
 use super::records::{download, list, produce, record, tail};
 use super::{Console, layout};
@@ -188,6 +188,8 @@ async fn get(call: &Call) -> Reply {
         "/reset" => reset::show(call).await,
         "/brokers" => brokers::show(call).await,
         "/plan" => plan::show(call).await,
+        "/mirrors" => mirrors::show_list(call).await,
+        "/mirror" => mirrors::show(call).await,
         "/users" => users::show(call).await,
         "/login" => login::show(call),
         _ => Ok(layout::not_found(call)),

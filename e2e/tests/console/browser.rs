@@ -9,6 +9,7 @@ use headwater_client::{Client, ProducerConfig, ProducerRecord, ResetTo};
 use headwater_e2e::{AuthenticatedCluster, Process, Tool, repository, require, sample_day};
 use headwater_wait::Wait;
 
+use crate::mirrors::Mirrored;
 use crate::site::{report_resources, settings, three_brokers, url};
 
 /// `walk.mjs` expects this text.
@@ -135,4 +136,12 @@ fn every_screen_works_with_a_login() {
         ));
     }
     walk(&["login", &url(&cluster.brokers[1])]);
+}
+
+#[test]
+#[ignore = "needs chromium and examples/check"]
+fn the_screens_of_a_mirror_work() {
+    require(&[Tool::Node]);
+    let brokers = Mirrored::start();
+    walk(&["mirror", &url(&brokers.target)]);
 }

@@ -35,6 +35,7 @@ async fn the_command_of_each_page_runs() {
         ("/plan?operation=drain&broker=2&", "--dry-run"),
         ("/plan?operation=rebalance&", "--dry-run"),
         ("/plan?operation=move&to=3,2,1&", "--dry-run"),
+        ("/mirrors?", ""),
         ("/users?", ""),
         ("/users?action=read&kind=topic&name=orders&", ""),
         ("/create?", ""),

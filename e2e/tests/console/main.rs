@@ -10,5 +10,6 @@ mod commands;
 mod guards;
 mod lists;
 mod long;
+mod mirrors;
 mod records;
 mod site;

@@ -1,4 +1,4 @@
-// Walks through the console in Chromium: `walk.mjs anonymous|degraded|no-quorum|login URL`. browser.rs prepares the brokers.
+// Walks through the console in Chromium: `walk.mjs anonymous|degraded|no-quorum|mirror|login URL`. browser.rs prepares the brokers.
 // With SCREENSHOTS set to a directory, it saves each screen in light, dark and phone form.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
@@ -305,6 +305,23 @@ async function walkChanges() {
   }
 }
 
+/** @type {() => Promise<void>} */
+async function walkMirrors() {
+  await page.goto("/");
+  await follow("Mirrors");
+  await see("1 mirroring", "tr");
+  await checkScreen("mirrors", "headwater mirror list");
+  await follow("old");
+  await see("Lag in offsets0", "dl");
+  await see("<img>", "td");
+  await checkScreen("mirror", "headwater mirror describe old");
+  await follow("default/orders");
+  await see("This topic is read-only", ".notice");
+  await checkScreen("mirrored-topic", "headwater topic describe default/orders");
+  await follow("old");
+  await page.waitForURL("/mirror?mirror=old");
+}
+
 /** @type {(user: string) => Promise<void>} */
 async function logIn(user) {
   await fill("User", user);
@@ -325,6 +342,8 @@ try {
     await checkHostileText();
     await walkRankings();
     await walkChanges();
+  } else if (scenario === "mirror") {
+    await walkMirrors();
   } else if (scenario === "no-quorum") {
     await page.goto("/groups");
     await seeEventually(/coordinators do not respond.*offsets are kept.*majority/);
@@ -346,10 +365,12 @@ try {
     await press("Log out");
     await logIn("reader");
     await see("flights");
-    assert.doesNotMatch(await page.locator("body").innerText(), /salaries|Overview|Brokers/);
+    assert.doesNotMatch(await page.locator("body").innerText(), /salaries|Overview|Brokers|Mirrors/);
     await page.goto("/records?topic=flights");
     assert.equal(await page.getByRole("link", { name: "Produce" }).count(), 0);
     await page.goto("/records?topic=salaries");
+    await see("Not allowed", "h1");
+    await page.goto("/mirrors");
     await see("Not allowed", "h1");
   }
   assert.deepEqual(violations, []);

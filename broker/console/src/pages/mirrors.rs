@@ -1,0 +1,157 @@
+//! The list of mirrors, and the progress of one.
+
+use headwater_proto::v1::{Mirror, MirrorConfig, MirrorState, MirroredTopic};
+use maud::{Markup, html};
+
+use crate::call::{Call, PAGE_ROWS, Reply, mirror_link, topic_link};
+use crate::format::{age, count, counted, quote, size};
+use crate::layout::{Page, badge, empty, figure, pager, qualified, table};
+use crate::text::exact;
+
+/// Each state with its tone and name.
+const STATES: [(MirrorState, &str, &str); 5] = [
+    (MirrorState::Failed, "critical", "failed"),
+    (MirrorState::Paused, "warning", "paused"),
+    (MirrorState::FirstCopy, "info", "first copy"),
+    (MirrorState::Mirroring, "good", "mirroring"),
+    (MirrorState::Promoted, "", "promoted"),
+];
+
+pub(crate) async fn show_list(call: &Call) -> Reply {
+    let mirrors = call.broker().list_mirrors(&call.principal).await?;
+    let now_ms = call.broker().wall_ms();
+    let rows = html! { @for mirror in &mirrors { tr {
+        th scope="row" {
+            a href=(mirror_link(&mirror.name)) { (mirror.name) }
+            @if mirror.paused { " " (badge("warning", "paused")) }
+        }
+        td { (states(mirror)) }
+        td .number { (total_lag(mirror)) }
+        td .number { (ago(mirror.checkpoint_time_ms, now_ms, "none")) }
+        td { @if mirror.problems.is_empty() { span .muted { "none" } } @else { (badge("warning", &counted(mirror.problems.len(), "problem"))) } }
+    } } };
+    let body = html! {
+        h1 data-refresh="10" { "Mirrors" }
+        @if mirrors.is_empty() { (empty("There is no mirror. A mirror copies topics from Kafka or Headwater, with the same offsets.")) }
+        @else { (table("Mirrors", &["Mirror", "Topics", ">Lag in offsets", ">Last checkpoint", "Problems"], rows)) }
+    };
+    Page {
+        section: "/mirrors",
+        title: "Mirrors",
+        command: "headwater mirror list".to_owned(),
+        body,
+    }
+    .render(call)
+}
+
+pub(crate) async fn show(call: &Call) -> Reply {
+    let mirror = call
+        .broker()
+        .get_mirror(&call.principal, call.get("mirror"))
+        .await?;
+    let now_ms = call.broker().wall_ms();
+    let first = mirror
+        .topics
+        .partition_point(|it| it.topic.as_str() <= call.get("after"));
+    let rest = &mirror.topics[first..];
+    let last = (rest.len() > PAGE_ROWS).then(|| rest[PAGE_ROWS - 1].topic.as_str());
+    let rows = html! { @for topic in rest.iter().take(PAGE_ROWS) { (topic_row(topic, now_ms)) } };
+    let body = html! {
+        h1 data-refresh="10" { (mirror.name) " " (states(&mirror)) }
+        @if mirror.paused { p .notice .warning { "The mirror is paused." } }
+        @for problem in &mirror.problems { p .notice .warning { (exact(problem)) } }
+        dl .figures {
+            (figure("Topics", count(mirror.topics.len())))
+            (figure("Lag in offsets", total_lag(&mirror)))
+            (figure("Last checkpoint of group offsets", ago(mirror.checkpoint_time_ms, now_ms, "none")))
+        }
+        @if mirror.topics.is_empty() { (empty("The mirror has found no topic yet.")) }
+        @else { (table("Topics", &["Topic", "State", ">Partitions", ">Lag in offsets", ">Caught up", "Notes"], rows)) }
+        (pager(call, &["mirror"], last))
+        @if !mirror.ignored.is_empty() {
+            h2 { "Not copied" }
+            (table("Not copied", &["Setting, ACL or offset"], html! { @for text in &mirror.ignored { tr { td .prose { (exact(text)) } } } }))
+        }
+        @if let Some(config) = &mirror.config { h2 { "Settings" } (settings(config, &mirror.source_cluster_id)) }
+    };
+    let command = format!("headwater mirror describe {}", quote(&mirror.name));
+    Page {
+        section: "/mirrors",
+        title: &mirror.name,
+        command,
+        body,
+    }
+    .render(call)
+}
+
+fn topic_row(topic: &MirroredTopic, now_ms: i64) -> Markup {
+    html! { tr {
+        th scope="row" { a href=(topic_link(&topic.topic)) { (qualified(&topic.topic)) } }
+        td { @for (state, tone, name) in STATES { @if state == topic.state() { (badge(tone, name)) } } }
+        td .number { (count(topic.partitions.len())) }
+        @if topic.state() == MirrorState::Promoted { td colspan="2" {} } @else {
+            td .number { (topic.lag.map_or("unknown".to_owned(), count)) }
+            td .number { (ago(topic.caught_up_time_ms, now_ms, "unknown")) }
+        }
+        td .prose {
+            (exact(&topic.error))
+            @if topic.needs_verification { div { "It may have missed a tombstone, so a planned promotion verifies it." } }
+        }
+    } }
+}
+
+fn settings(config: &MirrorConfig, cluster_id: &str) -> Markup {
+    let mut principals = Vec::from_iter(
+        config
+            .principals
+            .iter()
+            .map(|(source, local)| format!("{source}={local}")),
+    );
+    principals.sort();
+    let rate = match config.bytes_per_second_max {
+        0 => "none".to_owned(),
+        bytes => format!("{}/s per broker", size(bytes)),
+    };
+    let rows = [
+        ("Source", format!("{}.properties", config.source)),
+        ("Source's cluster id", cluster_id.to_owned()),
+        ("Topics", config.include_topics.join(", ")),
+        ("Excluded topics", config.exclude_topics.join(", ")),
+        ("Groups", config.include_groups.join(", ")),
+        ("Excluded groups", config.exclude_groups.join(", ")),
+        (
+            "Copies ACLs",
+            if config.copy_acls { "yes" } else { "no" }.to_owned(),
+        ),
+        ("Principals", principals.join("; ")),
+        ("Rate limit", rate),
+    ];
+    let rows = html! { @for (name, value) in rows.iter().filter(|it| !it.1.is_empty()) {
+        tr { th scope="row" { (name) } td .prose { (exact(value)) } }
+    } };
+    table("Settings", &["Setting", "Value"], rows)
+}
+
+fn states(mirror: &Mirror) -> Markup {
+    html! { @for (state, tone, name) in STATES {
+        @let topics = mirror.topics.iter().filter(|it| it.state() == state).count();
+        @if topics > 0 { (badge(tone, &format!("{} {name}", count(topics)))) " " }
+    } }
+}
+
+/// Unknown if that of any unpromoted topic is, or the mirror has found no topic.
+fn total_lag(mirror: &Mirror) -> String {
+    let topics = mirror.topics.iter();
+    topics
+        .filter(|it| it.state() != MirrorState::Promoted)
+        .try_fold(0_i64, |sum, it| Some(sum.saturating_add(it.lag?)))
+        .filter(|_| !mirror.topics.is_empty())
+        .map_or("unknown".to_owned(), count)
+}
+
+fn ago(time_ms: Option<i64>, now_ms: i64, absent: &str) -> String {
+    match time_ms {
+        Some(time_ms) => age(now_ms.saturating_sub(time_ms).try_into().unwrap_or(0)) + " ago",
+        None => absent.to_owned(),
+    }
+}
