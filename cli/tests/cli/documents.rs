@@ -9,6 +9,7 @@ use std::process::{Command, Stdio};
 
 use crate::broker::Broker;
 use crate::cluster::{Cluster, choose_ports};
+use crate::mirror::Pair;
 use crate::support::{program, run, run_to_completion};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
@@ -29,6 +30,21 @@ const ONE_BROKER: &[&str] = &[
 
 /// Pages whose `headwater` commands run against three brokers.
 const THREE_BROKERS: &[&str] = &["docs/guides/tutorial.md", "docs/operations/cluster.md"];
+
+/// Pages whose `headwater` commands run against a broker that mirrors another.
+const TWO_CLUSTERS: &[&str] = &["docs/guides/migration.md", "docs/operations/standby.md"];
+
+/// Stands in for the migration guide's export from Kubernetes.
+const STRIMZI: &str = "
+apiVersion: kafka.strimzi.io/v1
+kind: Kafka
+metadata: {name: old}
+spec: {kafka: {config: {}}}
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata: {name: orders, labels: {strimzi.io/cluster: old}}
+spec: {partitions: 2}";
 
 /// Documented commands that this test does not run. Each row has a prefix of `page#heading`, a
 /// prefix of the command, and the reason. An empty prefix matches everything.
@@ -113,6 +129,20 @@ fn the_commands_for_three_brokers_succeed() {
 }
 
 #[test]
+fn the_commands_for_two_clusters_succeed() {
+    for page in TWO_CLUSTERS {
+        let pair = Pair::start();
+        pair.sh.out(&format!("echo '{STRIMZI}' > strimzi.yaml"));
+        for command in commands(page).iter().filter(|it| it.runs()) {
+            let run = pair.sh.run(&command.text);
+            assert_eq!(run.code, Some(0), "{command:?}\n{}", run.stderr);
+        }
+        let resumed = pair.sh.out("headwater consume orders -g billing --max 1");
+        assert_eq!(resumed, "40\n", "{page}");
+    }
+}
+
+#[test]
 fn every_subcommand_and_flag_in_the_documents_exists() {
     for page in pages("") {
         let (text, blocks) = (read(&page), commands(&page));
@@ -153,7 +183,9 @@ impl DocumentedCommand {
     }
 
     fn runs(&self) -> bool {
-        (ONE_BROKER.contains(&self.page.as_str()) || THREE_BROKERS.contains(&self.page.as_str()))
+        [ONE_BROKER, THREE_BROKERS, TWO_CLUSTERS]
+            .concat()
+            .contains(&self.page.as_str())
             && headwater_arguments(&self.text).is_some()
             && self.exemption().is_none()
     }
