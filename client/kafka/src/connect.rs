@@ -24,6 +24,9 @@ use crate::connection::Connection;
 use crate::error::{CallError, check_code, quoted};
 use crate::limits::{ADDRESSES_MAX, CONNECT_STAGGER, CONNECT_TIMEOUT};
 
+/// The first two bytes of a TLS alert, which a client without TLS reads as a length.
+const TLS_ALERT_PREFIX: usize = 0x1503;
+
 /// The metadata has brokers and no topics.
 pub(crate) async fn connect(
     config: &SourceConfig,
@@ -31,7 +34,9 @@ pub(crate) async fn connect(
 ) -> Result<(Connection, MetadataResponse), SourceError> {
     let problem = match timeout(CONNECT_TIMEOUT, open(config, address)).await {
         Ok(Ok(opened)) => return Ok(opened),
-        // A listener with another protocol closes the connection, or sends a TLS alert.
+        Ok(Err(CallError::TooLarge { bytes, .. })) if bytes >> 16 == TLS_ALERT_PREFIX => {
+            "the listener requires TLS; set security.protocol to SSL or SASL_SSL".to_owned()
+        }
         Ok(Err(error @ (CallError::Closed(_) | CallError::TooLarge { .. }))) => format!(
             "{error}; check that this is a Kafka listener, and that security.protocol and any \
              client certificate match it"

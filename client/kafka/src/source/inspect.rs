@@ -127,7 +127,9 @@ impl Inspector<'_> {
     }
 
     pub async fn scram_users(self) -> Result<Vec<String>, SourceError> {
-        let request = DescribeUserScramCredentialsRequest { users: None };
+        // Null also means all users, but Kafka 4.4 never responds when it denies that form.
+        let users = Some(Vec::new());
+        let request = DescribeUserScramCredentialsRequest { users };
         let response = self.pool.call(Target::Any, request).await?;
         check_code(ApiKey::DescribeUserScramCredentials, response.error_code)?;
         Ok(response

@@ -82,7 +82,7 @@ async fn certificates_work_in_every_spelling() {
     write("other", &Authority::generate(now).unwrap().1.certificate);
     write("both", &format!("{}{}", client.key, client.certificate));
 
-    assert_fails(source.metadata().await, "security.protocol");
+    assert_fails(source.metadata().await, "requires TLS");
     let connect = async |lines: &str| {
         cluster.configure(&format!("security.protocol=SSL\n{lines}"));
         cluster.source(None).metadata().await

@@ -1,0 +1,200 @@
+//! Decides which facts of a source are blockers or warnings.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use headwater_core::limits::TOPIC_PARTITIONS_MAX;
+use headwater_core::metadata::TopicConfig;
+use headwater_core::names::{GroupKey, TopicName};
+use headwater_core::security::Security;
+use headwater_kafka_client::{GroupKind, Quota};
+use headwater_mirror::limits::BATCH_BYTES_MAX;
+use headwater_mirror::source::{SourceAcl, SourceSetting, SourceTopic};
+use headwater_mirror::{acls, settings};
+use headwater_record::{RecordError, source_batches};
+
+use super::findings::{Check, Findings};
+
+/// The limits on names are equal in all namespaces.
+const NAMESPACE: &str = "default";
+/// Kafka's default `transaction.timeout.ms`.
+const TRANSACTION_IDLE_MS_MAX: i64 = 60_000;
+
+fn value<'a>(settings: &'a [SourceSetting], key: &str) -> &'a str {
+    settings
+        .iter()
+        .find(|it| it.key == key)
+        .map_or("", |it| &it.value)
+}
+
+pub(super) fn topic(findings: &mut Findings, name: &str, topic: &SourceTopic) {
+    if let Err(error) = TopicName::parse(&format!("{NAMESPACE}/{name}"), NAMESPACE) {
+        findings.block(Check::Topics, name, format!("{error}; exclude the topic"));
+    }
+    if topic.leaders.len() > TOPIC_PARTITIONS_MAX as usize {
+        let message =
+            format!("a topic can have {TOPIC_PARTITIONS_MAX} partitions; exclude this one");
+        findings.block(Check::Topics, name, message);
+    }
+    if topic.leaders.contains(&None) {
+        let cause = "a partition has no leader";
+        findings.block(Check::Records, name, format!("{cause}; start its brokers"));
+        findings.skip(&[Check::Transactions, Check::CopyTime], name, cause);
+    }
+}
+
+pub(super) fn first_batch(findings: &mut Findings, topic: &str, batches: Bytes) {
+    let problem = match source_batches(batches, BATCH_BYTES_MAX).next() {
+        Some(Err(RecordError::Magic { got })) => {
+            format!("it has message format {got} instead of 2")
+        }
+        Some(Err(error)) => error.to_string(),
+        Some(Ok(_)) | None => return,
+    };
+    let message = format!(
+        "a partition's first batch cannot be copied: {problem}; delete the old records, or move \
+         the topic with MirrorMaker"
+    );
+    findings.block(Check::Records, topic, message);
+}
+
+pub(super) fn topic_settings(findings: &mut Findings, topic: &str, source: &[SourceSetting]) {
+    if let Err(error) = settings::copy(&TopicConfig::default(), source) {
+        findings.block(
+            Check::Settings,
+            topic,
+            format!("{error}; change it at the source"),
+        );
+    }
+    let mut warn = |message: &str| findings.warn(Check::Settings, topic, message);
+    for setting in settings::ignored(source) {
+        warn(&format!(
+            "{setting} is not copied; Headwater's own settings apply"
+        ));
+    }
+    if value(source, "max.message.bytes")
+        .parse()
+        .is_ok_and(|it: usize| it > BATCH_BYTES_MAX)
+    {
+        warn(&format!(
+            "max.message.bytes allows batches above {} MiB, which stop their partition's copy; lower it",
+            BATCH_BYTES_MAX >> 20
+        ));
+    }
+    if value(source, "unclean.leader.election.enable") == "true" {
+        warn(
+            "an unclean election can remove copied records, which fails the topic; set unclean.leader.election.enable=false",
+        );
+    }
+}
+
+/// All topics are copied at once, so each may take as long as the whole copy.
+pub(super) fn copy_time(
+    findings: &mut Findings,
+    topic: &str,
+    source: &[SourceSetting],
+    time: Duration,
+) {
+    let limits = [
+        (
+            "delete",
+            "retention.ms",
+            "records may expire before they are copied",
+        ),
+        (
+            "compact",
+            "delete.retention.ms",
+            "a missed tombstone would keep a deleted value",
+        ),
+    ];
+    for (policy, key, risk) in limits {
+        let is_shorter = value(source, key)
+            .parse()
+            .is_ok_and(|ms: u128| ms < time.as_millis());
+        if is_shorter && value(source, "cleanup.policy").contains(policy) {
+            let message =
+                format!("the first copy may outlast {key}, and {risk}; raise it at the source");
+            findings.warn(Check::CopyTime, topic, message);
+        }
+    }
+    if value(source, "remote.storage.enable") == "true" {
+        findings.skip(
+            &[Check::CopyTime],
+            topic,
+            "the sizes leave out tiered storage",
+        );
+    }
+}
+
+pub(super) fn open_transaction(findings: &mut Findings, topic: &str, idle_ms: i64) {
+    if idle_ms > TRANSACTION_IDLE_MS_MAX {
+        let message = "the copy waits at an open transaction whose last record is over a minute \
+                       old; look for it with `kafka-transactions.sh find-hanging`";
+        findings.warn(Check::Transactions, topic, message);
+    }
+}
+
+pub(super) fn broker_settings(findings: &mut Findings, broker: &str, source: &[SourceSetting]) {
+    let check = Check::AutoCreation;
+    match value(source, "auto.create.topics.enable") {
+        "false" => {}
+        "true" => {
+            let message = "clients may rely on auto.create.topics.enable; create their topics \
+                           yourself, or set topics.auto_create in Headwater";
+            findings.warn(check, broker, message);
+        }
+        _ => findings.skip(
+            &[check],
+            broker,
+            "auto.create.topics.enable is not reported",
+        ),
+    }
+}
+
+pub(super) fn group(findings: &mut Findings, name: &str, kind: GroupKind) {
+    let message = match (kind, GroupKey::new(NAMESPACE, name)) {
+        (GroupKind::Share, _) => "Headwater has no share groups; use a consumer group",
+        (GroupKind::Streams, _) => {
+            "Headwater has no streams groups; restart the application with group.protocol=classic"
+        }
+        (_, Err(error)) => &format!("{error}; give the application another group.id"),
+        (_, Ok(_)) => return,
+    };
+    findings.block(Check::Groups, name, message);
+}
+
+pub(super) fn acls(findings: &mut Findings, source: &[SourceAcl]) {
+    let mapped = acls::map(&Security::default(), &BTreeMap::new(), NAMESPACE, source);
+    for omission in mapped.into_iter().filter_map(Result::err) {
+        findings.warn(Check::Acls, "", omission);
+    }
+    let users = source
+        .iter()
+        .filter_map(|it| it.principal.strip_prefix("User:"));
+    for name in users.filter(|it| !matches!(*it, "*" | "ANONYMOUS")) {
+        user(findings, name);
+    }
+}
+
+pub(super) fn user(findings: &mut Findings, name: &str) {
+    let message = "credentials cannot be copied; run `headwater user create`, or trust the users' CA or issuer";
+    findings.warn(Check::Users, name, message);
+}
+
+pub(super) fn quota(findings: &mut Findings, quota: &Quota) {
+    let parts = quota.entity.iter();
+    let parts =
+        parts.map(|(kind, name)| format!("{kind}={}", name.as_deref().unwrap_or("<default>")));
+    let entity = Vec::from_iter(parts).join(" ");
+    let is_user = matches!(&quota.entity[..], [(kind, _)] if kind == "user");
+    for key in &quota.keys {
+        let problem = match key.as_str() {
+            "producer_byte_rate" | "consumer_byte_rate" if is_user => {
+                "is not copied; set it with `headwater user quota`"
+            }
+            _ => "has no equivalent; Headwater limits the byte rates of users",
+        };
+        findings.warn(Check::Quotas, &entity, format!("this {key} {problem}"));
+    }
+}

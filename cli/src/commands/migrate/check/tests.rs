@@ -1,0 +1,175 @@
+//! The rules and the output. `tests/cli/migrate_check.rs` runs the command.
+
+use std::time::Duration;
+
+use headwater_kafka_client::{GroupKind, Quota};
+use headwater_mirror::source::{SourceAcl, SourceError, SourceSetting, SourceTopic};
+
+use super::findings::{Check, Findings};
+use super::report::Report;
+use super::rules;
+use crate::output::Printable as _;
+
+/// Expects one part in each line of the text.
+#[track_caller]
+fn check(rule: impl FnOnce(&mut Findings), expected: &[&str]) {
+    let mut findings = Findings::default();
+    rule(&mut findings);
+    let report = Report {
+        findings: findings.into_list(),
+        ..Report::default()
+    };
+    let text = report.table();
+    assert_eq!(text.lines().count(), expected.len(), "{text}");
+    for (line, part) in text.lines().zip(expected) {
+        assert!(line.contains(part), "no {part} in {text}");
+    }
+}
+
+fn settings(overrides: &[(&str, &str)]) -> Vec<SourceSetting> {
+    let defaults = [
+        ("cleanup.policy", "delete"),
+        ("delete.retention.ms", "1000"),
+        ("retention.bytes", "-1"),
+        ("retention.ms", "-1"),
+    ];
+    let setting = |pair: &(&str, &str)| SourceSetting {
+        key: pair.0.into(),
+        value: pair.1.into(),
+        is_override: overrides.contains(pair),
+    };
+    overrides.iter().chain(&defaults).map(setting).collect()
+}
+
+#[test]
+fn unusable_settings_block_and_risky_ones_warn() {
+    for (key, value, expected) in [
+        ("max.message.bytes", "16777216", &[][..]),
+        ("max.message.bytes", "16777217", &["above 16 MiB", ""]),
+        ("cleanup.policy", "shred", &["BLOCKER", ""]),
+        ("segment.ms", "5", &["segment.ms=5 is not copied", ""]),
+        (
+            "unclean.leader.election.enable",
+            "true",
+            &["unclean election", "", "not copied", ""],
+        ),
+    ] {
+        let settings = settings(&[(key, value)]);
+        check(|it| rules::topic_settings(it, "a", &settings), expected);
+    }
+}
+
+#[test]
+fn the_copy_time_is_compared_with_the_limit_of_the_cleanup_policy() {
+    for (key, value, expected) in [
+        ("retention.ms", "-1", &[][..]),
+        ("retention.ms", "2000", &[]),
+        ("retention.ms", "1999", &["outlast retention.ms", ""]),
+        ("cleanup.policy", "compact", &["tombstone", ""]),
+        ("remote.storage.enable", "true", &["not checked", ""]),
+    ] {
+        let (settings, time) = (settings(&[(key, value)]), Duration::from_secs(2));
+        check(|it| rules::copy_time(it, "a", &settings, time), expected);
+    }
+}
+
+#[test]
+fn old_formats_excess_partitions_and_invalid_names_block() {
+    let mut batch = vec![0; 40];
+    batch[16] = 1;
+    check(
+        |it| rules::first_batch(it, "old", batch.into()),
+        &["message format 1", "old"],
+    );
+    let topic = |count| SourceTopic {
+        id: None,
+        is_internal: false,
+        leaders: vec![Some(1); count],
+    };
+    check(|it| rules::topic(it, "_schemas", &topic(10_000)), &[]);
+    check(|it| rules::topic(it, "a", &topic(10_001)), &["BLOCKER", ""]);
+    check(|it| rules::topic(it, "a b", &topic(1)), &["BLOCKER", ""]);
+    let long = "g".repeat(30_000);
+    check(
+        |it| rules::group(it, &long, GroupKind::Consumer),
+        &["group.id", ""],
+    );
+}
+
+#[test]
+fn equal_findings_are_listed_once_and_names_stay_in_their_line() {
+    let groups = |findings: &mut Findings| {
+        for number in 0..12 {
+            rules::group(findings, &number.to_string(), GroupKind::Share);
+        }
+        rules::group(findings, "a\npassed", GroupKind::Streams);
+        rules::group(findings, "b", GroupKind::Consumer);
+    };
+    check(groups, &["share", "and 2 more", "streams", r"a\npassed"]);
+}
+
+#[test]
+fn acls_users_quotas_and_old_transactions_warn() {
+    let acl = [SourceAcl {
+        resource_type: 2,
+        resource_name: "orders".into(),
+        pattern_type: 3,
+        principal: "User:shop".into(),
+        host: "192.0.2.1".into(),
+        operation: 3,
+        permission_type: 3,
+    }];
+    check(
+        |it| rules::acls(it, &acl),
+        &["ACL of User:shop", "user create", "shop"],
+    );
+    for (kind, advice) in [("user", "user quota"), ("client-id", "no equivalent")] {
+        let quota = Quota {
+            entity: vec![(kind.into(), None)],
+            keys: vec!["producer_byte_rate".into()],
+        };
+        check(|it| rules::quota(it, &quota), &[advice, "=<default>"]);
+    }
+    check(|it| rules::open_transaction(it, "", 60_000), &[]);
+    check(|it| rules::open_transaction(it, "", 60_001), &["warning"]);
+}
+
+#[test]
+fn a_denied_check_does_not_pass() {
+    let mut findings = Findings::default();
+    findings.or_skip::<()>(&[Check::Acls], "", Err(SourceError::Denied("no".into())));
+    assert!(!findings.passed().contains(&Check::Acls));
+    check(|it| it.merge(findings), &["not checked  acls: no"]);
+}
+
+#[cfg(feature = "kubernetes")]
+#[test]
+fn the_resource_parses_and_has_no_password() {
+    use headwater_core::metadata::NameFilter;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let (_, ca) = headwater_tls::Authority::generate(std::time::SystemTime::now()).unwrap();
+    let text = format!(
+        "bootstrap.servers=[::1]:9092\nsecurity.protocol=SASL_SSL\nsasl.mechanism=PLAIN\n\
+         sasl.username=a\"\\n\\u0085 #b\nsasl.password=hunter2\nssl.ca.pem={}",
+        ca.certificate.replace('\n', " ")
+    );
+    std::fs::write(&file, text).unwrap();
+    let filter = NameFilter {
+        include: vec!["*".into()],
+        exclude: vec!["no".into()],
+    };
+    let scope = super::Scope {
+        topics: filter.clone(),
+        groups: filter,
+        bytes_per_second: 1,
+    };
+    let yaml = super::resource::mirror(&super::SourceConfig::read(file.path()).unwrap(), &scope);
+    assert!(!yaml.contains("hunter2"));
+    let spec = serde_yaml::from_str::<headwater_crds::Mirror>(&yaml)
+        .unwrap()
+        .spec;
+    assert_eq!(spec.source.bootstrap_servers, ["[::1]:9092"]);
+    assert_eq!(spec.source.sasl.unwrap().username, "a\"\n\u{85} #b");
+    assert_eq!(spec.source.tls.unwrap().ca_secret.unwrap(), "kafka-ca");
+    assert_eq!(spec.topics.unwrap().exclude, ["no"]);
+}
