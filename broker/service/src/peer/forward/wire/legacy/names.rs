@@ -60,7 +60,12 @@ tagged!(Outcome {
         "has_append_time" => has_append_time: bool,
     },
     "StartMoved" => StartMoved(value: Offset),
-    "Marked" => Marked { "offset" => offset: Offset, "receipt" => receipt: Option<transaction::Receipt> },
+    "Marked" => Marked {
+        "offset" => offset: Offset,
+        "receipt" => receipt: Option<transaction::Receipt>,
+        #[serde(skip)]
+        "skipped_in" => skipped_in: Option<LeaderEpoch>,
+    },
 });
 
 tagged!(replica::Rejection {

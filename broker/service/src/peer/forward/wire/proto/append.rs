@@ -41,7 +41,8 @@ oneof!(Outcome => AppendSuccess in append_success {
     Appended { appended: batch, duplicate, has_append_time }
         => Appended(Appended { batch, duplicate, has_append_time }),
     StartMoved(offset) => LogStartOffset(offset),
-    Marked { offset, receipt } => Marked(Marked { offset, receipt }),
+    // The leader's own broker confirms a skipped marker, before it responds to `WriteMarker`.
+    Marked { offset, receipt; skipped_in } => Marked(Marked { offset, receipt }),
 });
 
 message!(headwater_log::AppendedBatch => AppendedBatch {

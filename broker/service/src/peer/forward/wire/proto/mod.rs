@@ -90,16 +90,17 @@ macro_rules! binding {
 }
 
 /// An enum as a message whose only field is the `oneof kind`. Each right side serves as an expression and as a pattern.
+/// An optional field after `;` is not sent.
 macro_rules! oneof {
     ($domain:ty => $proto:ident in $module:ident {
-        $($variant:ident $(($($item:ident),*))? $({ $($field:ident $(: $variable:ident)?),* })?
+        $($variant:ident $(($($item:ident),*))? $({ $($field:ident $(: $variable:ident)?),* $(; $local:ident)? })?
             => $case:ident $payload:tt,)*
     }) => {
         impl Proto<v1::$proto> for $domain {
             fn into_proto(self) -> v1::$proto {
                 use v1::$module::*;
                 let kind = match self {
-                    $(Self::$variant $(($($item),*))? $({ $($field $(: $variable)?),* })? => {
+                    $(Self::$variant $(($($item),*))? $({ $($field $(: $variable)?),* $(, $local: _)? })? => {
                         $($(let $item = $item.into_proto();)*)?
                         $($(let binding!($field $($variable)?) = binding!($field $($variable)?).into_proto();)*)?
                         Kind::$case $payload
@@ -113,7 +114,7 @@ macro_rules! oneof {
                 Ok(match proto.kind.ok_or(DecodeError::Missing(stringify!($proto)))? {
                     $(Kind::$case $payload => Self::$variant
                         $(($(Proto::from_proto($item)?),*))?
-                        $({ $($field: Proto::from_proto(binding!($field $($variable)?))?),* })?,)*
+                        $({ $($field: Proto::from_proto(binding!($field $($variable)?))?),* $(, $local: None)? })?,)*
                 })
             }
         }
