@@ -38,7 +38,7 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
     };
     let record = |duty, result| state.lock().record(duty, result, host.now().monotonic_ms);
     if mirror.source_cluster.is_none() {
-        while let Err(error) = pin_source(context).await {
+        while let Err(error) = pin_source(host, mirror).await {
             record(Duty::Discovery, Err(error));
             host.sleep(CHECKPOINT_INTERVAL_MS).await;
         }
@@ -86,14 +86,9 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
     futures::join!(discover, synchronize, adopt, checkpoint);
 }
 
-async fn pin_source(
-    Context {
-        host,
-        source,
-        mirror,
-    }: Context<'_>,
-) -> Result<(), MirrorError> {
-    let cluster = source.metadata().await?.cluster_id;
+/// Each attempt connects anew, so that it reads a corrected address.
+async fn pin_source(host: &dyn Host, mirror: &Mirror) -> Result<(), MirrorError> {
+    let cluster = host.connect(mirror).metadata().await?.cluster_id;
     if cluster == host.cluster_id() {
         let message = "the source is this cluster itself; correct bootstrap.servers".to_owned();
         return Err(SourceError::Unavailable(message).into());
