@@ -8,7 +8,11 @@ use super::*;
 const WAIT: Wait = Wait::up_to(std::time::Duration::from_secs(60)).every_ms(10);
 
 pub(super) async fn start() -> Harness {
-    let mut harness = start_on([empty_dir(), empty_dir()], &[]).await;
+    start_with_settings(&[]).await
+}
+
+pub(super) async fn start_with_settings(settings: &[(&str, &str)]) -> Harness {
+    let mut harness = start_on([empty_dir(), empty_dir()], settings).await;
     let broker_id = broker_id(&harness).0 as i32;
     let request = message!(DrainBrokerRequest { broker_id });
     harness.cluster.drain_broker(request).await.unwrap();

@@ -47,6 +47,7 @@ mod groups;
 mod internal;
 mod kafka;
 mod lifecycle;
+mod mirror;
 mod monitoring;
 mod old_data;
 mod operations;
@@ -266,6 +267,7 @@ fn broker_settings(dir: &Path, settings: &[(&str, &str)]) -> anyhow::Result<Sett
         ("form", "true"),
         ("listen.client", "127.0.0.1:0"),
         ("listen.http", "127.0.0.1:0"),
+        ("mirror.sources_dir", "none"),
         ("storage.shards", "2"),
         ("disk_guard.reserve_bytes", "1MiB"),
     ];

@@ -4,6 +4,7 @@ mod brokers;
 mod cleanup;
 mod clients;
 mod disks;
+mod mirrors;
 pub(crate) mod tier;
 
 use headwater_e2e::{Broker, BrokerOptions};

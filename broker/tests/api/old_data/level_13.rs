@@ -7,6 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use headwater_broker::program::restore::{RestoreOptions, RestoreReport, restore};
+use headwater_broker::runtime::auth::Principal;
 use headwater_broker::tier::store::{self, StoreMetrics, StoreOptions};
 use headwater_core::metadata::LocalBackend;
 use headwater_log::OsDisk;
@@ -16,7 +17,7 @@ use tempfile::TempDir;
 
 use super::{copy, fixture, flights, keyed_records};
 use crate::transactions::{COMMIT, Committed, Till};
-use crate::{Harness, archive};
+use crate::{Harness, archive, mirror};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restored_brokers_of_level_13_open_and_their_bucket_restores() {
@@ -128,5 +129,29 @@ async fn verify_broker(root: &Path, name: &str, committed: &[&str], group_offset
         harness.read_with(0, Committed).await,
         [committed, &["new"]].concat()
     );
+    verify_mirror(&mut harness, name == "broker").await;
     harness.broker.stop().await.unwrap();
+}
+
+/// The drill has the mirror without its record, which never reached the tier.
+async fn verify_mirror(harness: &mut Harness, has_data: bool) {
+    assert_eq!(
+        harness.read_only("copied").await,
+        (true, mirror::NAME.to_owned())
+    );
+    if has_data {
+        assert_eq!(harness.values("copied", 0).await, ["mirrored"]);
+        let broker = harness.broker.facade();
+        let key = broker.group_key("", "standby").unwrap();
+        let group = broker
+            .describe_group(&Principal::local(), &key)
+            .await
+            .unwrap();
+        assert!(group.offsets[0].1.checkpoint.is_some());
+    }
+    harness.promote(true).await;
+    assert_eq!(
+        harness.produce("copied", 0, &["own"]).await,
+        i64::from(has_data)
+    );
 }

@@ -82,3 +82,32 @@ async fn the_dialled_broker_logs_logins_denials_and_changes_but_no_records() {
         "{text}"
     );
 }
+
+#[tokio::test]
+async fn a_mirror_and_the_rules_that_it_copies_are_audited() {
+    let (source, sources) = mirror::start_source(&[]).await;
+    let principal = headwater_broker::runtime::auth::Principal::local();
+    let changes = vec![allow("alice", Action::Read, Topic, "t")];
+    source
+        .broker
+        .facade()
+        .change_security(&principal, changes)
+        .await
+        .unwrap();
+    let cluster = TestCluster::authenticated(1, &[sources.setting()]).await;
+    let config = v1::MirrorConfig {
+        copy_acls: true,
+        ..mirror::everything()
+    };
+    cluster.brokers[0].create_mirror(config).await.unwrap();
+    for words in [["cert:admin", "CreateMirror old"], ["alice", "mirror:old"]] {
+        WAIT.until("the change is audited", async || {
+            let text = std::fs::read_to_string(cluster.files.path("audit.log")).unwrap();
+            observe(text, |text| {
+                text.lines()
+                    .any(|line| words.iter().all(|it| line.contains(it)))
+            })
+        })
+        .await;
+    }
+}

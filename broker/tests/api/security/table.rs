@@ -116,6 +116,11 @@ fn grpc_needs(method: &str) -> Forms {
         | "ElectLeader"
         | "ResumeCleanup"
         | "UpgradeCluster" => &[(Plain, &[(Alter, Cluster)])],
+        "CreateMirror" | "UpdateMirror" | "PauseMirror" | "ResumeMirror" | "VerifyMirror"
+        | "PromoteMirror" | "DeleteMirror" => &[(Plain, &[(Alter, Cluster)])],
+        "GetMirror" | "ListMirrors" => &[(Plain, &[(Describe, Cluster)])],
+        "GetTopicReadOnly" => &[(Plain, &[(Describe, Topic)])],
+        "SetTopicReadOnly" => &[(Plain, &[(AlterConfigs, Topic)])],
         "ChangeSecurityOptions" => &[(Quotas, &[(AlterConfigs, Cluster)])],
         "ChangeSecurity" => &[
             (Plain, &[(Alter, Cluster)]),
@@ -292,7 +297,7 @@ impl Row {
                 "DrainBroker" | "DecommissionBroker" => {
                     &["", "LAST_COPY", "INVALID_FIELD", "DISRUPTION_UNSAFE"]
                 }
-                "ReplaceBroker" => &["INVALID_FIELD"],
+                "ReplaceBroker" | "VerifyMirror" => &["INVALID_FIELD"],
                 _ => &[""],
             },
             Call::Kafka(..) => &[""],
@@ -390,7 +395,9 @@ async fn check_table(brokers: usize, dial: Dial) {
         Dial::Responsible => "all",
         Dial::Other => "one",
     };
+    let sources = mirror::Sources::empty();
     let settings = [
+        sources.setting(),
         ("tier.url", &*format!("fs://{}", bucket.path().display())),
         ("topics.auto_create", "true"),
         ("listen.kafka_brokers", kafka_brokers),

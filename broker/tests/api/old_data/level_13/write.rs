@@ -12,7 +12,7 @@ use tempfile::TempDir;
 
 use super::{bucket_url, copy, flights, preview, settings};
 use crate::transactions::{ABORT, COMMIT, Till};
-use crate::{Harness, record};
+use crate::{Harness, mirror, record};
 
 const WAIT: Wait = Wait::seconds(120).every_ms(100);
 
@@ -29,8 +29,11 @@ pub(super) async fn write() -> TempDir {
     })
     .await
     .unwrap();
-    let harness = Harness::start_on(dir, &settings(&url)).await;
+    let (mut source, sources) = mirror::start_source(&[("topics.retention_time", "forever")]).await;
+    let settings = [&settings(&url)[..], &[sources.setting()]].concat();
+    let harness = Harness::start_on(dir, &settings).await;
     write_transactions(&harness, root, "local", 2).await;
+    write_mirror(&mut source, &harness, root).await;
     harness.broker.stop().await.unwrap();
     copy(harness.dir.path(), &root.join("broker"));
 
@@ -121,6 +124,21 @@ async fn write_transactions(harness: &Harness, root: &Path, prefix: &str, offset
         lowered
             .chain(repeated.map(|it| it.committed_offset))
             .eq([offset])
+    })
+    .await;
+}
+
+/// Copies a record and a group's offset. The tier gets only the metadata.
+async fn write_mirror(source: &mut Harness, harness: &Harness, root: &Path) {
+    source.create("copied", 1).await;
+    source.produce("copied", 0, &["mirrored"]).await;
+    source.commit_at("standby", "copied", 0).await;
+    harness.create_mirror(mirror::everything()).await.unwrap();
+    harness.await_state(v1::MirrorState::Mirroring).await;
+    wait_for_bucket(root, "a snapshot has the checkpoint", |report| {
+        let image = harness.broker.image();
+        image.mirrors().all(|it| it.checkpoint_time_ms.is_some())
+            && report.snapshot_revision == Some(image.revision().0)
     })
     .await;
 }

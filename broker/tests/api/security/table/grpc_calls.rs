@@ -1,5 +1,6 @@
 //! A valid request for each gRPC method.
 
+use v1::mirror_service_client::MirrorServiceClient;
 use v1::security_change::Change;
 
 use super::*;
@@ -430,6 +431,57 @@ pub(super) async fn call(
                 message!(DeleteRecordsRequest { topic, partitions })
             ))
         }
+        // In the order of the service, these create, use and delete one mirror.
+        "CreateMirror" => errors(&send!(
+            MirrorServiceClient.create_mirror,
+            message!(CreateMirrorRequest {
+                name: mirror::NAME,
+                config: mirror::everything()
+            })
+        )),
+        "UpdateMirror" => errors(&send!(
+            MirrorServiceClient.update_mirror,
+            message!(UpdateMirrorRequest {
+                name: mirror::NAME,
+                config: mirror::everything()
+            })
+        )),
+        "GetMirror" => errors(&send!(
+            MirrorServiceClient.get_mirror,
+            message!(GetMirrorRequest { name: mirror::NAME })
+        )),
+        "PauseMirror" => errors(&send!(
+            MirrorServiceClient.pause_mirror,
+            message!(PauseMirrorRequest { name: mirror::NAME })
+        )),
+        "ResumeMirror" => errors(&send!(
+            MirrorServiceClient.resume_mirror,
+            message!(ResumeMirrorRequest { name: mirror::NAME })
+        )),
+        "VerifyMirror" => errors(&send!(
+            MirrorServiceClient.verify_mirror,
+            message!(VerifyMirrorRequest { name: mirror::NAME })
+        )),
+        "PromoteMirror" => errors(&send!(
+            MirrorServiceClient.promote_mirror,
+            message!(PromoteMirrorRequest { name: mirror::NAME })
+        )),
+        "DeleteMirror" => errors(&send!(
+            MirrorServiceClient.delete_mirror,
+            message!(DeleteMirrorRequest { name: mirror::NAME })
+        )),
+        "ListMirrors" => showing(
+            &send!(MirrorServiceClient.list_mirrors, v1::ListMirrorsRequest {}),
+            mirror::NAME,
+        ),
+        "GetTopicReadOnly" => errors(&send!(
+            MirrorServiceClient.get_topic_read_only,
+            message!(GetTopicReadOnlyRequest { topic })
+        )),
+        "SetTopicReadOnly" => errors(&send!(
+            MirrorServiceClient.set_topic_read_only,
+            message!(SetTopicReadOnlyRequest { topic })
+        )),
         other => panic!("there is no request for {other}"),
     })
 }
