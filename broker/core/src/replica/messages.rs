@@ -292,6 +292,10 @@ pub enum Outcome {
     Marked {
         offset: Offset,
         receipt: Option<Receipt>,
+        /// The epoch of a read-only leader that has not written the marker. No follower has confirmed
+        /// that leader, and a successor may have batches of the transaction. The result therefore counts
+        /// only if the quorum afterwards confirms this epoch.
+        skipped_in: Option<LeaderEpoch>,
     },
 }
 

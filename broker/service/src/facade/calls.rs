@@ -129,9 +129,20 @@ impl Broker {
         let (append, (sender, outcome)) = (Append::marker(&decision, previous), oneshot::channel());
         self.storage.charge(append.batch.bytes().len());
         handle.append(append, ReplyTo::new(ReplyRoute::Call(sender), None));
-        match outcome.await {
-            Ok(Ok(Outcome::Marked { receipt, .. })) => Ok(receipt),
-            _ => Err(TransactionError::Unavailable),
-        }
+        let Ok(Ok(Outcome::Marked {
+            receipt,
+            skipped_in,
+            ..
+        })) = outcome.await
+        else {
+            return Err(TransactionError::Unavailable);
+        };
+        // A deposed leader can still have its lease (ADR 37).
+        let is_confirmed = skipped_in.is_none()
+            || (Box::pin(self.metadata.confirm_image_shared()).await
+                && self.image().partition(key).map(|it| it.leader_epoch) == skipped_in);
+        is_confirmed
+            .then_some(receipt)
+            .ok_or(TransactionError::Unavailable)
     }
 }

@@ -49,7 +49,7 @@ impl Leader {
             self.appends_awaiting_epoch = Some([append].into());
             return;
         }
-        if let Some(result) = read_only::skip_marker(local, context, &append) {
+        if let Some(result) = self.skip_marker(local, context, &append) {
             outputs.push(Output::Complete(append.ticket, result));
             return;
         }

@@ -51,6 +51,7 @@ impl Leader {
             return Ok(Outcome::Marked {
                 offset: last.offset,
                 receipt: receipts::reissue(&local.log, last.offset, Serial(last.serial), previous),
+                skipped_in: None,
             });
         }
         self.write_marker(local, context, marker, previous, outputs)
@@ -137,6 +138,10 @@ impl Leader {
         let receipt = Some(receipts::issue(log, self.epoch, &marker, previous));
         let batch = marker.to_batch(context.now.wall_ms);
         let offset = self.write(local, context, &batch, outputs)?.base_offset;
-        Ok(Outcome::Marked { offset, receipt })
+        Ok(Outcome::Marked {
+            offset,
+            receipt,
+            skipped_in: None,
+        })
     }
 }

@@ -6,6 +6,7 @@ use super::Leader;
 use crate::replica::local::LocalLog;
 use crate::replica::messages::{Append, Outcome, Output, Rejection, TransactionRole};
 use crate::step::StepContext;
+use crate::transaction::TransactionError;
 
 impl Leader {
     pub(super) fn append_mirrored(
@@ -33,36 +34,44 @@ impl Leader {
             has_append_time: false,
         })
     }
+
+    /// Returns the response to a marker that is not written, because its transaction has no batch here
+    /// and it would take an offset of the source.
+    pub(super) fn skip_marker(
+        &self,
+        local: &LocalLog,
+        context: &StepContext,
+        append: &Append,
+    ) -> Option<Result<Outcome, Rejection>> {
+        local.config.read_only.as_ref()?;
+        let Some(TransactionRole::Marker(receipt)) = append.transaction else {
+            return None;
+        };
+        let (marker, state) = (append.batch.marker()?, local.log.transactions());
+        let last = state.last_marker(marker.producer_id);
+        let is_needed = state.open(marker.producer_id).is_some()
+            || last.is_some_and(|last| last.serial >= marker.serial);
+        if planted::substitute(Bug::ReadOnlyWritesMarker, is_needed, true) {
+            return None;
+        }
+        // A successor, or a damaged part of this log, may have batches of the transaction.
+        if context.lease_expired || local.log.unreplayed().is_some() {
+            return Some(Err(Rejection::NotLeader));
+        }
+        // Without a marker, nothing would reject that batch once the partition is writable again.
+        if self.verifications.contains(marker.producer_id) {
+            return Some(Err(Rejection::Transaction(TransactionError::Unavailable)));
+        }
+        Some(Ok(Outcome::Marked {
+            offset: local.log.end(),
+            receipt,
+            skipped_in: Some(self.epoch),
+        }))
+    }
 }
 
 /// Returns the error for a client's write, if the partition is read-only.
 pub(super) fn rejection(local: &LocalLog) -> Option<Rejection> {
     let mirror = local.config.read_only.as_ref()?.mirror.clone();
     Some(Rejection::ReadOnly { mirror })
-}
-
-/// Returns the response to a marker that is not written, because its transaction has no batch here
-/// and it would take an offset of the source.
-pub(super) fn skip_marker(
-    local: &LocalLog,
-    context: &StepContext,
-    append: &Append,
-) -> Option<Result<Outcome, Rejection>> {
-    local.config.read_only.as_ref()?;
-    let Some(TransactionRole::Marker(receipt)) = append.transaction else {
-        return None;
-    };
-    let (marker, state) = (append.batch.marker()?, local.log.transactions());
-    let last = state.last_marker(marker.producer_id);
-    let is_needed = state.open(marker.producer_id).is_some()
-        || last.is_some_and(|last| last.serial >= marker.serial);
-    if planted::substitute(Bug::ReadOnlyWritesMarker, is_needed, true) {
-        return None;
-    }
-    // A successor, or a damaged part of this log, may have batches of the transaction.
-    if context.lease_expired || local.log.unreplayed().is_some() {
-        return Some(Err(Rejection::NotLeader));
-    }
-    let offset = local.log.end();
-    Some(Ok(Outcome::Marked { offset, receipt }))
 }

@@ -39,6 +39,10 @@ impl Verifications {
         self.0.is_empty()
     }
 
+    pub(super) fn contains(&self, producer_id: i64) -> bool {
+        self.0.contains_key(&producer_id)
+    }
+
     pub(super) fn take_all(&mut self) -> impl Iterator<Item = Append> + use<> {
         std::mem::take(&mut self.0)
             .into_values()

@@ -3,7 +3,7 @@
 use super::*;
 use crate::ids::Revision;
 
-fn make_read_only(harness: &mut Harness, stopped_revision: Option<Revision>) {
+pub(super) fn make_read_only(harness: &mut Harness, stopped_revision: Option<Revision>) {
     let read_only = Some(ReadOnly {
         mirror: "old".into(),
         stopped_revision,

@@ -127,6 +127,33 @@ fn a_marker_that_overtakes_the_verification_rejects_the_batch() {
 }
 
 #[test]
+fn a_read_only_leader_names_its_epoch_only_for_a_marker_that_it_skips() {
+    let mut harness = leader();
+    open(&mut harness, 0, 5);
+    mirrored::make_read_only(&mut harness, None);
+    for (serial, expected) in [(5, None), (6, harness.replica.log().epoch_at(Offset::ZERO))] {
+        let (_, outcome) = harness.append(marker(0, serial)).remove(0);
+        assert!(
+            matches!(outcome, Ok(Outcome::Marked { skipped_in, .. }) if skipped_in == expected),
+            "{outcome:?}"
+        );
+        assert_eq!(harness.replica.log().end(), Offset::new(3));
+    }
+}
+
+#[test]
+fn a_read_only_leader_skips_no_marker_while_a_batch_awaits_its_verification() {
+    let mut harness = leader();
+    let call = begin(&mut harness, 0);
+    mirrored::make_read_only(&mut harness, None);
+    let unavailable = Rejection::Transaction(TransactionError::Unavailable);
+    assert_eq!(errors(harness.append(marker(0, 5))), [Some(unavailable)]);
+    harness.step([completed(call, Response::PartitionsAdded(Serial(5), None))]);
+    assert_eq!(errors(harness.append(marker(0, 5))), [None]);
+    assert_eq!(harness.replica.log().end(), Offset::new(1));
+}
+
+#[test]
 fn neither_a_late_marker_nor_a_plain_batch_enters_the_next_transaction() {
     let mut harness = leader();
     open(&mut harness, 0, 5);
