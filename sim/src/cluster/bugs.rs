@@ -2,7 +2,7 @@
 
 use headwater_log::planted::Bug;
 
-use super::Profile::{self, Compaction, Disasters, Replication, Tier, Transactions};
+use super::Profile::{self, Compaction, Disasters, Mirrors, Replication, Tier, Transactions};
 
 /// The bugs that the simulator must find, each with a profile and a seed that has found it. The seed
 /// is only a hint, because any change of timing alters its run.
@@ -92,6 +92,13 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::RecoveryIgnoresBucket, Disasters, 93_809_766_568),
     (Bug::RestoreTakesNewestOffsets, Disasters, 152_456_437_351),
     (Bug::UntilTrustsAppendTime, Disasters, 579_366_848_517),
+    (Bug::MirrorKeepsProducer, Mirrors, 10),
+    (Bug::MirrorIgnoresAborts, Mirrors, 20),
+    (Bug::MirrorClampsOffsets, Mirrors, 30),
+    (Bug::MirrorSkipsOverlap, Mirrors, 49),
+    (Bug::ReadOnlyWritesMarker, Mirrors, 50),
+    (Bug::MirrorAppendsAfterPromotion, Mirrors, 81),
+    (Bug::MirrorOverwritesCommit, Mirrors, 41),
 ];
 
 /// The bugs that a test or the model plants and finds, by source file. Few seeds reach them, or none.

@@ -163,6 +163,7 @@ impl Simulation {
                 self.break_group_connections(&serving.coordinators);
             }
             self.on_tier_process_exit(process.id);
+            self.stop_mirror_tasks(process.id);
             let downtime_ms = match self.phase {
                 Phase::Faults => self.rng.within(100, self.scenario.fault_duration_ms.1),
                 Phase::Settling | Phase::Draining | Phase::Rebuilding => 500,

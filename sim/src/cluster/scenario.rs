@@ -3,6 +3,7 @@
 
 mod compaction;
 mod disasters;
+mod mirrors;
 mod profile;
 mod transactions;
 
@@ -90,6 +91,9 @@ impl Scenario {
         let (mut scenario, mut extra) = (Scenario::generate(rng), Rng::new(seed.reverse_bits()));
         let is_mixed = profile == Profile::Mixed;
         scenario.has_racks = is_mixed;
+        if profile == Profile::Mirrors {
+            return scenario.with_mirror(seed, &mut extra);
+        }
         if profile == Profile::Disasters
             || (is_mixed && seed.is_multiple_of(DISASTER_SEED_INTERVAL))
         {

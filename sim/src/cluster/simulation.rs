@@ -14,6 +14,7 @@ use super::clients::{Consumer, CursorProducer, Producer, Response};
 use super::disaster::Disasters;
 use super::groups::{GroupEvent, Groups};
 use super::machine::{Machine, MachineId};
+use super::mirrors::MirrorWorld;
 use super::network::{Envelope, Network};
 use super::process::{ProcessId, Timer};
 use super::scenario::{MessageFaults, Profile, Scenario};
@@ -95,6 +96,7 @@ pub(super) struct Simulation {
     pub(super) groups: Groups,
     pub(super) transactions: Transactions,
     pub(super) tier: Option<TierWorld>,
+    pub(super) mirrors: Option<MirrorWorld>,
     pub(super) disasters: Disasters,
     pub(super) check: Checker,
 }
@@ -102,10 +104,14 @@ pub(super) struct Simulation {
 impl Simulation {
     pub(super) fn new(profile: Profile, seed: u64, keeps_trace: bool) -> Simulation {
         let mut rng = Rng::new(seed);
+        let scenario = Scenario::for_seed(profile, seed, &mut rng);
         Simulation {
             now_ms: 0,
             shared_now_ms: Rc::default(),
-            scenario: Scenario::for_seed(profile, seed, &mut rng),
+            mirrors: profile
+                .has_mirror(seed)
+                .then(|| MirrorWorld::for_seed(seed, &scenario)),
+            scenario,
             rng,
             queue: BTreeMap::new(),
             event_count: 0,
@@ -194,7 +200,9 @@ impl Simulation {
     pub(super) fn run_until(&mut self, end_ms: u64) {
         loop {
             let next_ms = self.queue.keys().next().map_or(end_ms, |key| key.0);
-            if self.step_tier(next_ms.min(end_ms)) {
+            let mirror_ms = self.mirrors.as_ref().and_then(MirrorWorld::next_call_ms);
+            let next_ms = next_ms.min(end_ms).min(mirror_ms.unwrap_or(end_ms));
+            if self.step_tier(next_ms) || self.step_mirrors(next_ms) {
                 continue;
             }
             let Some(next) = self.queue.first_entry().filter(|it| it.key().0 <= end_ms) else {
@@ -212,6 +220,9 @@ impl Simulation {
         self.shared_now_ms.set(now_ms);
         if let Some(tier) = &self.tier {
             tier.advance_to(now_ms);
+        }
+        if let Some(mirrors) = &self.mirrors {
+            mirrors.advance_to(now_ms);
         }
     }
 

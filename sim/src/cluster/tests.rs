@@ -85,3 +85,20 @@ fn a_restore_that_drops_the_topic_defaults_is_found() {
     let failure = failures.next().unwrap_or_default();
     assert!(failure.contains("has other settings"), "{failure}");
 }
+
+#[test]
+fn a_mirror_that_copies_aborted_records_is_found() {
+    let outcome = run(Profile::Mirrors, 1, Some(Bug::MirrorIgnoresAborts), false);
+    let failure = outcome.failure.unwrap_or_default();
+    assert!(
+        failure.contains("than the source has committed"),
+        "{failure}"
+    );
+}
+
+#[test]
+fn a_mirror_keeps_its_promises_with_the_same_trace_each_time() {
+    let [first, second] = [(); 2].map(|()| run(Profile::Mirrors, 1, None, true));
+    assert_eq!(first.failure, None);
+    assert!(first.trace.text() == second.trace.text());
+}

@@ -7,8 +7,8 @@ use headwater_core::limits::REPLICA_LAG_MS_MAX;
 use headwater_core::metadata::{Durability, ReplicaHealth};
 use headwater_core::node::FetchResponse;
 use headwater_core::replica::{
-    Acks, Append, DuplicateMatch, Fetch, Input, IsrProposal, Outcome, Output, PipelinePosition,
-    Replica, ReplicaConfig,
+    Acks, Append, DuplicateMatch, Fetch, Input, IsrProposal, Origin, Outcome, Output,
+    PipelinePosition, Replica, ReplicaConfig,
 };
 use headwater_core::step::{StepContext, Ticket};
 use headwater_log::sim::{SimDisk, Survival};
@@ -136,6 +136,7 @@ impl Broker {
                 batch: record.batch(),
                 acks: Acks::All,
                 expected_offset: None,
+                origin: Origin::Local,
                 order: None,
                 duplicate_match: DuplicateMatch::SameBytes,
                 pipeline: PipelinePosition::Unknown,
@@ -333,6 +334,7 @@ impl Broker {
             durability: self.settings.durability,
             message_bytes_max: 1 << 20,
             stamps_append_time: false,
+            read_only: None,
             timestamp_ahead_ms_max: 0,
             timestamp_age_ms_max: None,
             min_in_sync: self.view.min_in_sync,

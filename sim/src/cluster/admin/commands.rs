@@ -49,7 +49,8 @@ command_kinds! {
     internal: RegisterBroker ConfirmIncarnation ConfirmTopicDeleted CommitTierHeads
         ConfirmTierDeleted FenceBroker UnfenceBroker AlterIsr ReportLogEnds SetImpairment
         ReclaimLeadership ReportReplicas RetireBroker ScheduleCleanup ResumeCleanup
-        AlterGroupSettings;
+        AlterGroupSettings
+        CreateMirror ChangeMirror SetReadOnly;
 }
 
 impl Simulation {

@@ -8,6 +8,7 @@ use clap::ValueEnum as _;
 use crate::cluster::admin::CommandKind;
 use crate::cluster::faults::Fault;
 use crate::cluster::groups::{GroupFault, RequestKind};
+use crate::cluster::mirrors::MirrorFault;
 use crate::cluster::tier::TierFault;
 
 /// Event counts of one or more runs.
@@ -16,6 +17,7 @@ pub struct Counts {
     pub simulated_ms: u64,
     faults: BTreeMap<Fault, u64>,
     tier_faults: BTreeMap<TierFault, u64>,
+    mirror_faults: BTreeMap<MirrorFault, u64>,
     /// The numbers of proposed and of accepted commands.
     commands: BTreeMap<CommandKind, [u64; 2]>,
     group_faults: BTreeMap<GroupFault, u64>,
@@ -31,6 +33,10 @@ impl Counts {
 
     pub(in crate::cluster) fn count_tier_fault(&mut self, fault: TierFault) {
         *self.tier_faults.entry(fault).or_default() += 1;
+    }
+
+    pub(in crate::cluster) fn count_mirror_fault(&mut self, fault: MirrorFault) {
+        *self.mirror_faults.entry(fault).or_default() += 1;
     }
 
     pub(in crate::cluster) fn count_command(&mut self, kind: CommandKind, is_accepted: bool) {
@@ -62,6 +68,7 @@ impl Counts {
         let faults = faults.map(|fault| format!("{fault:?}"));
         faults
             .chain(absent(&self.tier_faults))
+            .chain(absent(&self.mirror_faults))
             .chain(commands.map(|kind| format!("{kind:?}")))
             .chain(absent(&self.group_faults))
             .chain(absent(&self.group_requests))
@@ -80,6 +87,9 @@ impl Counts {
         for (kind, [proposed, accepted]) in &other.commands {
             let counts = self.commands.entry(*kind).or_default();
             *counts = [counts[0] + proposed, counts[1] + accepted];
+        }
+        for (fault, count) in &other.mirror_faults {
+            *self.mirror_faults.entry(*fault).or_default() += count;
         }
         for (fault, count) in &other.group_faults {
             *self.group_faults.entry(*fault).or_default() += count;
@@ -115,6 +125,9 @@ impl fmt::Display for Counts {
         writeln!(f, "{proposed:>12}  commands")?;
         for (kind, [proposed, accepted]) in &self.commands {
             writeln!(f, "{proposed:>12}    {kind:?} ({accepted} accepted)")?;
+        }
+        for (fault, count) in &self.mirror_faults {
+            writeln!(f, "{count:>12}  mirror faults: {fault:?}")?;
         }
         for (fault, count) in &self.group_faults {
             writeln!(f, "{count:>12}  group faults: {fault:?}")?;

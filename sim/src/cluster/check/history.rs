@@ -3,6 +3,7 @@
 mod compaction;
 mod disaster;
 mod losses;
+mod mirrors;
 mod transactions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,6 +27,8 @@ pub(in crate::cluster) struct History {
     pub(in crate::cluster) batches: BTreeMap<Offset, Batch>,
     pub(in crate::cluster) end: Offset,
     offsets: BTreeMap<BatchId, Offset>,
+    /// The base offset and CRC of each batch that a mirror has submitted.
+    mirrored: BTreeSet<(Offset, u32)>,
     /// The next sequence of each idempotent producer, by its id and epoch.
     sequences: BTreeMap<(i64, i16), i32>,
     /// Producer ids with the nonzero sequences at which their first batch may start.
@@ -135,7 +138,8 @@ impl History {
         if self.is_abandoned {
             return;
         }
-        if is_compacted(header) || self.has_lost_flag(&batch) {
+        let is_mirrored = self.end < header.end_offset() && self.is_mirrored(&batch);
+        if !is_mirrored && (is_compacted(header) || self.has_lost_flag(&batch)) {
             return self.commit_compacted(machine, &batch);
         }
         if let Some(known) = self.batches.get(&offset) {
@@ -172,7 +176,7 @@ impl History {
             assert_eq!(sequence, *next, "producer {id} is out of order at {offset}");
             *next += header.record_count as i32;
         }
-        if !self.is_internal && !header.is_marker() {
+        if !self.is_internal && !is_mirrored && !header.is_marker() {
             let id = BatchId::of(&batch);
             let earlier = self.offsets.insert(id, offset);
             assert!(

@@ -179,7 +179,7 @@ impl Simulation {
             .filter(|id| self.machine(**id).broker.is_none());
         let is_blocked = 2 * joining.count() > machines.len() || self.awaits_other_replica(key);
         let history = self.check.history(key);
-        let is_exempt = history.is_abandoned || is_blocked;
+        let is_exempt = history.is_abandoned || is_blocked || topic.is_read_only;
         let damaged_on = history.damaged_on;
         // An operator who keeps draining its brokers can keep the leadership moving.
         let replica = |id: &BrokerId| (*id, image.broker(*id).map(|it| it.admin_state));

@@ -35,6 +35,7 @@ impl Simulation {
             let before = std::mem::replace(&mut self.check.image, image.clone());
             self.record_image_for_disasters();
             self.observe_compaction_settings();
+            self.observe_mirror_metadata();
             self.observe_tier_metadata(&before);
             check_security(&before, image);
             for (key, after) in image.all_partitions() {

@@ -55,6 +55,7 @@ impl Simulation {
                 "{id} serves {key:?} from {start}, deleted up to {deleted}"
             );
         }
+        let known_end = history.end;
         let mut position = local.compared_end.get().min(end).max(view.local_start());
         while position < end {
             let slice = match view.read(position, end, 1 << 20) {
@@ -74,6 +75,9 @@ impl Simulation {
             position = slice.next_offset;
         }
         local.compared_end.set(position);
+        if known_end < history.end {
+            self.check_mirrored_history(key, known_end);
+        }
         self.observe_transactions(id, key, &state);
     }
 

@@ -4,7 +4,8 @@
 use std::collections::VecDeque;
 
 use headwater_core::replica::{
-    Acks, Append, DuplicateMatch, Order, Outcome, PipelinePosition, Rejection, TransactionRole,
+    Acks, Append, DuplicateMatch, Order, Origin, Outcome, PipelinePosition, Rejection,
+    TransactionRole,
 };
 use headwater_core::step::Ticket;
 use headwater_core::transaction::TransactionRef;
@@ -147,6 +148,7 @@ impl ProduceRequest {
             batch: self.batch.clone(),
             acks: self.acks,
             expected_offset: None,
+            origin: Origin::Local,
             order: self.order,
             duplicate_match: self.duplicate_match,
             pipeline: self.pipeline,
@@ -169,12 +171,16 @@ impl Producer {
         (now_ms - self.created_ms) % period_ms < busy_ms
     }
 
-    fn create_batch(&mut self, now_ms: u64, record_count: u64) {
-        let identity = self.id.map(|id| ProducerIdentity {
+    pub(in crate::cluster) fn next_identity(&self) -> Option<ProducerIdentity> {
+        self.id.map(|id| ProducerIdentity {
             id,
             epoch: 0,
             base_sequence: self.next_sequence,
-        });
+        })
+    }
+
+    fn create_batch(&mut self, now_ms: u64, record_count: u64) {
+        let identity = self.next_identity();
         let (id, batch) = self.source.create(identity, record_count, now_ms);
         self.next_sequence += record_count as i32;
         self.pending.push_back(PendingBatch {

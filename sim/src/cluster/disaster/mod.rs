@@ -45,7 +45,7 @@ pub(super) struct Disasters {
     /// Committed batches that did not return, although no setting or command had deleted them.
     pub(super) lost_batches: BTreeSet<BatchId>,
     /// The groups whose offsets an operator has moved back or deleted.
-    edited_groups: BTreeSet<GroupKey>,
+    pub(super) edited_groups: BTreeSet<GroupKey>,
     /// The offsets with which the groups started after the previous disaster.
     resumed_offsets: offsets::Offsets,
     /// The time at which the operator ends the pause of the cleanup.

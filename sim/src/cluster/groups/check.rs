@@ -256,6 +256,7 @@ fn senders(request: &Request) -> Vec<&MemberId> {
         ) => vec![&caller.member],
         Request::Classic(ClassicRequest::Leave(_))
         | Request::CommitInTransaction(_)
+        | Request::CommitMirrored(_)
         | Request::FetchOffsets { .. }
         | Request::DeleteOffsets(_)
         | Request::Describe

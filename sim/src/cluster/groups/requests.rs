@@ -59,7 +59,8 @@ impl RequestKind {
             Request::Commit {
                 caller: Some(_), ..
             }
-            | Request::CommitInTransaction(_) => RequestKind::Commit,
+            | Request::CommitInTransaction(_)
+            | Request::CommitMirrored(_) => RequestKind::Commit,
             Request::Commit { caller: None, .. } => RequestKind::ResetOffsets,
             Request::FetchOffsets { .. } => RequestKind::FetchOffsets,
             Request::DeleteOffsets(_) => RequestKind::DeleteOffsets,

@@ -32,7 +32,7 @@ pub(in crate::cluster) enum Caller {
     Reconciler,
     Isr,
     Monitor,
-    Tier(CommitReply),
+    Task(CommitReply),
     Admin(AdminRequest),
 }
 
@@ -312,7 +312,7 @@ impl Simulation {
             Caller::Reconciler => self.on_reconciler_command_decided(id),
             Caller::Isr => self.on_isr_decided(id),
             Caller::Monitor => self.on_monitor_command_decided(id),
-            Caller::Tier(reply) => drop(reply.send(result)),
+            Caller::Task(reply) => drop(reply.send(result)),
             Caller::Admin(request) => self.on_admin_command_decided(id, request, result),
         }
     }

@@ -22,6 +22,7 @@ use super::forwarding::ForwardedBatch;
 use crate::cluster::check::ReplicaAudit;
 use crate::cluster::clients::ProduceRequest;
 use crate::cluster::clock::Clock;
+use crate::cluster::mirrors::MirroredAppend;
 use crate::cluster::stream::StreamId;
 use crate::cluster::transactions::Requester;
 
@@ -35,7 +36,8 @@ pub(in crate::cluster) enum Reply {
     GroupAppend(PartitionIdx),
     /// A coordinator ignores the outcome.
     GroupLogStart,
-    Marker(Box<Requester>),
+    Marker(PartitionKey, Box<Requester>),
+    Mirrored(MirroredAppend),
 }
 
 /// An output of a shard or the reconciler. It takes effect unless the process crashes first.

@@ -319,6 +319,7 @@ impl Simulation {
             self.start_compactor(id);
             self.set_timer(id, 1, Timer::CoordinatorTick);
             self.start_tier_driver(id);
+            self.start_mirror_tasks(id);
             if self.scenario.has_disasters && self.phase != Phase::Rebuilding {
                 self.start_offset_backups(id);
             }

@@ -178,7 +178,10 @@ impl Simulation {
                 self.push_to_coordinator(id, partition, DriverInput::Appended(result.map(drop)))
             }
             Reply::GroupLogStart => {}
-            Reply::Marker(requester) => self.on_marker_appended(id, *requester, result.ok()),
+            Reply::Mirrored(append) => append.complete(result.map(drop)),
+            Reply::Marker(key, requester) => {
+                self.on_marker_appended(id, key, *requester, result.ok())
+            }
             Reply::Produce(request) => {
                 let result = self.on_appended(id, &request, result);
                 self.respond_to_producer(id, request, result);

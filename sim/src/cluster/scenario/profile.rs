@@ -18,7 +18,9 @@ pub enum Profile {
     Transactions,
     /// The cluster is destroyed twice, and restored or recovered.
     Disasters,
-    /// A tier, compaction, transactions and racks at once. Some seeds also have disasters.
+    /// A mirror of a Kafka cluster. Some seeds have a tier, compaction, transactions or disasters.
+    Mirrors,
+    /// A tier, compaction, transactions and racks at once. Some seeds also have disasters or a mirror.
     Mixed,
 }
 
@@ -28,10 +30,17 @@ impl Profile {
         *Rng::new(seed.rotate_left(32)).choose(profiles)
     }
 
+    pub(in crate::cluster) fn has_mirror(self, seed: u64) -> bool {
+        self == Profile::Mirrors
+            || (self == Profile::Mixed && Rng::new(seed.rotate_left(16)).below(2) == 0)
+    }
+
     pub(in crate::cluster) fn has_tier(self, seed: u64) -> bool {
         match self {
             Profile::Replication => false,
-            Profile::Compaction | Profile::Transactions => seed.is_multiple_of(2),
+            Profile::Compaction | Profile::Mirrors | Profile::Transactions => {
+                seed.is_multiple_of(2)
+            }
             Profile::Tier | Profile::Disasters | Profile::Mixed => true,
         }
     }

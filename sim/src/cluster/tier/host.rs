@@ -22,8 +22,9 @@ use headwater_tier::{SegmentSource, StoreError, UploadJob};
 use uuid::Uuid;
 
 use super::faults::TierFault;
-use super::runtime::{Runtime, SPEEDUP, lock};
+use super::runtime::{Runtime, SPEEDUP};
 use crate::cluster::process::ProcessId;
+use crate::cluster::runtime::lock;
 
 /// Size of one read of a local segment. Small, so that an upload takes several.
 const PIECE_BYTES: usize = 600;

@@ -24,7 +24,7 @@ use self::check::TierCheck;
 use self::faults::FaultRates;
 pub(super) use self::faults::TierFault;
 pub(super) use self::process::CommitReply;
-use self::process::{Task, TierProcess};
+use self::process::{TierProcess, TierTask};
 use self::runtime::{Runtime, SPEEDUP};
 use super::process::ProcessId;
 use super::simulation::Simulation;
@@ -50,7 +50,7 @@ pub(super) struct TierWorld {
     check: TierCheck,
     /// The running processes and the zombies.
     processes: BTreeMap<ProcessId, TierProcess>,
-    tasks: BTreeMap<u64, Task>,
+    tasks: BTreeMap<u64, TierTask>,
 }
 
 impl TierWorld {
@@ -67,7 +67,7 @@ impl TierWorld {
         };
         let mut check = TierCheck::default();
         check.grace_ms = settings.grace_ms * 9 / 10;
-        let runtime = Runtime::new(rng);
+        let runtime = Runtime::with_random_faults(rng);
         runtime.after(1_000, Simulation::inject_store_outage);
         runtime.after(1_000, Simulation::start_cold_reader);
         TierWorld {

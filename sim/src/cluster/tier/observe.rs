@@ -37,7 +37,7 @@ impl Simulation {
         }
         for (key, after) in image.all_partitions() {
             let config = topic_config(&image, key).expect("the topic exists");
-            let (ms, bytes) = config.retention_limits();
+            let (ms, bytes) = retention_limits(&image, key).expect("the topic exists");
             self.tier_world()
                 .check
                 .on_settings(key, Retention { ms, bytes });
@@ -59,7 +59,7 @@ impl Simulation {
 
     /// Without tiering, the replicas apply retention themselves.
     pub(in crate::cluster) fn allow_local_retention(&mut self, key: PartitionKey) {
-        let limits = topic_config(&self.check.image, key).map(|it| it.retention_limits());
+        let limits = retention_limits(&self.check.image, key);
         if limits.is_some_and(|it| it != BUILT_IN_DEFAULTS.retention_limits() && it != (None, None))
         {
             self.check.history(key).deletable_end = Offset::MAX;
@@ -125,6 +125,14 @@ impl Simulation {
         self.flush(id);
         let broker = self.machine(id).broker;
         self.trigger_fault(50, broker.as_slice());
+    }
+}
+
+/// Returns the limits on age and size, which do not apply while a mirror owns the topic.
+fn retention_limits(image: &Image, key: PartitionKey) -> Option<(Option<u64>, Option<u64>)> {
+    match image.topic_by_id(TopicId(key.topic))?.unpromoted_link() {
+        Some(_) => Some((None, None)),
+        None => Some(topic_config(image, key)?.retention_limits()),
     }
 }
 

@@ -1,13 +1,8 @@
 //! The tier's tasks in a broker process, and their access to its metadata and replicas.
 
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
-use std::task::Context;
 
-use futures::FutureExt as _;
 use futures::channel::oneshot;
-use futures::future::BoxFuture;
-use futures::task::{ArcWake, waker};
 use headwater_core::metadata::{Applied, Command};
 use headwater_core::node::ProposalError;
 use headwater_core::replica::Replica;
@@ -19,11 +14,12 @@ use uuid::Uuid;
 use super::TierWorld;
 use super::faults::TierFault;
 use super::host::{Published, SimHost};
-use super::runtime::{SPEEDUP, TaskWaker, lock};
+use super::runtime::{Faults, SPEEDUP};
 use super::store::StoreClient;
 use crate::cluster::BUILT_IN_DEFAULTS;
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::{Caller, ProcessId};
+use crate::cluster::runtime::{Task, lock};
 use crate::cluster::scenario::RECOVERY_POINT_MS;
 use crate::cluster::simulation::Simulation;
 
@@ -42,11 +38,10 @@ pub(super) struct TierProcess {
     pub(super) is_zombie: bool,
 }
 
-pub(super) struct Task {
+pub(super) struct TierTask {
     /// `None` for an operator's command.
     process: Option<ProcessId>,
-    waker: Arc<TaskWaker>,
-    future: BoxFuture<'static, ()>,
+    task: Task<Faults>,
 }
 
 impl TierWorld {
@@ -151,24 +146,11 @@ impl Simulation {
         future: impl Future<Output = ()> + Send + 'static,
     ) {
         let (number, world) = (self.next_id(), self.tier_world());
-        let waker = Arc::new(TaskWaker {
-            task: number,
-            runtime: world.runtime.clone(),
-            is_scheduled: AtomicBool::new(false),
-        });
-        ArcWake::wake_by_ref(&waker);
-        let future = future.boxed();
-        world.tasks.insert(
-            number,
-            Task {
-                process,
-                waker,
-                future,
-            },
-        );
+        let task = Task::spawn(&world.runtime, number, Simulation::poll_tier_task, future);
+        world.tasks.insert(number, TierTask { process, task });
     }
 
-    pub(super) fn poll_tier_task(&mut self, number: u64) {
+    fn poll_tier_task(&mut self, number: u64) {
         let process = self
             .tier_world()
             .tasks
@@ -184,15 +166,9 @@ impl Simulation {
             *lock(&running.published) = published.expect("the logs are open");
         }
         let tasks = &mut self.tier_world().tasks;
-        let Some(task) = tasks.get_mut(&number) else {
-            return;
-        };
-        task.waker.is_scheduled.store(false, Ordering::Relaxed);
-        let waker = waker(task.waker.clone());
-        if task
-            .future
-            .poll_unpin(&mut Context::from_waker(&waker))
-            .is_ready()
+        if tasks
+            .get_mut(&number)
+            .is_some_and(|it| it.task.poll().is_ready())
         {
             tasks.remove(&number);
         }
@@ -222,7 +198,7 @@ impl Simulation {
         })
     }
 
-    pub(super) fn is_running(&mut self, process: ProcessId) -> bool {
+    pub(in crate::cluster) fn is_running(&mut self, process: ProcessId) -> bool {
         self.process(process.machine)
             .is_some_and(|it| it.id == process)
     }
@@ -240,7 +216,7 @@ impl Simulation {
         reply: CommitReply,
     ) {
         if self.is_running(process) {
-            self.propose(process.machine, command, Caller::Tier(reply));
+            self.propose(process.machine, command, Caller::Task(reply));
         }
     }
 }

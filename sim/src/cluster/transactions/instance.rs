@@ -323,6 +323,7 @@ impl Simulation {
             )) => self.retry_step(index),
             Err(
                 Rejection::Transaction(_)
+                | Rejection::ReadOnly { .. }
                 | Rejection::Fenced { .. }
                 | Rejection::SequenceReused { .. },
             ) => self.abort_after_error(index),

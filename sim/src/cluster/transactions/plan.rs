@@ -5,8 +5,10 @@ use std::ops::Range;
 use headwater_core::coordinator;
 use headwater_core::groups_topic::Input;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::metadata::Topic;
 use headwater_core::transaction::limits::EPOCH_MAX;
 use headwater_core::transaction::{Participant, Producer, Request, TransactionOutcome};
+use headwater_log::PartitionKey;
 use headwater_record::{Offset, ProducerIdentity};
 
 use super::instance::Step;
@@ -156,8 +158,22 @@ impl Simulation {
         from..end.min(self.check.committed_end(source.input)).max(from)
     }
 
+    /// Mostly avoids read-only topics, or hardly any transaction would commit.
+    fn output_partitions(&mut self) -> Vec<PartitionKey> {
+        let (all, topics) = (self.check.user_partitions(), self.check.image.topics());
+        let writable = topics
+            .filter(|it| !it.is_read_only)
+            .flat_map(Topic::keyed_partitions);
+        let writable: Vec<_> = writable.map(|(key, _)| key).collect();
+        if (1..all.len()).contains(&writable.len()) && self.rng.below(6) > 0 {
+            writable
+        } else {
+            all
+        }
+    }
+
     fn create_batches(&mut self, index: usize, producer: Producer) -> Vec<ProduceRequest> {
-        let (keys, transaction) = (self.check.user_partitions(), self.transaction_ref(index));
+        let (keys, transaction) = (self.output_partitions(), self.transaction_ref(index));
         let instance = &mut self.transactions.instances[index];
         let count = self.rng.within(1, 3);
         let create = |_| {

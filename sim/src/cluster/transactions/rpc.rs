@@ -190,7 +190,7 @@ impl Simulation {
                     Append::marker(&decision, previous),
                 );
                 serving.storage.charge(append.batch.bytes().len());
-                let reply = Reply::Marker(Box::new(requester));
+                let reply = Reply::Marker(key, Box::new(requester));
                 serving.replicas.shard(key).append(key, append, reply);
                 self.flush(id);
             }
@@ -244,11 +244,18 @@ impl Simulation {
     pub(in crate::cluster) fn on_marker_appended(
         &mut self,
         id: MachineId,
+        key: PartitionKey,
         requester: Requester,
         outcome: Option<Outcome>,
     ) {
+        // The broker gets the current epoch through the quorum.
+        let epoch = self.check.image.partition(key).map(|it| it.leader_epoch);
         let result = match outcome {
-            Some(Outcome::Marked { receipt, .. }) => Ok(marked(receipt)),
+            Some(Outcome::Marked {
+                receipt,
+                skipped_in,
+                ..
+            }) if skipped_in.is_none() || skipped_in == epoch => Ok(marked(receipt)),
             _ => UNAVAILABLE,
         };
         self.respond_to_rpc(id, requester, result);

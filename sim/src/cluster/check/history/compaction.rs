@@ -164,8 +164,13 @@ impl History {
     pub(in crate::cluster) fn compare(&self, batch: &Batch) -> Result<(), String> {
         let header = batch.header();
         let offsets = header.base_offset..header.end_offset();
-        let known = self.batches.get(&offsets.start);
-        let is_equal = known.is_some_and(|known| known.bytes() == batch.bytes());
+        let filler = self.filler_at(offsets.start);
+        let known = self.batches.get(&offsets.start).or(filler);
+        let rest = filler.and_then(|it| it.filler_from(offsets.start));
+        let is_equal = rest
+            .as_ref()
+            .or(known)
+            .is_some_and(|known| known.bytes() == batch.bytes());
         if is_equal || self.is_in_gap(offsets.start) {
             return Ok(());
         }
@@ -182,10 +187,11 @@ impl History {
                 && (header.is_filler() || is_subset(&records, first))
         });
         let compaction = &self.compaction;
-        // A pass over the tier applies the outcomes of transactions to all of its last object.
+        // A pass over the tier applies the outcomes of transactions to all of its last object, and
+        // merges its fillers.
         let is_covered = offsets.start < compaction.first_dirty_offset
             || (compaction.first_dirty_offset > Offset::ZERO
-                && known.is_some_and(|it| it.header().needs_marker()));
+                && (filler.is_some() || known.is_some_and(|it| it.header().needs_marker())));
         if !is_derived || !is_covered {
             return Err(format!("{header:?}, which no pass can have written"));
         }

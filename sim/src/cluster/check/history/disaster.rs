@@ -32,6 +32,7 @@ impl History {
         (self.batches, self.end, self.offsets) = (old.batches, old.end, old.offsets);
         (self.resume_points, self.losses) = (old.resume_points, old.losses);
         (self.transactions, self.inherited_end) = (old.transactions, end);
+        self.mirrored = old.mirrored;
         self.keep_tiered_outcomes(tier_end);
         // An empty log may start inside the first batch that it lacks.
         self.truncate(end, if end < start { start } else { Offset::ZERO });

@@ -31,6 +31,11 @@ impl History {
         !self.losses.is_empty() || self.is_abandoned
     }
 
+    /// Also covers an election whose leader has not started yet. A disaster counts if it lost records.
+    pub(in crate::cluster) fn may_have_lost(&self) -> bool {
+        self.has_lost() || self.has_gap || self.may_lose() || self.loss_epoch > self.first_epoch
+    }
+
     pub(in crate::cluster) fn lost_batches(&self) -> impl Iterator<Item = &Batch> {
         self.losses.iter().flat_map(|loss| &loss.batches)
     }

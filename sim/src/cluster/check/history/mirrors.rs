@@ -1,0 +1,24 @@
+//! Mirrored batches, which can be fillers or have gaps without any local compaction.
+
+use headwater_record::{Batch, Offset};
+
+use super::History;
+
+impl History {
+    /// Notes a batch that a mirror has submitted to a replica.
+    pub(in crate::cluster) fn expect_mirrored(&mut self, batch: &Batch) {
+        self.mirrored
+            .insert((batch.header().base_offset, batch.header().crc));
+    }
+
+    pub(in crate::cluster) fn is_mirrored(&self, batch: &Batch) -> bool {
+        self.mirrored
+            .contains(&(batch.header().base_offset, batch.header().crc))
+    }
+
+    /// Returns the mirrored filler that covers an offset. Unlike other batches, it can be split.
+    pub(super) fn filler_at(&self, offset: Offset) -> Option<&Batch> {
+        let (_, batch) = self.batches.range(..=offset).next_back()?;
+        Some(batch).filter(|it| it.header().is_filler() && offset < it.header().end_offset())
+    }
+}

@@ -1,0 +1,97 @@
+//! The faults of the source and of the mirror's tasks.
+
+use std::collections::BTreeMap;
+
+use clap::ValueEnum;
+
+use crate::cluster::simulation::{Phase, Simulation};
+use crate::rng::Rng;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+pub(in crate::cluster) enum MirrorFault {
+    SourceOutage,
+    SourceElection,
+    /// A replica that lacks the last records takes over.
+    SourceTruncated,
+    SourceRecreated,
+    SourcePartitionAdded,
+    SourceRecordsDeleted,
+    SourceSettingChanged,
+    /// A request fails, and the next one has a new connection.
+    SourceConnectionReset,
+    SourceSlow,
+    /// A fetch response has no partitions.
+    SourceThrottled,
+    /// A task's thread is not scheduled between its last check and an append.
+    FetcherStalled,
+}
+
+/// The maximum probability of each fault per second, in 1,000.
+const PERIODIC_RATES_MAX: &[(MirrorFault, u64)] = &[
+    (MirrorFault::SourceOutage, 80),
+    (MirrorFault::SourceElection, 300),
+    (MirrorFault::SourceTruncated, 60),
+    (MirrorFault::SourceRecreated, 15),
+    (MirrorFault::SourcePartitionAdded, 50),
+    (MirrorFault::SourceRecordsDeleted, 400),
+    (MirrorFault::SourceSettingChanged, 100),
+];
+
+/// The same per request.
+const REQUEST_RATES_MAX: &[(MirrorFault, u64)] = &[
+    (MirrorFault::SourceConnectionReset, 20),
+    (MirrorFault::SourceSlow, 30),
+    (MirrorFault::SourceThrottled, 200),
+    (MirrorFault::FetcherStalled, 100),
+];
+
+/// The probabilities in one run, which enables half of the faults.
+pub(super) struct Faults(BTreeMap<MirrorFault, u64>);
+
+impl Faults {
+    pub(super) fn random(rng: &mut Rng) -> Faults {
+        let rate = |&(fault, max): &(MirrorFault, u64)| (fault, rng.below(2) * rng.within(1, max));
+        Faults(
+            PERIODIC_RATES_MAX
+                .iter()
+                .chain(REQUEST_RATES_MAX)
+                .map(rate)
+                .collect(),
+        )
+    }
+}
+
+impl Simulation {
+    /// Injects a fault at its rate in this run, and returns whether it did.
+    pub(super) fn injects_mirror_fault(&mut self, fault: MirrorFault) -> bool {
+        let is_injected = self.draws_mirror_fault(fault);
+        if is_injected {
+            self.record_mirror_fault(fault);
+        }
+        is_injected
+    }
+
+    fn draws_mirror_fault(&mut self, fault: MirrorFault) -> bool {
+        let runtime = &self.mirror_world().runtime;
+        runtime.faults(|rates, rng| rng.per_mille(rates.0[&fault])) && self.phase == Phase::Faults
+    }
+
+    fn record_mirror_fault(&mut self, fault: MirrorFault) {
+        self.note(format_args!("fault: {fault:?}"));
+        self.check.counts.count_mirror_fault(fault);
+    }
+
+    pub(super) fn inject_source_faults(&mut self) {
+        self.mirror_world()
+            .runtime
+            .after(1_000, Simulation::inject_source_faults);
+        let now_ms = self.now_ms;
+        for &(fault, _) in PERIODIC_RATES_MAX {
+            if self.draws_mirror_fault(fault)
+                && self.mirror_world().source.inject(fault, now_ms).is_some()
+            {
+                self.record_mirror_fault(fault);
+            }
+        }
+    }
+}

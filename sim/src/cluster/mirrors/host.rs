@@ -1,0 +1,230 @@
+//! The mirror's interface to a simulated broker process.
+
+use std::collections::BTreeMap;
+use std::pin::pin;
+use std::sync::{Arc, Mutex};
+
+use async_trait::async_trait;
+use futures::FutureExt as _;
+use futures::channel::oneshot;
+use futures::future::{BoxFuture, Either, join_all, select};
+use headwater_core::group::{CommitMirrored, Request, Response};
+use headwater_core::ids::{BrokerId, Revision, TopicId};
+use headwater_core::metadata::{Command, Image, Mirror};
+use headwater_core::node::ProposalError;
+use headwater_core::replica::Rejection;
+use headwater_log::{Now, PartitionKey};
+use headwater_mirror::source::{Memory, Source};
+use headwater_mirror::{BrokerReport, Host, LeaderState, LocalRead, MirrorError, MirroredOffset};
+use headwater_record::{Batch, Offset};
+
+use super::source::SourceClient;
+use super::{NAMESPACE, Runtime, SPEEDUP};
+use crate::cluster::machine::MachineId;
+use crate::cluster::process::ProcessId;
+use crate::cluster::runtime::lock;
+use crate::cluster::simulation::Simulation;
+
+const REQUEST_TIMEOUT_MS: u64 = 3_000;
+
+/// The state that a process's threads have published. It is refreshed before each poll.
+pub(super) struct Published {
+    pub(super) now: Now,
+    pub(super) own_id: BrokerId,
+    pub(super) is_quorum_leader: bool,
+    pub(super) image: Arc<Image>,
+    pub(super) leaders: BTreeMap<PartitionKey, LeaderState>,
+}
+
+/// An input for a replica, which gets it after the poll.
+pub(super) enum Submission {
+    Append(Batch, oneshot::Sender<Result<(), Rejection>>),
+    MoveStart(Offset),
+}
+
+#[derive(Clone)]
+pub(super) struct SimHost {
+    pub(super) runtime: Runtime,
+    pub(super) process: ProcessId,
+    pub(super) published: Arc<Mutex<Published>>,
+    pub(super) submissions: Arc<Mutex<Vec<(PartitionKey, Submission)>>>,
+    /// Set for a planned promotion, to the source's version at its start.
+    pub(super) cutover_version: Option<u64>,
+}
+
+impl SimHost {
+    /// Runs `work` a little later, unless the process has exited.
+    pub(super) async fn call<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&mut Simulation, MachineId) -> Option<T> + Send + 'static,
+    ) -> Option<T> {
+        let process = self.process;
+        let work = move |simulation: &mut Simulation| {
+            simulation
+                .is_running(process)
+                .then(|| work(simulation, process.machine))?
+        };
+        self.runtime.call(self.runtime.within(0, 3), work).await
+    }
+
+    async fn request<T: Send + 'static>(
+        &self,
+        send: impl FnOnce(&mut Simulation, MachineId) -> Option<oneshot::Receiver<T>> + Send + 'static,
+    ) -> Result<T, MirrorError> {
+        let response = self.call(send).await.ok_or_else(|| local("unavailable"))?;
+        match select(response, pin!(self.runtime.sleep(REQUEST_TIMEOUT_MS))).await {
+            Either::Left((result, _)) => result.map_err(local),
+            Either::Right(_) => Err(local("timeout")),
+        }
+    }
+
+    pub(super) async fn request_group(
+        &self,
+        group: &str,
+        request: Request,
+    ) -> Result<Response, MirrorError> {
+        let group = group.to_owned();
+        let response = self
+            .request(move |simulation, id| simulation.send_to_mirrored_group(id, &group, request));
+        response.await?.map_err(local)
+    }
+}
+
+fn local(error: impl std::fmt::Debug) -> MirrorError {
+    MirrorError::Local(format!("{error:?}"))
+}
+
+#[async_trait]
+impl Host for SimHost {
+    fn now(&self) -> Now {
+        let now = lock(&self.published).now;
+        Now {
+            monotonic_ms: now.monotonic_ms * SPEEDUP,
+            ..now
+        }
+    }
+
+    async fn sleep(&self, duration_ms: u64) {
+        // Timers fire late, which also makes idle tasks cheaper.
+        self.runtime
+            .sleep(duration_ms.div_ceil(SPEEDUP) + self.runtime.within(0, 80))
+            .await;
+    }
+
+    async fn run_blocking(&self, work: Box<dyn FnOnce() + Send>) {
+        work();
+        self.runtime.sleep(self.runtime.within(0, 3)).await;
+    }
+
+    fn broker_id(&self) -> BrokerId {
+        lock(&self.published).own_id
+    }
+
+    fn cluster_id(&self) -> String {
+        "copy".to_owned()
+    }
+
+    fn default_namespace(&self) -> &str {
+        NAMESPACE
+    }
+
+    fn is_quorum_leader(&self) -> bool {
+        lock(&self.published).is_quorum_leader
+    }
+
+    fn image(&self) -> Arc<Image> {
+        lock(&self.published).image.clone()
+    }
+
+    fn new_topic_id(&self) -> TopicId {
+        TopicId(self.runtime.random(|rng| rng.uuid()))
+    }
+
+    async fn propose(&self, command: Command) -> Result<(), MirrorError> {
+        let version = self.cutover_version;
+        match self
+            .request(move |simulation, id| {
+                Some(simulation.propose_for_mirror(id, command, version))
+            })
+            .await?
+        {
+            Ok(_) => Ok(()),
+            Err(ProposalError::Rejected(rejected)) => Err(rejected.into()),
+            Err(error) => Err(local(error)),
+        }
+    }
+
+    fn connect(&self, _: &Mirror) -> Arc<dyn Source> {
+        Arc::new(SourceClient(self.runtime.clone()))
+    }
+
+    fn leader_state(&self, key: PartitionKey) -> Option<LeaderState> {
+        lock(&self.published).leaders.get(&key).copied()
+    }
+
+    fn append(
+        &self,
+        key: PartitionKey,
+        batches: Vec<Batch>,
+        _: Memory,
+    ) -> BoxFuture<'static, Result<(), Rejection>> {
+        let submit = |batch| {
+            let (reply, response) = oneshot::channel();
+            lock(&self.submissions).push((key, Submission::Append(batch, reply)));
+            response.map(|result| result.unwrap_or(Err(Rejection::NotLeader)))
+        };
+        let responses: Vec<_> = batches.into_iter().map(submit).collect();
+        join_all(responses)
+            .map(|results| results.into_iter().collect())
+            .boxed()
+    }
+
+    fn move_start(&self, key: PartitionKey, start: Offset) {
+        lock(&self.submissions).push((key, Submission::MoveStart(start)));
+    }
+
+    async fn read(
+        &self,
+        key: PartitionKey,
+        from: Offset,
+        bytes_max: usize,
+    ) -> Result<LocalRead, MirrorError> {
+        let slice = self
+            .request(move |simulation, id| simulation.read_for_mirror(id, key, from, bytes_max))
+            .await?;
+        Ok(LocalRead {
+            batches: slice.bytes,
+            next: slice.next_offset,
+            memory: Arc::new(()),
+        })
+    }
+
+    async fn reports(&self, mirror: &str, topics: &[TopicId]) -> Vec<BrokerReport> {
+        let request = |broker| {
+            let (mirror, topics) = (mirror.to_owned(), topics.to_vec());
+            self.call(move |simulation, id| {
+                let target = simulation.reach_broker(id, broker)?;
+                let process = simulation.mirror_process(target)?;
+                Some(process.mirrors.report(&process.host, &mirror, &topics))
+            })
+        };
+        let requests: Vec<_> = self.image().brokers().map(|it| request(it.id)).collect();
+        join_all(requests).await.into_iter().flatten().collect()
+    }
+
+    async fn commit_offsets(
+        &self,
+        group: &str,
+        serial: Revision,
+        offsets: &[MirroredOffset],
+    ) -> Result<Vec<bool>, MirrorError> {
+        let commit = CommitMirrored {
+            serial,
+            offsets: offsets.to_vec(),
+        };
+        let response = self
+            .request_group(group, Request::CommitMirrored(commit))
+            .await?;
+        CommitMirrored::accepted(response).map_err(local)
+    }
+}

@@ -1,0 +1,249 @@
+//! The mirrored groups: the job's offset never passes its output, and a client's commit stays.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::channel::oneshot;
+use headwater_core::coordinator;
+use headwater_core::group::{
+    self, CommitCondition, CommitMirrored, CommittedOffset, Lookup, Rejection, Request, Response,
+};
+use headwater_core::groups_topic::Input;
+use headwater_core::ids::{PartitionIdx, TopicId};
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::metadata::{Image, Topic};
+use headwater_core::names::{GroupKey, TopicName};
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use super::NAMESPACE;
+use super::host::SimHost;
+use super::source::{EARLY_GROUP, INPUT, JOB_GROUP, OUTPUT};
+use crate::cluster::faults::Fault;
+use crate::cluster::machine::MachineId;
+use crate::cluster::simulation::{Phase, Simulation};
+
+const OWN_METADATA: &str = "own";
+
+#[derive(Default)]
+pub(super) struct OffsetFacts {
+    /// The partitions in which the early consumer has committed, by the number of earlier disasters.
+    own: BTreeSet<(usize, PartitionKey)>,
+    /// The job's offset at a planned promotion, until it is read back.
+    finals: BTreeMap<(usize, PartitionKey), Offset>,
+}
+
+impl OffsetFacts {
+    /// A promotion that has failed leaves the offsets to later checkpoints.
+    pub(super) fn on_mirroring(&mut self, topic: TopicId) {
+        self.finals.retain(|(_, key), _| key.topic != topic.0);
+    }
+}
+
+pub(super) fn local_topic<'a>(image: &'a Image, name: &str) -> Option<&'a Topic> {
+    image.topic(&TopicName::parse(name, NAMESPACE).expect("the name is valid"))
+}
+
+fn group_key(name: &str) -> GroupKey {
+    GroupKey::new(NAMESPACE, name).expect("the name is valid")
+}
+
+impl Simulation {
+    pub(super) fn send_to_mirrored_group(
+        &mut self,
+        id: MachineId,
+        name: &str,
+        request: Request,
+    ) -> Option<oneshot::Receiver<Result<Response, Rejection>>> {
+        let (image, group) = (self.accepting_image(id)?, group_key(name));
+        let partition = group.partition(GROUPS_TOPIC_PARTITIONS);
+        let Lookup::Coordinator(route) = group::look_up(&image, &group, &request) else {
+            return None;
+        };
+        let mut broker = coordinator::coordinator_of(&image, partition);
+        match &request {
+            Request::CommitMirrored(commit) => _ = self.check_checkpoint(commit),
+            // A deposed coordinator may return older offsets.
+            _ => broker = coordinator::coordinator_of(&self.check.image, partition),
+        }
+        let target = self
+            .prepare_route(id, &image, route)
+            .then(|| self.reach_broker(id, broker?))??;
+        if name == EARLY_GROUP || self.mirror_world().source.former_count(INPUT) > 0 {
+            self.disasters.edited_groups.insert(group.clone());
+        }
+        Some(
+            self.call_coordinator(target, partition, |ticket| Input::Request {
+                ticket,
+                group,
+                request,
+            }),
+        )
+    }
+
+    /// A promotion may be forced at any time, so the output must be committed before the offset is.
+    fn check_checkpoint(&mut self, commit: &CommitMirrored) -> Option<()> {
+        let output = self.first_partition(OUTPUT)?;
+        let world = self.mirror_world();
+        let since = world.topics[&TopicId(output.topic)].checkpointed_since;
+        since.filter(|since| *since <= commit.serial && world.source.former_count(OUTPUT) == 0)?;
+        let offset = commit.offsets.first()?;
+        // A planned promotion of the input alone does not wait for other topics.
+        world.topics[&TopicId(offset.partition.topic)]
+            .checkpointed_since
+            .filter(|since| *since <= commit.serial)?;
+        let needed = Offset::new(offset.metadata.parse().expect("the metadata is an offset"));
+        let history = self.check.history(output);
+        assert!(
+            needed <= history.end || history.may_have_lost(),
+            "the job resumes at {}, but its output ends at {}, not {needed}",
+            offset.offset,
+            history.end
+        );
+        self.check
+            .counts
+            .count("mirrors: offsets that skip no output");
+        Some(())
+    }
+
+    fn first_partition(&self, name: &str) -> Option<PartitionKey> {
+        Some(
+            local_topic(&self.check.image, name)?
+                .id
+                .partition(PartitionIdx(0)),
+        )
+    }
+
+    pub(super) fn expect_final_offset(&mut self, topic: TopicId) -> Option<()> {
+        let entry = (
+            self.disasters.count,
+            self.first_partition(INPUT)
+                .filter(|it| it.topic == topic.0)?,
+        );
+        let world = self.mirror_world();
+        world.offsets.finals.insert(entry, world.source.job?.input);
+        Some(())
+    }
+
+    /// Returns the offset that the job must have, if its input was promoted as planned.
+    pub(super) fn final_offset(&mut self) -> Option<Offset> {
+        let entry = (self.disasters.count, self.first_partition(INPUT)?);
+        let link = local_topic(&self.check.image, INPUT)?.link.clone()?;
+        self.mirror_world()
+            .offsets
+            .finals
+            .get(&entry)
+            .copied()
+            .filter(|_| link.is_promoted())
+    }
+
+    pub(super) fn use_mirrored_groups(&mut self) {
+        let runtime = self.mirror_world().runtime.clone();
+        runtime.after(runtime.within(200, 2_000), Simulation::use_mirrored_groups);
+        let (Some(id), Some(key)) = (self.random_accepting_machine(), self.first_partition(INPUT))
+        else {
+            return;
+        };
+        let entry = (self.disasters.count, key);
+        if let Some(expected) = self.final_offset() {
+            self.spawn_mirror_task(id, |host| async move {
+                _ = check_final(host, entry, expected).await
+            });
+        } else if self.phase == Phase::Faults && runtime.within(0, 9) == 0 {
+            let offset = Offset::new(runtime.within(0, self.check.committed_end(key).get()));
+            self.spawn_mirror_task(id, |host| async move {
+                _ = commit_own(host, entry, offset).await
+            });
+        } else if self.mirror_world().offsets.own.contains(&entry) {
+            self.spawn_mirror_task(id, |host| async move { _ = check_own(host, key).await });
+        }
+    }
+
+    /// Whether a loss, the topic's deletion or an expiry may have removed a commit.
+    fn may_have_lost_commit(&mut self, group: &str, key: PartitionKey) -> bool {
+        let partition = group_key(group).partition(GROUPS_TOPIC_PARTITIONS);
+        let log = coordinator::partition_key(&self.check.image, partition);
+        log.is_none_or(|log| self.check.history(log).may_have_lost())
+            || self.check.image.partition(key).is_none()
+            || self.scenario.faults.contains(&Fault::ClockJump)
+    }
+}
+
+async fn commit_own(host: SimHost, entry: (usize, PartitionKey), offset: Offset) -> Option<bool> {
+    let committed = CommittedOffset {
+        metadata: OWN_METADATA.into(),
+        ..CommittedOffset::at(offset)
+    };
+    let request = Request::Commit {
+        caller: None,
+        offsets: vec![(entry.1, committed)],
+        condition: CommitCondition::Always,
+    };
+    match host.request_group(EARLY_GROUP, request).await.ok()? {
+        Response::Partitions(results) if results[0].is_ok() => {
+            host.call(move |simulation, _| {
+                Some(simulation.mirror_world().offsets.own.insert(entry))
+            })
+            .await
+        }
+        _ => None,
+    }
+}
+
+async fn check_own(host: SimHost, key: PartitionKey) -> Option<()> {
+    read_offset(host, EARLY_GROUP, key, move |simulation, committed| {
+        let was_adopted = simulation.mirror_world().topics[&TopicId(key.topic)].was_adopted;
+        let is_own = committed.is_some_and(|it| &*it.metadata == OWN_METADATA);
+        assert!(
+            is_own || was_adopted || simulation.may_have_lost_commit(EARLY_GROUP, key),
+            "a client's commit in {key:?} is replaced by {committed:?}"
+        );
+        simulation
+            .check
+            .counts
+            .count("mirrors: reads of a client's commit");
+    })
+    .await
+}
+
+async fn check_final(host: SimHost, entry: (usize, PartitionKey), expected: Offset) -> Option<()> {
+    read_offset(host, JOB_GROUP, entry.1, move |simulation, committed| {
+        let is_due = simulation
+            .mirror_world()
+            .offsets
+            .finals
+            .remove(&entry)
+            .is_some();
+        if is_due && !simulation.may_have_lost_commit(JOB_GROUP, entry.1) {
+            assert_eq!(
+                committed.map(|it| it.offset),
+                Some(expected),
+                "the job's offset after a planned promotion"
+            );
+            simulation
+                .check
+                .counts
+                .count("mirrors: promoted offsets that equal the source");
+        }
+    })
+    .await
+}
+
+async fn read_offset(
+    host: SimHost,
+    group: &str,
+    key: PartitionKey,
+    check: impl FnOnce(&mut Simulation, Option<&CommittedOffset>) + Send + 'static,
+) -> Option<()> {
+    let request = Request::FetchOffsets {
+        partitions: Some(vec![key]),
+        requires_stable: false,
+    };
+    let Response::Offsets(mut offsets) = host.request_group(group, request).await.ok()? else {
+        return None;
+    };
+    let (_, progress) = offsets.pop()?;
+    host.runtime.after(0, move |simulation| {
+        check(simulation, progress.committed().as_ref())
+    });
+    Some(())
+}

@@ -1,0 +1,243 @@
+//! An operator who runs the mirror's commands through random brokers, also concurrently.
+
+use headwater_core::ids::{PartitionIdx, TopicId};
+use headwater_core::metadata::{Command, MirrorChange, MirrorConfig, NameFilter};
+use headwater_mirror::{Host as _, PromoteRequest, promote, set_paused, verify};
+
+use super::MIRROR;
+use super::host::SimHost;
+use super::offsets::local_topic;
+use super::source::{INPUT, OUTPUT};
+use crate::cluster::machine::MachineId;
+use crate::cluster::scenario::Scenario;
+use crate::cluster::simulation::{Phase, Simulation};
+use crate::rng::Rng;
+
+/// The source's clients stop for this long before and during a planned promotion.
+const DOWNTIME_MS: u64 = 10_000;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Operation {
+    Pause,
+    Resume,
+    Verify,
+    DryRun,
+    MakeReadOnly,
+    /// The operator soon creates the mirror again, which then adopts the topics.
+    Delete,
+    PromoteAsPlanned,
+    PromoteWithLoss,
+}
+
+pub(super) struct Operator {
+    operations: Vec<Operation>,
+    /// The mirror's topics stay read-only until this time.
+    cutover_ms: u64,
+    promotion: Operation,
+    /// Whether the next append stalls, and a forced promotion overtakes it.
+    pub(super) awaits_append: bool,
+    /// The task of the last operation.
+    pub(super) last_task: Option<u64>,
+}
+
+impl Operator {
+    pub(super) fn new(scenario: &Scenario, rng: &mut Rng) -> Operator {
+        let mut operations = vec![
+            Operation::Pause,
+            Operation::DryRun,
+            Operation::MakeReadOnly,
+            Operation::Delete,
+        ];
+        operations.retain(|_| rng.below(5) < 2);
+        operations.extend([Operation::Resume, Operation::Verify].repeat(3));
+        let cluster_count = if scenario.has_disasters { 3 } else { 1 };
+        Operator {
+            operations,
+            cutover_ms: rng.within(15_000, cluster_count * scenario.duration_ms + 10_000),
+            promotion: *rng.choose(&[Operation::PromoteAsPlanned, Operation::PromoteWithLoss]),
+            awaits_append: false,
+            last_task: None,
+        }
+    }
+}
+
+impl Simulation {
+    pub(super) fn operate_mirror(&mut self) {
+        let runtime = self.mirror_world().runtime.clone();
+        runtime.after(runtime.within(50, 3_000), Simulation::operate_mirror);
+        let Some(id) = self
+            .random_accepting_machine()
+            .filter(|_| self.phase == Phase::Faults)
+        else {
+            return;
+        };
+        let is_due = self.mirror_world().operator.cutover_ms <= self.now_ms;
+        self.make_topics_writable(id, is_due);
+        if self.check.image.mirror(MIRROR).is_err() {
+            let all = NameFilter {
+                include: vec!["*".to_owned()],
+                exclude: Vec::new(),
+            };
+            let config = MirrorConfig {
+                source: MIRROR.to_owned(),
+                topics: all.clone(),
+                groups: all,
+                bytes_per_second_max: (runtime.within(0, 4) == 0).then_some(1_000),
+                ..MirrorConfig::default()
+            };
+            return self.submit_command(
+                id,
+                Command::CreateMirror {
+                    name: MIRROR.to_owned(),
+                    config,
+                },
+            );
+        }
+        let (now_ms, world) = (self.now_ms, self.mirror_world());
+        let operation = match runtime.within(0, 1) {
+            0 if is_due => world.operator.promotion,
+            _ => runtime.random(|rng| *rng.choose(&world.operator.operations)),
+        };
+        if operation == Operation::PromoteAsPlanned
+            && world.source.stopped_until_ms + DOWNTIME_MS < now_ms
+        {
+            world.source.stopped_until_ms = now_ms + DOWNTIME_MS;
+        }
+        if operation == Operation::PromoteWithLoss
+            && !std::mem::replace(&mut world.operator.awaits_append, true)
+        {
+            return;
+        }
+        let topic = runtime.random(|rng| *rng.choose(&[None, None, Some(INPUT), Some(OUTPUT)]));
+        self.start_mirror_operation(id, operation, topic);
+    }
+
+    /// Concerns the topics that no mirror owns.
+    pub(super) fn make_topics_writable(&mut self, id: MachineId, includes_copies: bool) {
+        let image = self.check.image.clone();
+        for topic in image.topics().filter(|it| it.is_read_only) {
+            let is_owned = topic.unpromoted_link().is_some() && image.mirror(MIRROR).is_ok();
+            if !is_owned && (includes_copies || !self.mirror_world().topics.contains_key(&topic.id))
+            {
+                self.submit_command(
+                    id,
+                    Command::SetReadOnly {
+                        id: topic.id,
+                        is_read_only: false,
+                    },
+                );
+            }
+        }
+    }
+
+    /// Without a topic, the operation concerns the whole mirror.
+    pub(super) fn start_mirror_operation(
+        &mut self,
+        id: MachineId,
+        operation: Operation,
+        topic: Option<&'static str>,
+    ) -> Option<()> {
+        self.note(format_args!("{id} starts {operation:?} of {topic:?}"));
+        let topics = Vec::from_iter(topic.map(str::to_owned));
+        let task = match operation {
+            Operation::Pause | Operation::Resume => self.spawn_mirror_task(id, |host| async move {
+                drop(set_paused(&host, MIRROR, &topics, operation == Operation::Pause).await);
+            }),
+            Operation::Verify => self.spawn_mirror_task(id, |host| async move {
+                _ = run_verification(host, topic.unwrap_or(INPUT)).await
+            }),
+            Operation::MakeReadOnly => {
+                let topic = TopicId(self.random_partition()?.topic);
+                self.submit_command(
+                    id,
+                    Command::SetReadOnly {
+                        id: topic,
+                        is_read_only: true,
+                    },
+                );
+                None
+            }
+            Operation::Delete => {
+                let command = self
+                    .check
+                    .image
+                    .mirror(MIRROR)
+                    .ok()?
+                    .command(MirrorChange::Delete);
+                self.submit_command(id, command);
+                None
+            }
+            Operation::DryRun | Operation::PromoteAsPlanned | Operation::PromoteWithLoss => {
+                let request = PromoteRequest {
+                    topics,
+                    accepts_loss: operation == Operation::PromoteWithLoss,
+                    validate_only: operation == Operation::DryRun,
+                };
+                let cutover_version =
+                    Some(self.mirror_world().source.version).filter(|_| !request.accepts_loss);
+                self.spawn_mirror_task(id, |host| {
+                    run_promotion(
+                        SimHost {
+                            cutover_version,
+                            ..host
+                        },
+                        request,
+                    )
+                })
+            }
+        };
+        self.mirror_world().operator.last_task = task;
+        Some(())
+    }
+}
+
+async fn run_promotion(host: SimHost, request: PromoteRequest) {
+    let blockers = promote(&host, MIRROR, &request).await.map(|it| it.blockers);
+    host.runtime.after(0, move |simulation| {
+        simulation.note(format_args!("{request:?} returns {blockers:?}"));
+        simulation.check.counts.count(match blockers {
+            Err(_) => "mirrors: requests to promote that failed",
+            Ok(blockers) if !blockers.is_empty() => {
+                "mirrors: requests to promote that were blocked"
+            }
+            Ok(_) if request.accepts_loss => "mirrors: requests to promote that were forced",
+            Ok(_) => "mirrors: requests to promote that passed the checks",
+        });
+    });
+}
+
+/// Checks that `verify` reports no difference without a cause.
+async fn run_verification(host: SimHost, name: &'static str) -> Option<()> {
+    let image = host.image();
+    let topic = local_topic(&image, name)?;
+    let (id, index) = (
+        topic.id,
+        host.runtime.within(1, topic.partitions.len() as u64) as u32 - 1,
+    );
+    let difference = verify(&host, MIRROR, name, index).await.ok()?.difference;
+    host.runtime.after(0, move |simulation| {
+        let Some(difference) = difference else {
+            return simulation
+                .check
+                .counts
+                .count("mirrors: verifications without a difference");
+        };
+        let key = id.partition(PartitionIdx(index));
+        let end = simulation.check.committed_end(key);
+        let world = simulation.mirror_world();
+        let log = world.source.topics[name].logs.get(index as usize);
+        let lacks_tombstone = world.topics[&id].has_missed_tombstone
+            || log.is_some_and(|it| it.has_removed_tombstone(end));
+        assert!(
+            lacks_tombstone
+                || simulation.may_have_diverged(id)
+                || simulation.check.history(key).may_have_lost(),
+            "the verification of {key:?} reports {difference:?}"
+        );
+        simulation
+            .check
+            .counts
+            .count("mirrors: verifications with a difference");
+    });
+    Some(())
+}

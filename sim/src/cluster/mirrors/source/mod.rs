@@ -1,0 +1,178 @@
+//! The source: a Kafka cluster with two topics, and a job that copies one to the other.
+
+mod client;
+mod log;
+mod workload;
+
+use std::collections::BTreeMap;
+
+use headwater_core::ids::TopicId;
+use headwater_mirror::source::NodeId;
+use headwater_record::Offset;
+
+pub(super) use self::client::SourceClient;
+pub(super) use self::log::SourceLog;
+use self::workload::Workload;
+use super::MirrorFault;
+use crate::cluster::scenario::Scenario;
+use crate::rng::Rng;
+
+/// The job uses the first partition of each topic.
+pub(super) const INPUT: &str = "input";
+pub(super) const OUTPUT: &str = "output";
+pub(super) const JOB_GROUP: &str = "job";
+/// Has the job's offset at the source. Its consumer moves before the promotion.
+pub(super) const EARLY_GROUP: &str = "early";
+
+const BROKER_COUNT: u64 = 2;
+const PARTITIONS_MAX: usize = 2;
+
+pub(super) struct SourceCluster {
+    rng: Rng,
+    pub(super) topics: BTreeMap<String, Topic>,
+    /// The topics as they were before each truncation and recreation.
+    former_topics: Vec<(String, Topic)>,
+    /// The job's committed offset.
+    pub(super) job: Option<JobOffset>,
+    workload: Workload,
+    /// Counts the changes of records, offsets and settings.
+    pub(super) version: u64,
+    /// Until this time, the clients are stopped for a cutover.
+    pub(super) stopped_until_ms: u64,
+    outage_until_ms: u64,
+    /// Increases whenever the connections break.
+    connection: u64,
+    /// Small in some runs, so that responses end within a batch.
+    response_bytes_max: usize,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct JobOffset {
+    pub(super) input: Offset,
+    /// The end of the output for all earlier input. It is also the offset's metadata.
+    pub(super) output_end: Offset,
+}
+
+#[derive(Clone)]
+pub(super) struct Topic {
+    /// `None` for a source before Kafka 2.8.
+    pub(super) id: Option<TopicId>,
+    pub(super) logs: Vec<SourceLog>,
+    /// The leader of the first partition. The others follow in turn.
+    first_leader: u64,
+    /// `None` unless the topic is compacted.
+    pub(super) delete_retention_ms: Option<u64>,
+    /// Only reported. The log start moves as a fault.
+    pub(super) retention_ms: i64,
+}
+
+impl Topic {
+    fn leader(&self, index: usize) -> NodeId {
+        ((self.first_leader + index as u64) % BROKER_COUNT) as NodeId
+    }
+
+    fn elect(&mut self, rng: &mut Rng) {
+        self.first_leader = rng.below(BROKER_COUNT);
+        self.logs.iter_mut().for_each(|log| log.epoch.0 += 1);
+    }
+}
+
+impl SourceCluster {
+    pub(super) fn new(scenario: &Scenario, mut rng: Rng) -> SourceCluster {
+        let has_ids = rng.below(4) > 0;
+        let topics = [INPUT, OUTPUT].map(|name| {
+            let compaction = scenario.compaction.filter(|_| name == INPUT);
+            let topic = Topic {
+                id: has_ids.then(|| TopicId(rng.uuid())),
+                logs: vec![SourceLog::starting_at(Offset::new(
+                    rng.below(2) * rng.below(100),
+                ))],
+                first_leader: rng.below(BROKER_COUNT),
+                delete_retention_ms: compaction.map(|it| it.delete_retention_ms),
+                retention_ms: random_retention_ms(&mut rng),
+            };
+            (name.to_owned(), topic)
+        });
+        SourceCluster {
+            topics: topics.into(),
+            former_topics: Vec::new(),
+            job: None,
+            workload: Workload::new(&mut rng),
+            version: 0,
+            stopped_until_ms: 0,
+            outage_until_ms: 0,
+            connection: 0,
+            response_bytes_max: *rng.choose(&[500, 2_000, 1 << 20]),
+            rng,
+        }
+    }
+
+    /// Returns the former and the current logs of a partition.
+    pub(super) fn logs(&self, name: &str, id: Option<TopicId>, index: u32) -> Vec<&SourceLog> {
+        let former = self.former_topics.iter().filter(|it| it.0 == name);
+        let topics = former.map(|it| &it.1).chain([&self.topics[name]]);
+        topics
+            .filter(|it| it.id == id)
+            .filter_map(|it| it.logs.get(index as usize))
+            .collect()
+    }
+
+    pub(super) fn former_count(&self, name: &str) -> usize {
+        self.former_topics.iter().filter(|it| it.0 == name).count()
+    }
+
+    /// Returns `None` if the fault is not possible now.
+    pub(super) fn inject(&mut self, fault: MirrorFault, now_ms: u64) -> Option<()> {
+        let rng = &mut self.rng;
+        let name = *rng.choose(&[INPUT, OUTPUT]);
+        let topic = self.topics.get_mut(name)?;
+        let index = rng.below(topic.logs.len() as u64) as usize;
+        match fault {
+            MirrorFault::SourceOutage => {
+                self.outage_until_ms = now_ms + rng.within(100, 8_000);
+                self.connection += 1;
+                return Some(());
+            }
+            MirrorFault::SourceElection => {
+                topic.elect(rng);
+                return Some(());
+            }
+            _ if now_ms < self.stopped_until_ms => return None,
+            MirrorFault::SourceTruncated => {
+                let log = topic.logs[index].truncated(rng)?;
+                self.former_topics.push((name.to_owned(), topic.clone()));
+                topic.logs[index] = log;
+                topic.elect(rng);
+                self.restart_job();
+                // The log may grow again before any fetch sees its shorter end.
+                for _ in 0..self.rng.below(8) {
+                    self.write(name, index, None, now_ms);
+                }
+            }
+            MirrorFault::SourceRecreated => {
+                self.former_topics.push((name.to_owned(), topic.clone()));
+                topic.id = topic.id.map(|_| TopicId(rng.uuid()));
+                topic.logs = vec![SourceLog::default()];
+                // Without topic ids, only the errors in between show that epochs have started again.
+                self.connection += u64::from(topic.id.is_none());
+                self.restart_job();
+            }
+            MirrorFault::SourcePartitionAdded if topic.logs.len() < PARTITIONS_MAX => {
+                topic.logs.push(SourceLog::default())
+            }
+            MirrorFault::SourceRecordsDeleted => {
+                let (log, kept) = (&mut topic.logs[index], rng.below(4) * rng.below(60));
+                let start = Offset::new(log.last_stable_offset().get().saturating_sub(kept));
+                log.start = Some(start).filter(|start| log.start < *start)?;
+            }
+            MirrorFault::SourceSettingChanged => topic.retention_ms = random_retention_ms(rng),
+            _ => return None,
+        }
+        self.version += 1;
+        Some(())
+    }
+}
+
+fn random_retention_ms(rng: &mut Rng) -> i64 {
+    *rng.choose(&[-1, -1, 5_000, 20_000])
+}
