@@ -4,6 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_broker_service::runtime::auth::{Action, Resource, ResourceKind};
+use headwater_core::security::kafka_acl::{
+    ALLOW, CLUSTER_NAME, DENY, KafkaAcl, LITERAL, PREFIXED, WILDCARD,
+};
 use headwater_core::security::{PrincipalChange, PrincipalName, Rule, Security, SecurityChange};
 use headwater_kafka::messages::create_acls::{AclCreation, AclCreationResult};
 use headwater_kafka::messages::delete_acls::{
@@ -23,14 +26,8 @@ use super::{Caller, security};
 const ANY: i8 = 1;
 /// In a filter, matches the patterns that apply to a name.
 const MATCH: i8 = 2;
-const LITERAL: i8 = 3;
-const PREFIXED: i8 = 4;
-const DENY: i8 = 2;
-const ALLOW: i8 = 3;
 const LAST_RESOURCE_TYPE: i8 = 7;
 const LAST_OPERATION: i8 = 15;
-const CLUSTER_NAME: &str = "kafka-cluster";
-const WILDCARD: &str = "*";
 
 /// A rule in Kafka's terms. Its host is always the wildcard.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -190,47 +187,18 @@ pub(super) async fn create(caller: &Caller, request: CreateAclsRequest) -> Creat
 
 fn parse(caller: &Caller, acl: &AclCreation) -> Result<SecurityChange, Failure> {
     let invalid = |message: &'static str| failure(ErrorCode::InvalidRequest, message);
-    let kind = ResourceKind::from_number(acl.resource_type.into());
-    let kind = kind.ok_or_else(|| {
-        invalid("the resource must be a topic, a group, a transactional id or the cluster")
-    })?;
-    let (name, is_prefix) = match (kind, &*acl.resource_name, acl.resource_pattern_type) {
-        (ResourceKind::Cluster, CLUSTER_NAME, LITERAL) => ("", true),
-        (ResourceKind::Cluster, ..) => {
-            return Err(invalid("the cluster's name is the literal kafka-cluster"));
-        }
-        (_, "", _) => return Err(invalid("the resource name is empty")),
-        (_, WILDCARD, LITERAL) => ("", true),
-        (_, name, LITERAL) => (name, false),
-        (_, name, PREFIXED) => (name, true),
-        _ => return Err(invalid("the pattern type must be literal or prefixed")),
+    let terms = KafkaAcl {
+        resource_type: acl.resource_type,
+        resource_name: &acl.resource_name,
+        pattern_type: acl.resource_pattern_type,
+        host: &acl.host,
+        operation: acl.operation,
+        permission_type: acl.permission_type,
     };
-    if &*acl.host != WILDCARD {
-        return Err(invalid(
-            "rules by host are not supported; use the host *, and a network policy",
-        ));
-    }
-    // `describe` prints this form. The ids of groups and transactions may contain a slash.
-    let (namespace, name) = name
-        .split_once('/')
-        .filter(|(namespace, _)| kind == ResourceKind::Topic && !namespace.is_empty())
-        .unwrap_or(("", name));
-    let action = Action::from_number(acl.operation.into());
-    let rule = Rule {
-        kind,
-        is_prefix,
-        name: name.to_owned(),
-        namespace: namespace.to_owned(),
-        action: action.ok_or_else(|| invalid("the operation is not supported"))?,
-        is_deny: match acl.permission_type {
-            DENY => true,
-            ALLOW => false,
-            _ => return Err(invalid("the permission must be allow or deny")),
-        },
-    };
+    let rule = terms.to_rule().map_err(invalid)?;
     // `describe` prints allow rules in this form, but this rule would deny none of their names.
     let is_qualified = |(prefix, _)| caller.broker.tenants().contains(prefix);
-    if rule.is_deny && name.split_once('/').is_some_and(is_qualified) {
+    if rule.is_deny && rule.name.split_once('/').is_some_and(is_qualified) {
         return Err(invalid(
             "in a deny rule, write a dot after the namespace instead of a slash",
         ));

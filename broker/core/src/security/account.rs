@@ -7,6 +7,8 @@ use headwater_auth::Verifier;
 
 use super::{QuotaKind, Rule};
 
+const MIRROR_PREFIX: &str = "mirror:";
+
 /// The author of a password, a rule, a quota or an issuer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Owner {
@@ -15,7 +17,7 @@ pub enum Owner {
     Administrator,
     /// A caller without a login, or one whose permission comes from such a caller.
     Anonymous,
-    /// A Kubernetes resource, such as `User shop/billing`.
+    /// A Kubernetes resource, such as `User shop/billing`, or a mirror, such as `mirror:old`.
     Resource(Arc<str>),
 }
 
@@ -27,6 +29,15 @@ impl Owner {
             "anonymous" => Owner::Anonymous,
             resource => Owner::Resource(resource.into()),
         }
+    }
+
+    /// Returns the owner of the rules that a mirror copies.
+    pub fn of_mirror(name: &str) -> Owner {
+        Owner::Resource(format!("{MIRROR_PREFIX}{name}").into())
+    }
+
+    pub(crate) fn mirror_name(&self) -> Option<&str> {
+        self.as_str().strip_prefix(MIRROR_PREFIX)
     }
 
     pub fn as_str(&self) -> &str {

@@ -137,13 +137,31 @@ impl Security {
         for change in &command.changes {
             after.apply(change, command, &mut drafts)?;
         }
+        after.with_drafts(drafts, &command.owner)
+    }
+
+    /// Returns the state in which the administrator has the rules of `owner`.
+    pub(crate) fn with_rules_released(&self, owner: &Owner) -> Result<Security, SecurityError> {
+        let mut drafts = Drafts::new();
+        for account in self.drafts_of(&mut drafts, owner).values_mut() {
+            for (_, it) in account.rules.iter_mut().filter(|(_, it)| it == owner) {
+                *it = Owner::Administrator;
+            }
+            account.rules.sort();
+            account.rules.dedup();
+        }
+        self.clone().with_drafts(drafts, &Owner::Administrator)
+    }
+
+    /// Stores the drafts, within the limits that apply to `author`.
+    fn with_drafts(mut self, drafts: Drafts, author: &Owner) -> Result<Security, SecurityError> {
         // The rules of resources count separately, so that tenants cannot keep an administrator
         // from denying them.
         let is_resource = |owner: &Owner| matches!(owner, Owner::Resource(_));
         let rule_count = |account: &Account| {
             let rules = account.rules.iter();
             rules
-                .filter(|(_, owner)| is_resource(owner) == is_resource(&command.owner))
+                .filter(|(_, owner)| is_resource(owner) == is_resource(author))
                 .count()
         };
         let mut has_grown = false;
@@ -152,28 +170,28 @@ impl Security {
             check_limit("rules of one principal", count, max, "use prefixes")?;
             has_grown |= count > self.account(&name).map_or(0, rule_count);
             if account == Account::default() {
-                after.accounts.remove(&name);
-            } else if after.account(&name) != Some(&account) {
-                after.accounts.insert(name, Arc::new(account));
+                self.accounts.remove(&name);
+            } else if self.account(&name) != Some(&account) {
+                self.accounts.insert(name, Arc::new(account));
             }
         }
         if has_grown {
-            let count = after.accounts().map(|(_, it)| rule_count(it)).sum();
+            let count = self.accounts().map(|(_, it)| rule_count(it)).sum();
             check_limit("rules", count, RULES_MAX, "use prefixes")?;
         }
         check_limit(
             "principals",
-            after.accounts.len(),
+            self.accounts.len(),
             PRINCIPALS_MAX,
             "delete unused ones",
         )?;
         check_limit(
             "issuers",
-            after.issuers.len(),
+            self.issuers.len(),
             ISSUERS_MAX,
             "delete unused ones",
         )?;
-        Ok(after)
+        Ok(self)
     }
 
     fn apply(
@@ -344,6 +362,10 @@ fn change_account(
             if let Err(position) = account.rules.binary_search(&entry) {
                 account.rules.insert(position, entry);
             }
+        }
+        // A mirror's rules need not fit into one command, so it cannot use `replace`.
+        PrincipalChange::RemoveRule(rule) if author.mirror_name().is_some() => {
+            account.rules.retain(|it| (&it.0, &it.1) != (rule, author));
         }
         PrincipalChange::RemoveRule(rule) => {
             for (_, owner) in account.rules.extract_if(.., |(it, _)| it == rule) {

@@ -29,6 +29,7 @@ mod account;
 mod change;
 mod error;
 mod issuer;
+pub mod kafka_acl;
 mod login;
 mod permission;
 mod principal;

@@ -148,7 +148,7 @@ impl Rule {
         self.is_prefix && self.name.is_empty() && self.namespace.is_empty()
     }
 
-    pub(crate) fn validate(&self) -> Result<(), SecurityError> {
+    pub fn validate(&self) -> Result<(), SecurityError> {
         let (name, namespace) = (&self.name, &self.namespace);
         let is_name_character = |it: char| it.is_ascii_alphanumeric() || "._-".contains(it);
         if !namespace.is_empty() && !is_namespace(namespace) {
