@@ -18,6 +18,7 @@ mod progress;
 mod rounds;
 mod scenario;
 mod scenarios;
+mod slow_link;
 mod slow_store;
 mod special;
 mod systems;

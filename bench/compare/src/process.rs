@@ -44,6 +44,14 @@ pub(crate) fn move_to_load_cpu(pid: u32) -> Result<()> {
     output(taskset.arg(pid.to_string())).map(drop)
 }
 
+/// Moves only the calling thread to the load core.
+pub(crate) fn move_thread_to_load_cpu() -> Result<()> {
+    let thread = fs::read_link("/proc/thread-self")?;
+    let mut taskset = Command::new("taskset");
+    taskset.args(["--cpu-list", "--pid", LOAD_CPU]);
+    output(taskset.arg(thread.file_name().context("no thread id")?)).map(drop)
+}
+
 fn pinned(cpu: &str, program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new("taskset");
     command.args(["--cpu-list", cpu]).arg(program);

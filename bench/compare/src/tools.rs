@@ -37,7 +37,7 @@ impl Tools {
     /// Fetches Kafka if it is missing, and compiles its load generator.
     pub(crate) fn fetch(previous_broker: Option<PathBuf>) -> Result<Tools> {
         let cache = cache()?;
-        let jars = cache.join(format!("kafka-{KAFKA_VERSION}"));
+        let jars = cache.join(format!("kafka-with-mirror-maker-{KAFKA_VERSION}"));
         populate_once(&jars, |jars| {
             let mut maven = Command::new("mvn");
             maven

@@ -56,6 +56,9 @@ public final class Load {
   /** Outstanding records count as lost if none arrives for this long. */
   private static final Duration RECEIVE_TIMEOUT = Duration.ofSeconds(30);
 
+  /** Has an open transaction between "write-backlog" and "commit-backlog". */
+  private static KafkaProducer<byte[], byte[]> backlog;
+
   private final Map<String, String> arguments;
 
   private Load(Map<String, String> arguments) {
@@ -83,6 +86,7 @@ public final class Load {
     switch (args[0]) {
       case "await-in-sync" -> new ClusterLoad(load).awaitInSync();
       case "bulk" -> load.bulk();
+      case "commit-backlog" -> commitBacklog();
       case "compact" -> load.compact();
       case "consumer-performance" -> load.consumerPerformance();
       case "count" -> load.count();
@@ -100,6 +104,7 @@ public final class Load {
       case "transact" -> load.transact();
       case "verify" -> load.verify();
       case "verify-keyed" -> load.verifyKeyed();
+      case "write-backlog" -> load.writeBacklog();
       default -> throw new IllegalArgumentException(args[0]);
     }
   }
@@ -223,6 +228,29 @@ public final class Load {
   private void bulk() {
     byte[] value = value(1, 0, number("record-bytes"));
     sendAll(index -> new ProducerRecord<>(topic(), value));
+  }
+
+  /** Sends an equal share of the records to each partition, in a transaction that stays open. */
+  private void writeBacklog() {
+    Properties properties = common();
+    properties.put("transactional.id", topic());
+    properties.put("transaction.timeout.ms", "600000");
+    arguments.putIfAbsent("linger-ms", "100");
+    backlog = producer(properties);
+    backlog.initTransactions();
+    backlog.beginTransaction();
+    byte[] value = value(1, 0, number("record-bytes"));
+    int records = number("records");
+    int share = records / number("partitions");
+    for (int index = 0; index < records; index++) {
+      backlog.send(new ProducerRecord<>(topic(), index / share, null, value));
+    }
+    backlog.flush();
+  }
+
+  private static void commitBacklog() {
+    backlog.commitTransaction();
+    backlog.close();
   }
 
   /** Sends each record's index in its value, under a random one of the keys. */

@@ -442,4 +442,6 @@ pub(crate) const MORE: &[Scenario] = &[
     special::TRANSACTIONS,
     special::CLOUD_STRAINED,
     special::CLOUD_BESIDE,
+    special::MIRROR_NEAR,
+    special::MIRROR_FAR,
 ];

@@ -191,6 +191,19 @@ impl Kafka {
         Kafka::start_nodes(tools, vec![node])
     }
 
+    /// Starts one node with a second listener on `port`, which it advertises as `relay_port`.
+    pub(crate) fn start_behind_relay(tools: &Tools, port: u16, relay_port: u16) -> Result<Kafka> {
+        let mut node = Node::new(1)?;
+        let direct = format!("PLAINTEXT://127.0.0.1:{}", node.port);
+        node.overrides = format!(
+            "listeners={direct},RELAYED://127.0.0.1:{port},CONTROLLER://127.0.0.1:{}\n\
+             advertised.listeners={direct},RELAYED://127.0.0.1:{relay_port}\n\
+             listener.security.protocol.map=PLAINTEXT:PLAINTEXT,RELAYED:PLAINTEXT,CONTROLLER:PLAINTEXT\n",
+            node.controller_port
+        );
+        Kafka::start_nodes(tools, vec![node])
+    }
+
     fn start_nodes(tools: &Tools, nodes: Vec<Node>) -> Result<Kafka> {
         let class_path = tools.kafka_class_path.clone();
         let voter = |node: &Node| format!("{}@127.0.0.1:{}", node.id, node.controller_port);
@@ -265,7 +278,12 @@ impl Kafka {
     }
 
     /// Runs the custom `Load` program.
-    fn load(&mut self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Result<String> {
+    pub(crate) fn load(
+        &mut self,
+        command: &str,
+        topic: &str,
+        arguments: &[(&str, u64)],
+    ) -> Result<String> {
         let mut line = format!("topic {topic}");
         line.extend(
             arguments

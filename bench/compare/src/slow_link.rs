@@ -1,0 +1,74 @@
+//! A TCP relay with a delay. Its bandwidth is unlimited, and the peers' TCP windows do not span it.
+
+use std::io;
+use std::net::Ipv4Addr;
+use std::time::Duration;
+
+use anyhow::Result;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::tcp::{ReadHalf, WriteHalf};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::runtime::{Builder, Runtime};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep_until};
+
+use crate::process::move_thread_to_load_cpu;
+
+const CHUNK_BYTES: usize = 256 << 10;
+/// Chunks in flight per direction, which hold several of the largest fetch responses.
+const CHUNKS_MAX: usize = 1_024;
+
+/// Runs on the load core until it is dropped.
+pub(crate) struct SlowLink {
+    _runtime: Runtime,
+}
+
+impl SlowLink {
+    pub(crate) fn start(port: u16, target_port: u16, round_trip: Duration) -> Result<SlowLink> {
+        let runtime = Builder::new_multi_thread()
+            .worker_threads(1)
+            .enable_all()
+            .build()?;
+        runtime.block_on(runtime.spawn(async { move_thread_to_load_cpu() }))??;
+        let listener = runtime.block_on(TcpListener::bind((Ipv4Addr::LOCALHOST, port)))?;
+        runtime.spawn(async move {
+            while let Ok((client, _)) = listener.accept().await {
+                tokio::spawn(relay(client, target_port, round_trip / 2));
+            }
+        });
+        Ok(SlowLink { _runtime: runtime })
+    }
+}
+
+async fn relay(mut client: TcpStream, target_port: u16, delay: Duration) -> io::Result<()> {
+    let mut server = TcpStream::connect((Ipv4Addr::LOCALHOST, target_port)).await?;
+    client.set_nodelay(true)?;
+    server.set_nodelay(true)?;
+    let (client, server) = (client.split(), server.split());
+    tokio::try_join!(
+        forward(client.0, server.1, delay),
+        forward(server.0, client.1, delay)
+    )
+    .map(drop)
+}
+
+async fn forward(mut from: ReadHalf<'_>, mut to: WriteHalf<'_>, delay: Duration) -> io::Result<()> {
+    let (sender, mut chunks) = mpsc::channel(CHUNKS_MAX);
+    let read = async move {
+        loop {
+            let mut chunk = Vec::with_capacity(CHUNK_BYTES);
+            let is_closed = from.read_buf(&mut chunk).await? == 0;
+            if is_closed || sender.send((Instant::now() + delay, chunk)).await.is_err() {
+                return io::Result::Ok(());
+            }
+        }
+    };
+    let write = async {
+        while let Some((due, chunk)) = chunks.recv().await {
+            sleep_until(due).await;
+            to.write_all(&chunk).await?;
+        }
+        to.shutdown().await
+    };
+    tokio::try_join!(read, write).map(drop)
+}
