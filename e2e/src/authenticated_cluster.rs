@@ -88,7 +88,8 @@ impl AuthenticatedCluster {
         }
     }
 
-    fn run_on(&self, broker: &Broker, line: &str) -> Output {
+    /// Like [`AuthenticatedCluster::administer`], for a command that may fail.
+    pub fn run_on(&self, broker: &Broker, line: &str) -> Output {
         let mut settings = broker.options().settings.iter();
         let endpoint = settings.find_map(|it| it.strip_prefix("listen.internal="));
         let secret = self.secret.path().join("secret");

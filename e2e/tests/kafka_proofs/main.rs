@@ -13,6 +13,7 @@ mod frameworks;
 mod job;
 mod mariadb;
 mod mirror;
+mod mirror_maker;
 mod schemas;
 mod security_tools;
 mod servers;

@@ -10,9 +10,9 @@ use serde_json::Value;
 use crate::job::{Job, QUICK_JVM, java, kcat, properties};
 use crate::servers::Headwater;
 
-const WORD_COUNT: &str = "org.apache.kafka.streams.examples.wordcount.WordCountDemo";
-const INPUT: &str = "streams-plaintext-input";
-const OUTPUT: &str = "streams-wordcount-output";
+pub(crate) const WORD_COUNT: &str = "org.apache.kafka.streams.examples.wordcount.WordCountDemo";
+pub(crate) const INPUT: &str = "streams-plaintext-input";
+pub(crate) const OUTPUT: &str = "streams-wordcount-output";
 const CHANGELOG: &str = "words-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelog";
 /// Lines in each round.
 const LINES: i64 = 100;

@@ -32,6 +32,7 @@ fn tools(proof: Proof) -> &'static str {
         Proof::Debezium => "kcat mariadb postgresql",
         Proof::Cluster
         | Proof::KafkaEcosystem
+        | Proof::KafkaMirror
         | Proof::KafkaCompaction
         | Proof::KafkaTransactions
         | Proof::KafkaDifferences
@@ -126,8 +127,9 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             ]
         }
         Proof::KafkaEcosystem => {
-            kafka_proofs("tools:: connect:: streams:: versioned_store:: mirror:: schemas::")
+            kafka_proofs("tools:: connect:: streams:: versioned_store:: mirror_maker:: schemas::")
         }
+        Proof::KafkaMirror => kafka_proofs("mirror::"),
         Proof::Debezium => kafka_proofs("debezium::"),
         Proof::KafkaCompaction => kafka_proofs("compaction::"),
         Proof::KafkaTransactions => kafka_proofs("exactly_once:: transaction_tool:: frameworks::"),

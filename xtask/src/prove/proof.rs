@@ -73,6 +73,8 @@ pub(super) enum Proof {
     KafkaClients,
     /// Runs Kafka's tools, Connect, Streams, MirrorMaker 2 and Confluent's serializers.
     KafkaEcosystem,
+    /// Mirrors from Apache Kafka under kills, and moves a group, Streams and Flink across a cutover. Needs HEADWATER_FLIGHTS.
+    KafkaMirror,
     /// Runs Kafka's LogCompactionTester against three brokers that are killed in turn, with and without a tier.
     KafkaCompaction,
     /// Runs Kafka's TransactionalMessageCopier and Streams' smoke test under kills and network cuts, and the exactly-once
@@ -157,6 +159,11 @@ impl Proof {
                     "e2e/tests/kafka_proofs",
                 ]
             }
+            Proof::KafkaMirror => [
+                BROKER_PROCESS_SOURCES,
+                &["e2e/clients/kafka", "e2e/tests/kafka_proofs"],
+            ]
+            .concat(),
             Proof::KafkaProtocol => {
                 [BROKER_PROCESS_SOURCES, &["e2e/tests/kafka_protocol"]].concat()
             }

@@ -1,0 +1,152 @@
+//! MirrorMaker 2 moves topics and a group from Apache Kafka to Headwater, using the configuration
+//! file shown in `docs/guides/migration.md`.
+
+use std::path::Path;
+
+use headwater_e2e::{ApacheKafka, repository};
+
+use crate::job::{
+    Job, QUICK_JVM, create_topics, java_with, kcat, lines, properties, start_kafka_tool,
+    topic_settings, try_kcat,
+};
+use crate::servers::{Apache, Headwater, ThreeBrokers};
+
+/// Checkpoints every second and syncs offsets for every record, so that the group's offset is
+/// translated exactly.
+const EAGER_SYNC_SETTINGS: &str = "
+    sync.group.offsets.interval.seconds = 1
+    emit.checkpoints.interval.seconds = 1
+    offset.flush.interval.ms = 1000
+    offset.lag.max = 0
+    plugin.discovery = service_load";
+
+/// One setting per source topic. MirrorMaker 2 copies all of these by default.
+const SETTINGS: [&str; 20] = [
+    "cleanup.policy=compact",
+    "compression.type=lz4",
+    "compression.gzip.level=9",
+    "compression.zstd.level=10",
+    "delete.retention.ms=3600000",
+    "file.delete.delay.ms=1000",
+    "flush.messages=1",
+    "flush.ms=0",
+    "index.interval.bytes=8192",
+    "max.compaction.lag.ms=86400000",
+    "max.message.bytes=20971520",
+    "message.timestamp.after.max.ms=9223372036854775807",
+    "min.cleanable.dirty.ratio=0.01",
+    "min.compaction.lag.ms=60000",
+    "preallocate=true",
+    "retention.bytes=1073741824",
+    "retention.ms=9223372036854775807",
+    "segment.index.bytes=41943040",
+    "segment.jitter.ms=1000",
+    "segment.ms=10000",
+];
+
+#[test]
+#[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
+fn a_consumer_continues_on_headwater_where_it_stopped_on_kafka() {
+    crate::require_installed();
+    let (apache, mut headwater) = (Apache::start(), Headwater::start(&[]));
+    let (old, new) = (&apache.bootstrap, &headwater.bootstrap.clone());
+    let consume = |bootstrap| {
+        kcat(
+            bootstrap,
+            "-X auto.offset.reset=earliest -c 100 -G billing orders",
+            "",
+        )
+    };
+    start_kafka_tool(old, "TopicCommand --create --topic orders").finish();
+    kcat(old, "-P -t orders", &lines(0..100));
+    assert_eq!(consume(old), lines(0..100));
+
+    let directory = tempfile::tempdir().unwrap();
+    let trial = documented_settings().replace("factor = 3", "factor = 1") + EAGER_SYNC_SETTINGS;
+    let mut mirror = start_mirror(directory.path(), old, new, &trial);
+    mirror.wait_until("the group arrives", |_| {
+        headwater.committed_offset_sum("billing") == 100
+    });
+
+    headwater.kill_and_restart();
+    kcat(old, "-P -t orders", &lines(100..200));
+    assert_eq!(consume(new), lines(100..200));
+    assert_eq!(kcat(new, "-C -e -t orders", ""), lines(0..200));
+}
+
+#[test]
+#[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
+fn topics_arrive_with_their_records_and_settings() {
+    crate::require_installed();
+    let apache = ApacheKafka::start(3, QUICK_JVM, "");
+    let headwater = ThreeBrokers::start(&["topics.auto_create=true"]);
+    let (old, new) = (
+        &format!("127.0.0.1:{}", apache.ports()[0]),
+        &headwater.bootstrap,
+    );
+    let topics = SETTINGS.map(|setting| format!("orders-{}", setting.split('=').next().unwrap()));
+    let definitions = topics
+        .iter()
+        .zip(SETTINGS)
+        .map(|(topic, setting)| format!("{topic} {setting}\n"));
+    create_topics(old, &definitions.collect::<String>());
+    for topic in &topics {
+        // A compacted topic requires keys.
+        kcat(old, &format!("-P -k key -t {topic}"), &lines(0..100));
+    }
+
+    let directory = tempfile::tempdir().unwrap();
+    let mut mirror = start_mirror(directory.path(), old, new, &documented_settings());
+    for topic in &topics {
+        let read = format!("-C -e -X allow.auto.create.topics=false -t {topic}");
+        mirror.wait_until(&format!("{topic} arrives"), |_| {
+            try_kcat(new, &read) == Some(lines(0..100))
+        });
+    }
+    let [mirrored, source] = [new, old].map(|bootstrap| {
+        let mut settings = topic_settings(bootstrap);
+        settings.retain(|topic, _| topics.contains(topic));
+        settings
+    });
+    assert_eq!(source.len(), SETTINGS.len());
+    assert_eq!(mirrored, source);
+
+    // This includes MirrorMaker's own topics.
+    let listed = headwater.brokers[0].run("cluster partitions -o json");
+    let listed: serde_json::Value = serde_json::from_str(&listed).unwrap();
+    let partitions = listed["partitions"].as_array().unwrap();
+    assert!(partitions.len() > topics.len());
+    for partition in partitions {
+        assert_eq!(
+            partition["replicas"].as_array().unwrap().len(),
+            3,
+            "{partition}"
+        );
+    }
+}
+
+fn documented_settings() -> String {
+    let page = std::fs::read_to_string(repository().join("docs/guides/migration.md")).unwrap();
+    let file = page
+        .split("```")
+        .filter_map(|block| block.strip_prefix("properties"))
+        .find(|block| block.contains("clusters ="));
+    // The page shows the way back to Kafka.
+    let file = file.expect("the page has the file");
+    file.replace("headwater->kafka", "kafka->headwater")
+}
+
+fn start_mirror(directory: &Path, old: &str, new: &str, settings: &str) -> Job {
+    // The last value of a property wins.
+    let settings = format!(
+        "{settings}
+         kafka.bootstrap.servers = {old}
+         headwater.bootstrap.servers = {new}"
+    );
+    let mut command = java_with(
+        &["connect/*"],
+        QUICK_JVM,
+        "org.apache.kafka.connect.mirror.MirrorMaker",
+    );
+    Job::start(command.arg(properties(directory, &settings)), "")
+}
