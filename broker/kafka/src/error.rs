@@ -28,7 +28,10 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
     }
     match error.reason() {
         Reason::InvalidField => field_code(error),
-        Reason::InvalidRequest => Code::InvalidRequest,
+        Reason::InvalidRequest
+        | Reason::MirrorExists
+        | Reason::MirrorNotFound
+        | Reason::MirrorUnavailable => Code::InvalidRequest,
         Reason::InvalidName | Reason::TopicNameCollides => Code::InvalidTopicException,
         Reason::InvalidBatch | Reason::KeyRequired | Reason::ControlBatch => Code::InvalidRecord,
         Reason::InvalidConfig => Code::InvalidConfig,
@@ -65,9 +68,11 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         Reason::TopicExists | Reason::TopicIdUsed => Code::TopicAlreadyExists,
         Reason::PartitionsShrink => Code::InvalidPartitions,
         Reason::NotEnoughBrokers => Code::InvalidReplicationFactor,
-        Reason::LimitExceeded | Reason::FeatureLevelTooLow | Reason::FeatureLevelUnknown => {
-            Code::PolicyViolation
-        }
+        Reason::LimitExceeded
+        | Reason::TopicReadOnly
+        | Reason::TopicMirrored
+        | Reason::FeatureLevelTooLow
+        | Reason::FeatureLevelUnknown => Code::PolicyViolation,
         Reason::StorageFailed | Reason::ReadFailed => Code::KafkaStorageError,
         Reason::OffsetOutOfRange => Code::OffsetOutOfRange,
         Reason::DataLoss | Reason::TierManifestDamaged => Code::CorruptMessage,

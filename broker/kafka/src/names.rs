@@ -33,33 +33,20 @@ pub(super) fn to_kafka(caller: &Caller, topic: &TopicName) -> String {
     topic.for_kafka(&caller.settings.default_namespace)
 }
 
-/// Resolves a Kafka topic name, alike for every caller. A missing `a.b` is in the namespace `a` if that
-/// is a tenant, and otherwise in the default one.
+/// Resolves a Kafka topic name, alike for every caller.
 pub(super) fn from_kafka(
     caller: &Caller,
     image: &Image,
     name: &str,
 ) -> Result<TopicName, BrokerError> {
     let default = &caller.settings.default_namespace;
-    let parse = |namespace: &str, name: &str| {
-        TopicName::parse(&format!("{namespace}/{name}"), default).map_err(|source| {
-            BrokerError::InvalidName {
-                field: "topic",
-                source,
-            }
+    let is_tenant = |namespace: &str| caller.broker.tenants().contains(namespace);
+    image
+        .resolve_kafka_name(name, default, is_tenant)
+        .map_err(|source| BrokerError::InvalidName {
+            field: "topic",
+            source,
         })
-    };
-    let in_default_namespace = parse(default, name)?;
-    let split = name
-        .split_once('.')
-        .filter(|(namespace, _)| namespace != default);
-    let (None, Some((namespace, rest))) = (image.topic(&in_default_namespace), split) else {
-        return Ok(in_default_namespace);
-    };
-    let other = parse(namespace, rest).ok();
-    let is_meant =
-        |it: &TopicName| image.topic(it).is_some() || caller.broker.tenants().contains(namespace);
-    Ok(other.filter(is_meant).unwrap_or(in_default_namespace))
 }
 
 /// Returns the key of an existing, visible partition. The error message is short, because a

@@ -10,7 +10,7 @@ use crate::group::{Rejection, Request, Response, Topology, classic};
 use crate::groups_topic::limits::MEMORY_WARNING_INTERVAL_MS;
 use crate::groups_topic::{Coordinator, GroupConfig, GroupMemory, Input, Output, Replay};
 use crate::limits::QUORUM_SESSION_MS;
-use crate::replica::{Acks, Append, DuplicateMatch, PipelinePosition};
+use crate::replica::{Acks, Append, DuplicateMatch, Origin, PipelinePosition};
 use crate::step::{StepContext, Ticket};
 use crate::transaction::TransactionError;
 
@@ -142,6 +142,7 @@ fn conditional_append(base_offset: Offset, batch: Batch) -> Append {
         batch,
         acks: Acks::All,
         expected_offset: Some(base_offset),
+        origin: Origin::Local,
         order: None,
         duplicate_match: DuplicateMatch::SameBytes,
         pipeline: PipelinePosition::Unknown,
