@@ -49,7 +49,7 @@ enum Event {
     Tick,
     Metadata(Result<SourceMetadata, SourceError>),
     Started(Box<PartitionCopy>),
-    FailureProposed(Box<PartitionCopy>),
+    LinkChanged(Box<PartitionCopy>),
     Fetched(Round),
 }
 
@@ -104,7 +104,7 @@ impl Fetcher<'_> {
                 self.starting_count -= 1;
                 self.idle.push(*copy);
             }
-            Event::FailureProposed(copy) => self.idle.push(*copy),
+            Event::LinkChanged(copy) => self.idle.push(*copy),
             Event::Fetched(round) => {
                 self.busy_leaders.remove(&round.leader);
                 self.state.lock().fetched_bytes += round.fetched_bytes;
@@ -168,16 +168,20 @@ impl Fetcher<'_> {
             );
             let leader = self.idle_leader(&mut copy, now);
             self.publish(&mut copy);
-            if let Some(cause) = copy.failure.clone() {
+            if copy.failure.is_some() || (copy.is_in_doubt && !copy.is_marked_in_doubt) {
                 self.tasks.push(Box::pin(async move {
-                    let state = LinkState::Failed(cause);
-                    if let Err(error) =
-                        links::set_state(host, mirror, &[TopicId(copy.key.topic)], state).await
-                    {
-                        tracing::debug!(%error, "cannot mark a mirrored topic as failed; retrying");
+                    let topic = TopicId(copy.key.topic);
+                    let result = match copy.failure.clone() {
+                        Some(cause) => {
+                            links::set_state(host, mirror, &[topic], LinkState::Failed(cause)).await
+                        }
+                        None => links::mark_in_doubt(host, mirror, topic).await,
+                    };
+                    if let Err(error) = result {
+                        tracing::debug!(%error, "cannot change a topic's link; retrying");
                     }
                     host.sleep(RETRY_MS_MIN).await;
-                    Event::FailureProposed(Box::new(copy))
+                    Event::LinkChanged(Box::new(copy))
                 }));
             } else if let Some(log) = log.filter(|_| self.starting_count < CONCURRENT_STARTS_MAX) {
                 self.starting_count += 1;
@@ -220,6 +224,7 @@ impl Fetcher<'_> {
             return false;
         };
         copy.is_compacted = topic.config.has_compacting_policy();
+        copy.is_marked_in_doubt = links::is_in_doubt(link);
         copy.is_first_copy = link.phase == CopyPhase::FirstCopy;
         let partition = topic.partitions.get(copy.key.index as usize);
         partition.is_some_and(|it| it.leader == Some(self.host.broker_id()))

@@ -39,8 +39,8 @@ pub const SYNC_INTERVAL_MS: u64 = 30_000;
 pub const CHECKPOINT_RECORD_INTERVAL_MS: u64 = 60_000;
 /// A checkpoint that waits longer for its records is a finding. Kafka's default transaction timeout is a minute.
 pub const CHECKPOINT_WAIT_MS_MAX: u64 = 120_000;
-/// Unchanged offsets are written again after this long, so that they do not expire.
-pub const OFFSET_REFRESH_MS: u64 = 3_600_000;
+/// Unchanged offsets are written again after this long, because a group may have been deleted locally.
+pub const OFFSET_REFRESH_MS: u64 = 60_000;
 /// Limit of a checkpoint's offsets in memory: about 250,000 without metadata.
 pub const CHECKPOINT_BYTES_MAX: usize = 16 << 20;
 /// A topic that differs from its source is compared again after this long, or when it changes.

@@ -153,9 +153,33 @@ pub(crate) fn delete_retention_ms(topic: &Topic) -> Option<u64> {
         .then(|| config.delete_retention_ms.unwrap_or_default())
 }
 
-/// Whether the source may have removed a tombstone before it was copied.
+/// Whether the copy is in doubt, or the source may have removed a tombstone before it was copied.
 pub(crate) fn needs_verification((topic, link): Linked<'_>, now_ms: i64) -> bool {
     let is_expired =
         |retention_ms| link.complete_time_ms.saturating_add_unsigned(retention_ms) < now_ms;
-    !link.is_promoted() && delete_retention_ms(topic).is_some_and(is_expired)
+    !link.is_promoted() && (is_in_doubt(link) || delete_retention_ms(topic).is_some_and(is_expired))
+}
+
+pub(crate) fn is_in_doubt(link: &MirrorLink) -> bool {
+    link.complete_time_ms == 0
+}
+
+/// Makes every planned promotion verify the topic.
+pub(crate) async fn mark_in_doubt(
+    host: &dyn Host,
+    mirror: &Mirror,
+    topic: TopicId,
+) -> Result<(), MirrorError> {
+    edit(host, mirror, &[topic], |_, link| link.complete_time_ms = 0).await
+}
+
+/// Kafka's protocol lists only the groups of the default namespace.
+pub(crate) fn namespace_warning(host: &dyn Host, topics: &[Linked<'_>]) -> Option<String> {
+    let (topic, _) = topics
+        .iter()
+        .find(|it| it.0.name.namespace() != host.default_namespace())?;
+    Some(format!(
+        "groups outside the source's default namespace, such as gRPC consumers of {}, are neither copied nor checked; set their offsets with `headwater group reset`",
+        topic.name
+    ))
 }

@@ -32,7 +32,7 @@ pub struct MirrorMetrics {
     pub lag: Option<u64>,
     /// Those of them that are paused, failed or retrying.
     pub stopped_partitions: u64,
-    /// Unix time at which all of them had last caught up.
+    /// Unix time at which all of them had last caught up. After a restart, the last checkpoint's.
     pub caught_up_time_ms: Option<i64>,
     /// Unix time. Only the controller has it.
     pub checkpoint_time_ms: Option<i64>,
@@ -186,7 +186,7 @@ impl Mirrors {
                     .count() as u64,
                 caught_up_time_ms: partitions
                     .iter()
-                    .map(|it| it.progress.caught_up_time_ms)
+                    .map(|it| it.progress.caught_up_time_ms.or(checkpoint_time_ms))
                     .min()
                     .flatten(),
                 checkpoint_time_ms: checkpoint_time_ms.filter(|_| host.is_quorum_leader()),

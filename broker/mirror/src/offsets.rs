@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use futures::{StreamExt, stream};
 use headwater_core::ids::{PartitionIdx, Revision};
-use headwater_core::metadata::{CopyPhase, Mirror};
+use headwater_core::metadata::Mirror;
 
 use crate::error::MirrorError;
 use crate::host::{Host, MirroredOffset};
@@ -42,7 +42,7 @@ impl GroupOffsets {
                 partition: topic.id.partition(PartitionIdx(offset.partition)),
                 offset: offset.offset,
                 metadata: offset.metadata,
-                replaces_own: link.phase == CopyPhase::Adopted,
+                replaces_own: link.phase.is_adopted(),
             })
         };
         for groups in selected_groups(source, mirror)
@@ -101,7 +101,7 @@ impl GroupOffsets {
             match result {
                 Err(error) => self.errors.push(format!("cannot commit the offsets of group {group}: {error}")),
                 Ok(results) if results.contains(&false) => differing.push(format!(
-                    "group {group} keeps other offsets than the source's, because it has members or its own commits in this cluster"
+                    "group {group} keeps other offsets than the source's, because it has members or its own commits here, or its id or metadata is too long"
                 )),
                 Ok(_) => drop(self.groups.insert(group, offsets)),
             }

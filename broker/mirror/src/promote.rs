@@ -8,9 +8,7 @@ mod checks;
 use std::sync::Arc;
 
 use headwater_core::ids::TopicId;
-use headwater_core::metadata::{
-    CopyPhase, Image, LinkState, Mirror, MirrorChange, MirrorLink, Rejected,
-};
+use headwater_core::metadata::{Image, LinkState, Mirror, MirrorChange, MirrorLink, Rejected};
 
 use self::checks::Checks;
 use crate::controller::{Context, topics};
@@ -20,6 +18,7 @@ use crate::host::Host;
 use crate::limits::{POLL_INTERVAL_MS, QUIET_MS, STOP_WAIT_MS_MAX};
 use crate::links::{self, Linked};
 use crate::offsets::GroupOffsets;
+use crate::source::SourceError;
 use crate::state::bounded;
 use crate::status::{TopicStatus, describe};
 
@@ -62,6 +61,13 @@ pub async fn promote(
         mirror,
     };
     match promotion.run(context, &topics, request).await {
+        // A repeated call must succeed after the source is shut down.
+        Err(MirrorError::Source(error)) if topics.is_empty() => {
+            promotion.warnings.push(error.to_string())
+        }
+        Err(MirrorError::Source(SourceError::Failed(error))) => promotion
+            .blockers
+            .push(format!("{error}; repair the source, or exclude the topic")),
         Err(MirrorError::Source(error)) => promotion.blockers.push(format!(
             "{error}; if the source is lost, promote with --accept-loss"
         )),
@@ -73,6 +79,10 @@ pub async fn promote(
         .retain(|it| links::is_selected(&request.topics, &it.source_topic));
     if request.validate_only {
         promotion.warnings.extend(status.ignored);
+    } else {
+        promotion
+            .warnings
+            .extend(links::namespace_warning(host, &topics));
     }
     Ok(Promotion {
         blockers: bounded(promotion.blockers),
@@ -91,6 +101,11 @@ impl Promotion {
     ) -> Result<(), MirrorError> {
         let Context { host, mirror, .. } = context;
         if topics.is_empty() {
+            if !request.accepts_loss {
+                let mut checks = Checks::start(context, topics).await?;
+                checks.check_all_linked(&request.topics);
+                self.blockers.append(&mut checks.blockers);
+            }
             return Ok(());
         }
         if request.accepts_loss {
@@ -115,14 +130,14 @@ impl Promotion {
     fn warn_of_loss(&mut self, topics: &[Linked<'_>], now_ms: i64) {
         for (topic, link) in topics {
             let name = &link.source_name;
-            if link.phase != CopyPhase::Checkpointed {
+            if !link.phase.is_checkpointed() {
                 self.warnings.push(format!(
                     "the first copy of topic {name} is incomplete, and so are its group offsets"
                 ));
             }
             if links::needs_verification((topic, link), now_ms) {
                 self.warnings.push(format!(
-                    "topic {name} may still have keys that the source has deleted"
+                    "topic {name} may differ from the source, as by a missed tombstone"
                 ));
             }
         }
@@ -147,17 +162,27 @@ impl Promotion {
         if !self.blockers.is_empty() {
             return Ok(());
         }
+        // Changed settings decide which topics are verified.
+        if !request.validate_only {
+            topics::copy_settings(context, topics).await?;
+        }
         let earlier = Checks::start(context, topics).await?;
+        let earlier_offsets = GroupOffsets::read(context.source, mirror, topics, false).await?;
         host.sleep(QUIET_MS).await;
+        let image = host.image();
+        let topics = &unpromoted(&image, &links::ids(topics));
         let mut checks = Checks::start(context, topics).await?;
         let leaders = leaders(host.reports(&mirror.name, &links::ids(topics)).await);
         checks.check_all_linked(&request.topics);
         checks.check_ends(Some(&earlier), &leaders);
+        checks.check_commits(&earlier_offsets).await?;
+        self.warnings
+            .extend(checks.differing_starts(&leaders).await?);
         checks.check_groups().await?;
         if checks.blockers.is_empty() {
             checks.check_records(&leaders).await?;
         }
-        self.blockers = checks.blockers;
+        self.blockers.append(&mut checks.blockers);
         Ok(())
     }
 

@@ -60,7 +60,7 @@ pub struct Progress {
     pub is_copying: bool,
     /// The source's last known high watermark.
     pub source_end: Option<Offset>,
-    /// Unix time at which the source last had no further record.
+    /// All records that the source had at this Unix time are fetched.
     pub caught_up_time_ms: Option<i64>,
     /// The error that is being retried.
     pub error: Option<String>,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use headwater_core::metadata::{CopyPhase, LinkState, Mirror};
+use headwater_core::metadata::{LinkState, Mirror};
 use headwater_core::names::TopicName;
 use headwater_record::Offset;
 
@@ -58,7 +58,11 @@ pub async fn describe(host: &dyn Host, name: &str) -> Result<MirrorStatus, Mirro
     let topics: Vec<_> = image.linked_topics(name).collect();
     let reports = host.reports(name, &links::ids(&topics)).await;
     let problems: BTreeSet<_> = reports.iter().flat_map(|it| it.problems.clone()).collect();
-    let ignored = reports.iter().flat_map(|it| it.ignored.clone()).collect();
+    let ignored = reports
+        .iter()
+        .flat_map(|it| it.ignored.clone())
+        .chain(links::namespace_warning(host, &topics))
+        .collect();
     let checkpoint_time_ms = reports.iter().filter_map(|it| it.checkpoint_time_ms).max();
     let (leaders, now_ms) = (leaders(reports), host.now().wall_ms);
     Ok(MirrorStatus {
@@ -86,9 +90,7 @@ fn topic_status(
         LinkState::Failed(cause) => (TopicState::Failed, Some(cause.clone())),
         LinkState::Paused => (TopicState::Paused, None),
         LinkState::Mirroring if mirror.is_paused => (TopicState::Paused, None),
-        LinkState::Mirroring if link.phase == CopyPhase::Checkpointed => {
-            (TopicState::Mirroring, error)
-        }
+        LinkState::Mirroring if link.phase.is_checkpointed() => (TopicState::Mirroring, error),
         LinkState::Mirroring => (TopicState::FirstCopy, error),
     };
     let mut partitions: Vec<_> = reports()

@@ -135,7 +135,7 @@ impl<'a> Comparison<'a> {
         Ok(log.log_start..log.last_stable_offset)
     }
 
-    async fn source_offset(&self, position: Position) -> Result<Offset, SourceError> {
+    pub(crate) async fn source_offset(&self, position: Position) -> Result<Offset, SourceError> {
         let partitions = std::slice::from_ref(&self.partition);
         let mut results = self
             .context

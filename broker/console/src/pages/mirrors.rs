@@ -95,7 +95,7 @@ fn topic_row(topic: &MirroredTopic, now_ms: i64) -> Markup {
         }
         td .prose {
             (exact(&topic.error))
-            @if topic.needs_verification { div { "It may have missed a tombstone, so a planned promotion verifies it." } }
+            @if topic.needs_verification { div { "It may differ from its source, so a planned promotion verifies it." } }
         }
     } }
 }

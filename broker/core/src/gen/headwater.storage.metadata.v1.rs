@@ -57,7 +57,7 @@ pub struct MirrorLink {
     pub source_id: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
     #[prost(enumeration = "CopyPhase", tag = "4")]
     pub phase: i32,
-    /// No tombstone that the source had by this time was missed.
+    /// No tombstone that the source had by this time was missed. 0 if only a verification can show that the copy is whole.
     #[prost(int64, tag = "5")]
     pub complete_time_ms: i64,
     #[prost(oneof = "mirror_link::State", tags = "6, 7, 8, 9")]
@@ -98,6 +98,7 @@ pub enum CopyPhase {
     FirstCopy = 0,
     Adopted = 1,
     Checkpointed = 2,
+    AdoptedAndCheckpointed = 3,
 }
 impl CopyPhase {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -109,6 +110,7 @@ impl CopyPhase {
             Self::FirstCopy => "COPY_PHASE_FIRST_COPY",
             Self::Adopted => "COPY_PHASE_ADOPTED",
             Self::Checkpointed => "COPY_PHASE_CHECKPOINTED",
+            Self::AdoptedAndCheckpointed => "COPY_PHASE_ADOPTED_AND_CHECKPOINTED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -117,6 +119,7 @@ impl CopyPhase {
             "COPY_PHASE_FIRST_COPY" => Some(Self::FirstCopy),
             "COPY_PHASE_ADOPTED" => Some(Self::Adopted),
             "COPY_PHASE_CHECKPOINTED" => Some(Self::Checkpointed),
+            "COPY_PHASE_ADOPTED_AND_CHECKPOINTED" => Some(Self::AdoptedAndCheckpointed),
             _ => None,
         }
     }

@@ -29,7 +29,7 @@ pub struct MirroredOffset {
     pub partition: PartitionKey,
     pub offset: Offset,
     pub metadata: String,
-    /// Set for the first checkpoint of an adopted topic. Otherwise a client's own commit stays.
+    /// Set for an adopted topic. A client's own commit then stays only if it is higher.
     pub replaces_own: bool,
 }
 
@@ -87,13 +87,13 @@ impl GroupCoordinator<'_> {
         serial: NonZeroU64,
         offset: &MirroredOffset,
     ) -> Option<Result<(), Rejection>> {
-        let keeps_own =
-            planted::substitute(Bug::MirrorOverwritesCommit, !offset.replaces_own, false);
         let is_pending = self.state.pending.is_pending(key, offset.partition);
-        if self.check_empty(key).is_err() || (keeps_own && is_pending) {
+        if self.check_empty(key).is_err() || is_pending {
             return Some(Err(Rejection::OffsetSuperseded));
         }
         let stored = self.state.groups.get(key)?.committed(offset.partition)?;
+        let keeps_own = !offset.replaces_own || stored.offset > offset.offset;
+        let keeps_own = planted::substitute(Bug::MirrorOverwritesCommit, keeps_own, false);
         match stored.checkpoint {
             Some(stored_serial) => (stored_serial > serial).then_some(Ok(())),
             None if !keeps_own => None,

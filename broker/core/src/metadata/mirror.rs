@@ -84,7 +84,8 @@ pub struct MirrorLink {
     pub source_id: Option<TopicId>,
     pub state: LinkState,
     pub phase: CopyPhase,
-    /// No tombstone that the source had by this Unix time was missed.
+    /// No tombstone that the source had by this Unix time was missed. 0 if only a verification can
+    /// show that the copy is whole.
     pub complete_time_ms: i64,
 }
 
@@ -110,9 +111,28 @@ pub enum LinkState {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CopyPhase {
     FirstCopy,
-    /// The topic had records before the link. Its first checkpoint replaces clients' own offsets.
+    /// The topic had records before the link. Checkpoints advance clients' own offsets too.
     Adopted,
     Checkpointed,
+    AdoptedAndCheckpointed,
+}
+
+impl CopyPhase {
+    pub fn is_adopted(self) -> bool {
+        matches!(self, CopyPhase::Adopted | CopyPhase::AdoptedAndCheckpointed)
+    }
+
+    pub fn is_checkpointed(self) -> bool {
+        self == self.after_checkpoint()
+    }
+
+    pub fn after_checkpoint(self) -> CopyPhase {
+        if self.is_adopted() {
+            CopyPhase::AdoptedAndCheckpointed
+        } else {
+            CopyPhase::Checkpointed
+        }
+    }
 }
 
 /// See [`Command::ChangeMirror`].

@@ -12,7 +12,7 @@ use crate::ends::leaders;
 use crate::error::MirrorError;
 use crate::limits::ADOPTION_RETRY_MS;
 use crate::promote::wait_until_stopped;
-use crate::source::SourceMetadata;
+use crate::source::{Position, SourceMetadata};
 use crate::state::Notes;
 use crate::verify::Comparison;
 
@@ -136,6 +136,11 @@ async fn link(
             // The log start would follow the source's, and delete records that may be unrelated.
             None if result.offsets.is_empty() && start < end => {
                 "the source has deleted all of its offsets".to_owned()
+            }
+            None if result.offsets.is_empty()
+                && comparison.source_offset(Position::LogStart).await? < end =>
+            {
+                format!("it is empty, and the source has records below its offset {end}")
             }
             None => continue,
         };

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::health::FindingReason;
 use headwater_core::ids::TopicId;
-use headwater_core::metadata::{CopyPhase, MirrorChange};
+use headwater_core::metadata::MirrorChange;
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;
@@ -102,7 +102,7 @@ impl Checkpoints {
         let (known, new): (Vec<_>, Vec<_>) = topics
             .iter()
             .copied()
-            .partition(|it| it.1.phase == CopyPhase::Checkpointed);
+            .partition(|it| it.1.phase.is_checkpointed());
         let (mut included, new) = (BTreeSet::from_iter(links::ids(&known)), links::ids(&new));
         let earlier = std::mem::take(&mut self.first_ends);
         if new.is_empty() {
@@ -184,7 +184,7 @@ async fn record(
 ) -> Result<(), MirrorError> {
     let now_ms = host.now().wall_ms;
     links::edit(host, mirror, topics, |topic, link| {
-        link.phase = CopyPhase::Checkpointed;
+        link.phase = link.phase.after_checkpoint();
         let is_old = |retention_ms| time_ms.abs_diff(link.complete_time_ms) > retention_ms / 4;
         // Once a tombstone may have been missed, catching up does not bring it back.
         if links::delete_retention_ms(topic).is_some_and(is_old)

@@ -191,9 +191,19 @@ pub(super) async fn update(
     partition_count: Option<u32>,
     config: TopicConfig,
 ) -> Result<(), MirrorError> {
+    let mut expected_revision = topic.revision;
+    // The copy may have compacted records that the source now keeps.
+    if topic.config.has_compacting_policy() && !config.has_compacting_policy() {
+        links::mark_in_doubt(context.host, context.mirror, topic.id).await?;
+        let image = context.host.image();
+        let marked = image
+            .topic_by_id(topic.id)
+            .filter(|it| it.config == topic.config && it.unpromoted_link().is_some());
+        expected_revision = marked.map_or(expected_revision, |it| it.revision);
+    }
     let change = MirrorChange::UpdateTopic(UpdateTopic {
         id: topic.id,
-        expected_revision: topic.revision,
+        expected_revision,
         partition_count,
         replication_factor: None,
         assignments: Vec::new(),

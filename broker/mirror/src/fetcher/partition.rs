@@ -13,7 +13,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use crate::convert::{Converted, stable_batches};
 use crate::error::MirrorError;
 use crate::host::Host;
-use crate::limits::{RETRY_MS_MAX, RETRY_MS_MIN, TRUNCATION_GRACE_MS};
+use crate::limits::{CHECKPOINT_WAIT_MS_MAX, RETRY_MS_MAX, RETRY_MS_MIN, TRUNCATION_GRACE_MS};
 use crate::overlap::Overlap;
 use crate::report::LeaderState;
 use crate::source::{Fetched, Memory, SourceError, SourcePartition};
@@ -24,6 +24,10 @@ pub(super) struct PartitionCopy {
     pub(super) source: SourcePartition,
     pub(super) is_compacted: bool,
     pub(super) is_first_copy: bool,
+    /// Whether the topic's link requires a verification.
+    pub(super) is_marked_in_doubt: bool,
+    /// Compaction has prevented an overlap check. The copy waits until the link says so.
+    pub(super) is_in_doubt: bool,
     pub(super) state: PartitionState,
     /// The cause for which the topic must fail.
     pub(super) failure: Option<String>,
@@ -42,6 +46,8 @@ pub(super) struct PartitionCopy {
     source_start: Offset,
     /// Monotonic time since which the source has lacked copied records.
     short_since_ms: Option<u64>,
+    /// A high watermark of the source that is not reached yet, with the time of its response.
+    target: Option<(Offset, Now)>,
     retry_at_ms: u64,
     retry_ms: u64,
 }
@@ -67,6 +73,9 @@ impl PartitionCopy {
             source,
             is_compacted: false,
             is_first_copy: false,
+            is_marked_in_doubt: false,
+            is_in_doubt: false,
+            target: None,
             state,
             failure: None,
             unchecked_count: 0,
@@ -187,10 +196,36 @@ impl PartitionCopy {
         if fetched.log_start <= self.end {
             self.source_start = fetched.log_start;
         }
-        if converted.end >= fetched.last_stable_offset {
-            self.state.progress.caught_up_time_ms = Some(now.wall_ms);
+        if converted.error.is_none() {
+            self.track_progress(now, fetched, converted.end);
         }
         Some(converted)
+    }
+
+    /// Records behind an open transaction count as not copied.
+    fn track_progress(&mut self, now: Now, fetched: &Fetched, end: Offset) {
+        let latest = (fetched.high_watermark, now);
+        let (target, since) = self
+            .target
+            .filter(|it| end < latest.0 && it.0 <= latest.0)
+            .unwrap_or(latest);
+        self.target = Some((target, since));
+        if end >= target {
+            self.state.progress.caught_up_time_ms = Some(since.wall_ms);
+            self.target = (end < latest.0).then_some(latest);
+        }
+        if self.end < fetched.last_stable_offset || !self.appends.is_empty() {
+            return;
+        }
+        if end < target && since.monotonic_ms + CHECKPOINT_WAIT_MS_MAX <= now.monotonic_ms {
+            self.state.progress.error = Some(format!(
+                "a transaction at offset {end} of the source is still open; end it"
+            ));
+            self.state.is_source_unavailable = false;
+            self.state.error_since_ms.get_or_insert(now.monotonic_ms);
+        } else {
+            self.clear_error();
+        }
     }
 
     fn conclude(&mut self, now: Now, connection: u64, overlap: Overlap) {
@@ -202,6 +237,10 @@ impl PartitionCopy {
             _ if !overlap.is_complete() => {}
             // The source may have turned compaction on, which the topic learns within the grace period.
             (None, Some(offset)) if !self.is_compacted => self.suspect(now, diverged(offset)),
+            (None, Some(_)) if !self.is_marked_in_doubt => {
+                self.is_in_doubt = true;
+                self.stop();
+            }
             (None, offset) => {
                 self.unchecked_count += u64::from(offset.is_some());
                 self.phase = Phase::Copying { connection };
@@ -252,12 +291,8 @@ impl PartitionCopy {
             self.appends
                 .push_back(host.append(self.key, converted.batches, memory.clone()));
         }
-        match converted.error {
-            Some(error) => self.retry(now, &error),
-            None if self.appends.is_empty() && self.state.progress.source_end == Some(self.end) => {
-                self.clear_error()
-            }
-            None => {}
+        if let Some(error) = converted.error {
+            self.retry(now, &error);
         }
     }
 

@@ -8,7 +8,7 @@ use crate::ends::{Leaders, Offsets, of_topic, source_offsets};
 use crate::error::MirrorError;
 use crate::limits::NAMES_PER_REQUEST_MAX;
 use crate::links::{self, Linked};
-use crate::offsets::selected_groups;
+use crate::offsets::{GroupOffsets, selected_groups};
 use crate::overlap::Overlap;
 use crate::source::{Position, SourceMetadata};
 use crate::verify::Comparison;
@@ -119,7 +119,47 @@ impl<'a> Checks<'a> {
         Ok(())
     }
 
-    /// Verifies the topics that may have missed a tombstone, and the last record of each partition
+    /// Finds consumers that commit without being members, as Flink's do.
+    pub(super) async fn check_commits(
+        &mut self,
+        earlier: &GroupOffsets,
+    ) -> Result<(), MirrorError> {
+        let Context { source, mirror, .. } = self.context;
+        for (group, offsets) in GroupOffsets::read(source, mirror, self.topics, false)
+            .await?
+            .groups
+        {
+            if earlier.groups.get(&group) != Some(&offsets) {
+                self.blockers.push(format!(
+                    "group {group} still commits at the source; stop its consumers"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// The starts differ after an adoption, and while cleanup is paused.
+    pub(super) async fn differing_starts(
+        &self,
+        leaders: &Leaders,
+    ) -> Result<Vec<String>, MirrorError> {
+        let starts = source_offsets(
+            self.context.source,
+            &self.metadata,
+            self.topics,
+            Position::LogStart,
+        )
+        .await?;
+        let describe = |(topic, link): &Linked<'_>| {
+            of_topic(&starts, topic.id).find_map(|(key, start)| {
+let (name, index, local) = (&link.source_name, key.index, leaders.get(key)?.leader.log_start);
+(local != *start).then(|| format!("partition {name}/{index} starts at {local} here, and at {start} at the source"))
+})
+        };
+        Ok(self.topics.iter().filter_map(describe).collect())
+    }
+
+    /// Verifies the topics that need it, and the last record of each partition
     /// that has no current overlap check.
     pub(super) async fn check_records(&mut self, leaders: &Leaders) -> Result<(), MirrorError> {
         let host = self.context.host;
@@ -140,9 +180,14 @@ impl<'a> Checks<'a> {
                     *key,
                     topic.config.has_compacting_policy(),
                 )?;
-                if let Some((offset, difference)) =
-                    comparison.run(start..Offset::MAX).await?.difference
-                {
+                let difference = match comparison.run(start..Offset::MAX).await {
+                    Err(error @ MirrorError::Batch { .. }) => {
+                        self.blockers.push(format!("topic {} cannot be verified: {error}; promote it with --accept-loss at lag 0", link.source_name));
+                        None
+                    }
+                    result => result?.difference,
+                };
+                if let Some((offset, difference)) = difference {
                     self.blockers.push(format!(
                         "partition {}/{}, offset {offset}: {difference}; delete the topic to copy it again",
                         link.source_name, key.index

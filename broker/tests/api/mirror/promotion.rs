@@ -106,3 +106,48 @@ async fn after_a_failover_a_source_with_a_tail_must_be_copied_again() {
         .unwrap();
     assert_eq!(await_equal(&mut new, &mut old, "t", 0).await.len(), 4);
 }
+
+#[tokio::test]
+async fn commits_without_membership_and_an_uncopied_topic_block_a_planned_promotion() {
+    let Pair { old, new, .. } = &mut start_pair().await;
+    let commits = async {
+        for offset in 2.. {
+            old.commit_at("billing", "t", offset).await;
+        }
+    };
+    let blockers = tokio::select! {
+        promotion = new.promote(false) => promotion.blockers,
+        () = commits => unreachable!(),
+    };
+    assert!(blockers[0].contains("still commits"), "{blockers:?}");
+
+    new.promote(true).await;
+    new.create("taken", 2).await;
+    old.create("taken", 1).await;
+    let blockers = new.promote(false).await.blockers;
+    assert!(blockers[0].contains("taken is not copied"), "{blockers:?}");
+}
+
+#[tokio::test]
+async fn an_adopted_topic_advances_own_commits_in_every_checkpoint_and_lowers_none() {
+    let Pair { old, new, .. } = &mut start_pair().await;
+    new.commit_at("billing", "t", 2).await;
+    new.delete_mirror().await;
+    new.create_mirror(everything()).await.unwrap();
+    new.await_state(MirrorState::Mirroring).await;
+    assert_eq!(new.billing_offsets().await, [2]);
+    old.produce("t", 0, &["c"]).await;
+    old.commit_at("billing", "t", 3).await;
+    new.await_offset("billing", 3).await;
+}
+
+#[tokio::test]
+async fn an_emptied_topic_is_not_adopted_above_the_sources_records() {
+    let Pair { new, .. } = &mut start_pair().await;
+    new.delete_mirror().await;
+    new.set_read_only(false).await.unwrap();
+    assert_eq!(new.delete_before(2).await, None);
+    new.set_read_only(true).await.unwrap();
+    new.create_mirror(everything()).await.unwrap();
+    new.await_problem("it is empty").await;
+}

@@ -204,7 +204,7 @@ impl TopicView {
     }
 
     fn notes(&self) -> impl Iterator<Item = String> {
-        let tombstone = "it may have missed a tombstone, so a planned promotion verifies it";
+        let tombstone = "it may differ from its source, so a planned promotion verifies it";
         let notes = [
             self.error.as_deref(),
             self.needs_verification.then_some(tombstone),

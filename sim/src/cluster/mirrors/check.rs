@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use headwater_core::ids::{Revision, TopicId};
-use headwater_core::metadata::{CopyPhase, LinkState, LinkUpdate, Retention};
+use headwater_core::metadata::{LinkState, LinkUpdate, Retention};
 use headwater_log::PartitionKey;
 use headwater_record::{Batch, Offset, Record, StoredRecord};
 
@@ -52,7 +52,7 @@ impl Simulation {
                     ..TopicFacts::default()
                 });
                 facts.source_id = link.source_id;
-                facts.was_adopted |= link.phase == CopyPhase::Adopted;
+                facts.was_adopted |= link.phase.is_adopted();
                 if link.state == LinkState::Mirroring {
                     world.offsets.on_mirroring(topic.id);
                 }
@@ -64,7 +64,7 @@ impl Simulation {
             if let Some(facts) = world.topics.get_mut(&topic.id) {
                 facts.was_writable |= !topic.is_read_only;
                 let is_covered = topic.link.as_ref().is_some_and(|it| {
-                    it.state == LinkState::Mirroring && it.phase == CopyPhase::Checkpointed
+                    it.state == LinkState::Mirroring && it.phase.is_checkpointed()
                 });
                 facts.checkpointed_since =
                     is_covered.then(|| facts.checkpointed_since.unwrap_or(image.revision()));

@@ -2,7 +2,7 @@
 //! names an injected cause. All topics then become writable, so that the usual clients can finish.
 
 use headwater_core::health::FindingReason;
-use headwater_core::metadata::{CopyPhase, LinkState, Topic};
+use headwater_core::metadata::{LinkState, Topic};
 
 use super::MIRROR;
 use super::offsets::local_topic;
@@ -91,7 +91,7 @@ impl Simulation {
         let link = topic
             .link
             .as_ref()
-            .filter(|it| it.state == LinkState::Mirroring && it.phase == CopyPhase::Checkpointed);
+            .filter(|it| it.state == LinkState::Mirroring && it.phase.is_checkpointed());
         let logs = self.mirror_world().source.topics[name].logs.iter();
         let offsets: Vec<_> = logs.map(|log| log.start..log.end).collect();
         if link.is_none() || offsets.len() != topic.partitions.len() {

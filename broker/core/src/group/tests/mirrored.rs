@@ -80,7 +80,7 @@ fn the_latest_checkpoint_wins_even_with_a_lower_offset() {
 }
 
 #[test]
-fn only_an_adoption_replaces_a_clients_commit() {
+fn only_an_adoption_replaces_a_clients_commit_and_never_lowers_it() {
     let mut harness = Harness::new(&[("orders", 2)]);
     mirror(&mut harness, 5, &[at(0, 10), at(1, 10)]);
     commit_own(&mut harness, 0, offset(10));
@@ -90,13 +90,14 @@ fn only_an_adoption_replaces_a_clients_commit() {
         [false, true]
     );
     assert_eq!(stored(&mut harness), [Some(10), Some(20)]);
+    assert_eq!(mirror(&mut harness, 8, &[replacing(0, 9)]), [false]);
     assert_eq!(mirror(&mut harness, 8, &[replacing(0, 30)]), [true]);
     assert_eq!(mirror(&mut harness, 9, &[at(0, 40)]), [true]);
     assert_eq!(stored(&mut harness), [Some(40), Some(20)]);
 }
 
 #[test]
-fn only_an_adoption_cancels_a_pending_offset() {
+fn a_pending_offset_is_not_replaced() {
     let mut harness = Harness::new(&[("orders", 1)]);
     let commit = CommitInTransaction {
         transaction: VerifiedTransaction {
@@ -111,9 +112,8 @@ fn only_an_adoption_cancels_a_pending_offset() {
         .request(GROUP, Request::CommitInTransaction(Box::new(commit)))
         .unwrap();
     assert_eq!(mirror(&mut harness, 5, &[at(0, 10)]), [false]);
+    assert_eq!(mirror(&mut harness, 5, &[replacing(0, 10)]), [false]);
     assert_eq!(stored(&mut harness), [None]);
-    assert_eq!(mirror(&mut harness, 5, &[replacing(0, 10)]), [true]);
-    assert_eq!(stored(&mut harness), [Some(10)]);
 }
 
 #[test]

@@ -54,6 +54,7 @@ enumeration!(CopyPhase => CopyPhase, "copy phase" {
     FirstCopy => FirstCopy,
     Adopted => Adopted,
     Checkpointed => Checkpointed,
+    AdoptedAndCheckpointed => AdoptedAndCheckpointed,
 });
 
 message!(ChangeMirror => ChangeMirror { name => name, id => id, change => change });
