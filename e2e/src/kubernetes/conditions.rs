@@ -1,7 +1,7 @@
 //! Reading and waiting for the status conditions of a resource.
 
 use headwater_crds::{
-    Cluster, ConsumerGroup, READY, RECONCILING, Reason, STALLED, Topic, User, condition,
+    Cluster, ConsumerGroup, Mirror, READY, RECONCILING, Reason, STALLED, Topic, User, condition,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 
@@ -45,6 +45,13 @@ impl HasConditions for Topic {
 }
 
 impl HasConditions for ConsumerGroup {
+    fn conditions(&self) -> &[Condition] {
+        let status = self.status.as_ref();
+        status.map_or(&[], |status| &status.conditions)
+    }
+}
+
+impl HasConditions for Mirror {
     fn conditions(&self) -> &[Condition] {
         let status = self.status.as_ref();
         status.map_or(&[], |status| &status.conditions)

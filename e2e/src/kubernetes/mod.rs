@@ -47,7 +47,7 @@ pub use self::forward::PortForward;
 pub use self::metrics::Counters;
 pub use self::outage::ApiOutage;
 pub use self::records::{expect_intact, produce};
-pub use self::resources::{SHARED_CLUSTER, cluster, consumer_group, topic, user};
+pub use self::resources::{SHARED_CLUSTER, cluster, consumer_group, mirror, topic, user};
 pub use self::storage::Expansion;
 pub use self::versitygw::ObjectStorage;
 

@@ -27,6 +27,10 @@ pub fn consumer_group(name: &str, spec: &str) -> String {
     resource("ConsumerGroup", name, spec)
 }
 
+pub fn mirror(name: &str, spec: &str) -> String {
+    resource("Mirror", name, spec)
+}
+
 fn resource(kind: &str, name: &str, spec: &str) -> String {
     format!(
         "---\napiVersion: headwater.dev/v1alpha1\nkind: {kind}\nmetadata: {{name: {name}}}\n\

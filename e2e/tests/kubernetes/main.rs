@@ -13,6 +13,7 @@ mod footprint;
 mod getting_started;
 mod groups;
 mod long;
+mod mirror;
 mod multi_broker;
 mod omissions;
 mod operator_crashes;

@@ -48,6 +48,8 @@ const ALLOWED: &[Permission] = &[
         "headwater.dev",
         ALL_NAMESPACES,
     ),
+    ("get list watch", "mirrors", "headwater.dev", ALL_NAMESPACES),
+    ("patch", "mirrors/status", "headwater.dev", ALL_NAMESPACES),
     ("list", "events", "", OWN_NAMESPACE),
     ("watch", "clusters", "headwater.dev", OWN_NAMESPACE),
     ("get list", "nodes", "", ALL_NAMESPACES),
