@@ -7,6 +7,7 @@ mod mirrors;
 mod transactions;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::Partition;
@@ -79,6 +80,8 @@ pub(in crate::cluster) struct History {
     rewrite_ends: BTreeMap<Offset, Offset>,
     /// The machine whose replica has a flipped bit.
     pub(in crate::cluster) damaged_on: Option<MachineId>,
+    /// The damage with which the only in-sync replica has restarted. No log has these batches any more.
+    pub(super) destroyed: Vec<Range<Offset>>,
     /// Records below this offset may have been deleted.
     pub(in crate::cluster) deletable_end: Offset,
     pub(super) highest_log_start: Offset,

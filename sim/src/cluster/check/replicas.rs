@@ -220,6 +220,15 @@ impl Simulation {
                     is_expected,
                     "{id} has lost synced data of {key:?}: {report:?}"
                 );
+                let (own_id, partition) =
+                    (self.machine(id).broker, self.check.image.partition(key));
+                if !is_intact && partition.is_some_and(|it| it.isr == own_id.as_slice()) {
+                    self.note(format_args!(
+                        "{id} has the only copy of {key:?}, without {:?}",
+                        report.damaged
+                    ));
+                    self.check.history(key).destroyed.extend(report.damaged);
+                }
             }
             ReconcileEvent::Offline(key, error) => {
                 self.note(format_args!("{id} cannot open {key:?}: {error}"));

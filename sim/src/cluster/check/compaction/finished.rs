@@ -136,6 +136,13 @@ impl Simulation {
             if let Some(producer) = header.producer.filter(|it| {
                 !header.is_marker() && !history.is_forgotten(batch) && compared.insert(it.id)
             }) {
+                if history
+                    .destroyed
+                    .iter()
+                    .any(|it| it.contains(&header.base_offset))
+                {
+                    continue;
+                }
                 // A pass and the snapshot at the local start keep only a producer's last batches,
                 // and a loss may have removed those.
                 let mut lost = history.lost_batches().filter_map(|it| it.header().producer);
