@@ -86,7 +86,7 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
     futures::join!(discover, synchronize, adopt, checkpoint);
 }
 
-/// Each attempt connects anew, so that it reads a corrected address.
+/// Each attempt connects again, so that it reads a corrected address.
 async fn pin_source(host: &dyn Host, mirror: &Mirror) -> Result<(), MirrorError> {
     let cluster = host.connect(mirror).metadata().await?.cluster_id;
     if cluster == host.cluster_id() {

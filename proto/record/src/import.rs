@@ -17,6 +17,7 @@ const PRODUCER: Range<usize> = 43..57;
 
 /// A batch in a fetch response of another cluster, with a valid CRC.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct SourceBatch {
     /// Never empty.
     pub offsets: Range<Offset>,

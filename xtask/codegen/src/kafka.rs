@@ -131,6 +131,7 @@ pub(crate) fn generate(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> 
         );
     }
     files.insert("mod.rs".into(), format(repository, &api::module(&apis))?);
+    files.insert("bodies.rs".into(), format(repository, &api::bodies(&apis))?);
     Ok(files)
 }
 

@@ -15,7 +15,7 @@ pub(super) fn module(apis: &[Api]) -> String {
     for name in super::CONSUMER_PROTOCOL {
         code += &format!("pub mod {};", super::snake_case(name));
     }
-    code += "\n\nuse std::ops::RangeInclusive;\n\n";
+    code += "\n\nmod bodies;\n\nuse std::ops::RangeInclusive;\n\n";
     code += &for_each_api(&|api| {
         let module = api.module();
         format!(
@@ -23,7 +23,7 @@ pub(super) fn module(apis: &[Api]) -> String {
             api.request.name, api.response.name
         )
     });
-    code += "\n\nuse crate::error::CodecError;\nuse crate::wire::{Field, Wire, read};\n\n";
+    code += "\n\npub use self::bodies::{Request, Response};\n\n";
 
     let variants = for_each_api(&|api| format!("{} = {},", api.name, api.request.api_key));
     let keys = for_each_api(&|api| format!("ApiKey::{},", api.name));
@@ -63,6 +63,17 @@ pub(super) fn module(apis: &[Api]) -> String {
         apis.len()
     );
 
+    code
+}
+
+/// Returns the source code of the `Request` and `Response` enums.
+pub(super) fn bodies(apis: &[Api]) -> String {
+    let for_each_api = |line: &dyn Fn(&Api) -> String| apis.iter().map(line).collect::<String>();
+    let mut code = String::from(
+        "//! The bodies of all APIs. Made by `cargo xtask codegen` from Kafka's definitions.\n\n",
+    );
+    code +=
+        "use super::*;\nuse crate::error::CodecError;\nuse crate::wire::{Field, Wire, read};\n\n";
     for (name, about) in [
         ("Request", "The body of a request."),
         ("Response", "The body of a response."),
