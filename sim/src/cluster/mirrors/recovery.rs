@@ -75,7 +75,15 @@ impl Simulation {
                 .count("mirrors: findings that explain a lag");
             return Ok(topic.link.as_ref().map(|_| Operation::PromoteWithLoss));
         }
-        if may_have_diverged || self.mirror_world().topics[&topic.id].has_missed_tombstone {
+        // The copy may have compacted records that its source keeps.
+        let is_in_doubt = topic
+            .link
+            .as_ref()
+            .is_some_and(|it| it.complete_time_ms == 0);
+        if may_have_diverged
+            || is_in_doubt
+            || self.mirror_world().topics[&topic.id].has_missed_tombstone
+        {
             // Its checks may rightly block a planned promotion.
             let operations = [Operation::PromoteAsPlanned, Operation::PromoteWithLoss];
             return Ok(Some(
