@@ -108,6 +108,10 @@ impl Log {
         self.unsynced_dir_entry = None;
         active.set_end(end, position);
         active.set_index(None);
+        // The roll that sealed this segment dropped its age.
+        if self.active_since_ms.is_none() {
+            self.expire_active_segment();
+        }
         self.shared.clip_damage(self.local_start, end);
         if let Some(write) = self.append_times.truncate(end) {
             self.write_append_marker(write);

@@ -123,6 +123,18 @@ fn a_segment_rolls_when_its_first_record_is_old_enough() {
 }
 
 #[test]
+fn a_segment_that_a_truncation_reopens_rolls_without_another_append() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture, 2);
+    let now = later(config().segment_ms as i64);
+    assert!(log.roll_if_due(now).unwrap());
+    log.truncate(Offset::new(3)).unwrap();
+    assert_eq!(log.segment_count(), 1);
+    assert!(log.is_active_segment_too_old(now));
+    assert!(log.roll_if_due(now).unwrap());
+}
+
+#[test]
 fn nothing_is_unlinked_before_the_start_is_durable() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture, 200);
