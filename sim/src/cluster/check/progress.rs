@@ -17,6 +17,7 @@ const STALL_MS_MAX: u64 = 60_000;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cursor {
     Consumer(usize),
+    Group(usize),
     InSync(BrokerId),
     LogEnd(MachineId),
     FirstDirtyOffset(MachineId),
@@ -84,6 +85,9 @@ impl Simulation {
             .collect();
         for (key, partition) in self.check.image.clone().all_partitions() {
             let mut add = |cursor, offset| cursors.push((key, cursor, offset));
+            for (index, offset) in self.group_offsets(key) {
+                add(Cursor::Group(index), offset);
+            }
             for broker in &partition.isr {
                 add(Cursor::InSync(*broker), Offset::MAX);
             }

@@ -1,6 +1,8 @@
 //! The state that groups must reach by themselves once faults have stopped.
 
 use headwater_core::group::GroupState;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
 
 use super::Group;
 use super::member::partitions_of;
@@ -11,6 +13,15 @@ impl Simulation {
     pub(in crate::cluster) fn check_groups_recovered(&self) -> Result<(), String> {
         let mut groups = self.groups.groups.iter();
         groups.try_for_each(|group| self.check_group_recovered(group))
+    }
+
+    /// Returns the acknowledged offset of each group that has one, with the group's index.
+    pub(in crate::cluster) fn group_offsets(
+        &self,
+        key: PartitionKey,
+    ) -> impl Iterator<Item = (usize, Offset)> {
+        let groups = self.groups.groups.iter().enumerate();
+        groups.filter_map(move |(index, group)| Some((index, group.check.acknowledged(key)?)))
     }
 
     /// Each partition must have one reader, which has read and committed all records.
