@@ -374,7 +374,7 @@ async fn fetch_group(
             .collect()
     });
     let committed_offsets = async {
-        let group = caller.group(&group_id)?;
+        let group = caller.group_to_read(&group_id)?;
         let (broker, principal) = (&caller.broker, &caller.principal);
         broker
             .group_offsets(principal, &group, requested, requires_stable)

@@ -50,7 +50,11 @@ async fn describe_group(
     with_operations: bool,
 ) -> Result<DescribedGroup, Failure> {
     let to_failure = |error| coordinator_failure(caller, &error);
-    let key = caller.non_empty_group(name).map_err(to_failure)?;
+    let (namespace, name) = caller.split_group_id(name);
+    let key = caller
+        .broker
+        .group_key(namespace, name)
+        .map_err(to_failure)?;
     let group = caller.broker.describe_group(&caller.principal, &key).await;
     let group = group.map_err(to_failure)?;
     let summary = &group.summary;

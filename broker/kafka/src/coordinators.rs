@@ -28,7 +28,7 @@ fn partition(caller: &Caller, key_type: i8, key: &str) -> Result<Option<Partitio
     };
     match key_type {
         KEY_TYPE_GROUP => {
-            let Ok(group) = caller.group(key) else {
+            let Ok(group) = caller.group_to_read(key) else {
                 return Ok(None);
             };
             let message = "this client may not describe the group";

@@ -9,8 +9,10 @@ use headwater_core::group::classic::{Caller as Member, GenerationId};
 use headwater_core::group::{InstanceId, MemberId};
 use headwater_core::names::GroupKey;
 use headwater_kafka::Str;
+use headwater_mirror::group_id;
 
 use super::Caller;
+use super::software::Software;
 
 /// Placeholder ids. They cannot collide with real ones: member ids end in a UUID, and clients do
 /// not allow parentheses in instance ids.
@@ -26,6 +28,30 @@ impl Caller {
     /// Parses a group id for the APIs in which Kafka rejects an empty one.
     pub(super) fn non_empty_group(&self, name: &str) -> Result<GroupKey, BrokerError> {
         self.broker.group_key("", name)
+    }
+
+    /// Parses a group id for the APIs that only read, in which a mirror names any namespace.
+    pub(super) fn group_to_read(&self, id: &str) -> Result<GroupKey, BrokerError> {
+        let (namespace, name) = self.split_group_id(id);
+        self.broker.kafka_group_key(namespace, name)
+    }
+
+    /// Returns the namespace, which is empty for the default one, and the name.
+    pub(super) fn split_group_id<'a>(&self, id: &'a str) -> (&'a str, &'a str) {
+        match self.software {
+            Software::Mirror => group_id::split(id),
+            _ => ("", id),
+        }
+    }
+
+    /// The inverse of [`Caller::group_to_read`].
+    pub(super) fn group_id(&self, key: &GroupKey) -> Str {
+        if self.software != Software::Mirror {
+            return key.name().into();
+        }
+        let is_default = key.namespace() == self.settings.default_namespace;
+        let namespace = if is_default { "" } else { key.namespace() };
+        group_id::qualify(namespace, key.name()).into()
     }
 }
 

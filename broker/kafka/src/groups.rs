@@ -19,6 +19,7 @@ use super::error::{coordinator_code, coordinator_failure};
 use super::group_ids::instance_to_wire;
 use super::operations::group_operations;
 use super::partition_lists::encode_assignment;
+use super::software::Software;
 use super::{Caller, distinct};
 
 /// From this version of `DescribeGroups` on, an unknown group is an error (KIP-1043).
@@ -62,9 +63,10 @@ fn protocol_type(group: &GroupSummary) -> &str {
     }
 }
 
-/// Lists the groups of the default namespace.
+/// Lists the groups of the default namespace, or for a mirror those of all namespaces.
 pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGroupsResponse {
-    let namespace = Some(caller.settings.default_namespace.as_str());
+    let namespace =
+        (caller.software != Software::Mirror).then_some(caller.settings.default_namespace.as_str());
     let groups = caller
         .broker
         .list_groups(&caller.principal, namespace, None, usize::MAX)
@@ -85,7 +87,7 @@ pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGro
                 .any(|wanted| wanted.trim().eq_ignore_ascii_case(value))
     };
     let listed = groups.iter().map(|group| ListedGroup {
-        group_id: group.key.name().into(),
+        group_id: caller.group_id(&group.key),
         protocol_type: protocol_type(group).into(),
         group_state: state_name(group).into(),
         group_type: match group.kind {
@@ -112,7 +114,7 @@ pub(super) async fn describe(
     let mut groups = Vec::new();
     for name in distinct(request.groups, Str::clone) {
         let described = async {
-            let key = caller.group(&name)?;
+            let key = caller.group_to_read(&name)?;
             caller.broker.describe_group(&caller.principal, &key).await
         };
         let mut group = match described.await {
@@ -139,7 +141,7 @@ pub(super) async fn describe(
             },
         };
         if request.include_authorized_operations
-            && let (0, Ok(key)) = (group.error_code, caller.group(&group.group_id))
+            && let (0, Ok(key)) = (group.error_code, caller.group_to_read(&group.group_id))
         {
             group.authorized_operations = group_operations(caller, &key);
         }

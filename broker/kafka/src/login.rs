@@ -6,7 +6,9 @@ use bytes::Bytes;
 use headwater_broker_service::facade::Broker;
 use headwater_broker_service::runtime::limits::{KAFKA_PRODUCE_BYTES_MAX, KAFKA_UNRESERVED_BYTES};
 use headwater_broker_service::runtime::net::Connection;
+use headwater_kafka::messages::api_versions::ApiVersion;
 use headwater_kafka::{ApiKey, HEAD_BYTES, Request, RequestHeader, Response, frame_bytes};
+use headwater_mirror::group_id::CONFIRMATION_API_KEY;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 
 use super::connection::ConnectionError;
@@ -54,10 +56,16 @@ pub(super) async fn log_in(
         connection.read_exact(&mut frame[4..]).await?;
         let (header, request) = Request::read(Bytes::from(frame))?;
         if let Request::ApiVersions(request) = &request {
-            *software = Software::of(request);
+            *software = Software::of(&header, request);
         }
         let Some(reply) = sasl.handle(broker, &request).await else {
-            let versions = super::features::api_versions(broker, header.version);
+            let mut versions = super::features::api_versions(broker, header.version);
+            if *software == Software::Mirror {
+                versions.api_keys.push(ApiVersion {
+                    api_key: CONFIRMATION_API_KEY,
+                    ..Default::default()
+                });
+            }
             respond(connection, &header, Response::ApiVersions(versions)).await?;
             continue;
         };

@@ -1,17 +1,24 @@
-//! The client libraries that need a workaround, as ApiVersions identifies them (KIP-511).
+//! The client libraries that need special handling, as ApiVersions identifies them (KIP-511).
 
+use headwater_kafka::RequestHeader;
 use headwater_kafka::messages::ApiVersionsRequest;
+use headwater_mirror::group_id::OPT_IN_CLIENT_ID;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Software {
     /// KafkaJS, and other clients that predate version 3 of ApiVersions.
     Unnamed,
     Librdkafka,
+    /// Another cluster's mirror, which reads groups by their qualified ids.
+    Mirror,
     Other,
 }
 
 impl Software {
-    pub(super) fn of(request: &ApiVersionsRequest) -> Software {
+    pub(super) fn of(header: &RequestHeader, request: &ApiVersionsRequest) -> Software {
+        if header.client_id.as_deref() == Some(OPT_IN_CLIENT_ID) {
+            return Software::Mirror;
+        }
         let (name, version) = (
             &request.client_software_name,
             &request.client_software_version,

@@ -76,7 +76,7 @@ pub trait Host: Send + Sync {
     /// Returns [`Mirrors::report`](crate::Mirrors::report) of each broker that responds, including this one.
     async fn reports(&self, mirror: &str, topics: &[TopicId]) -> Vec<BrokerReport>;
 
-    /// Commits to the group that Kafka clients know by this id. Returns for each offset whether the
+    /// Commits to the group with this [qualified id](crate::group_id). Returns for each offset whether the
     /// group is now at it, or at one of a later checkpoint. A group with members accepts none.
     async fn commit_offsets(
         &self,

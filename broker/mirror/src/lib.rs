@@ -11,6 +11,7 @@ mod digest;
 mod ends;
 mod error;
 mod fetcher;
+pub mod group_id;
 mod host;
 pub mod limits;
 mod links;

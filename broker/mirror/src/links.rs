@@ -10,6 +10,10 @@ use crate::host::Host;
 use crate::limits::POLL_INTERVAL_MS;
 use crate::source::SourcePartition;
 
+/// The [`MirrorLink::complete_time_ms`] of a copy that may have diverged, or compacted records that
+/// the source keeps. No checkpoint advances it. The metadata stores it, so it must not change.
+const IN_DOUBT_TIME_MS: i64 = 0;
+
 pub(crate) type Linked<'a> = (&'a Topic, &'a MirrorLink);
 
 /// Pauses or resumes the topics that match `patterns`, or without any the whole mirror.
@@ -161,7 +165,7 @@ pub(crate) fn needs_verification((topic, link): Linked<'_>, now_ms: i64) -> bool
 }
 
 pub(crate) fn is_in_doubt(link: &MirrorLink) -> bool {
-    link.complete_time_ms == 0
+    link.complete_time_ms == IN_DOUBT_TIME_MS
 }
 
 /// Makes every planned promotion verify the topic.
@@ -170,16 +174,8 @@ pub(crate) async fn mark_in_doubt(
     mirror: &Mirror,
     topic: TopicId,
 ) -> Result<(), MirrorError> {
-    edit(host, mirror, &[topic], |_, link| link.complete_time_ms = 0).await
-}
-
-/// Kafka's protocol lists only the groups of the default namespace.
-pub(crate) fn namespace_warning(host: &dyn Host, topics: &[Linked<'_>]) -> Option<String> {
-    let (topic, _) = topics
-        .iter()
-        .find(|it| it.0.name.namespace() != host.default_namespace())?;
-    Some(format!(
-        "groups outside the source's default namespace, such as gRPC consumers of {}, are neither copied nor checked; set their offsets with `headwater group reset`",
-        topic.name
-    ))
+    edit(host, mirror, &[topic], |_, link| {
+        link.complete_time_ms = IN_DOUBT_TIME_MS
+    })
+    .await
 }

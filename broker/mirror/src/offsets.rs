@@ -7,6 +7,7 @@ use headwater_core::ids::{PartitionIdx, Revision};
 use headwater_core::metadata::Mirror;
 
 use crate::error::MirrorError;
+use crate::group_id;
 use crate::host::{Host, MirroredOffset};
 use crate::limits::{CHECKPOINT_BYTES_MAX, CONCURRENT_COMMITS_MAX, NAMES_PER_REQUEST_MAX};
 use crate::links::Linked;
@@ -118,6 +119,6 @@ pub(crate) async fn selected_groups(
         return Ok(Vec::new());
     }
     let mut groups = source.groups().await?;
-    groups.retain(|group| mirror.config.groups.matches(group));
+    groups.retain(|group| mirror.config.groups.matches(group_id::display_name(group)));
     Ok(groups)
 }

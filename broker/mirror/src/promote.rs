@@ -79,10 +79,6 @@ pub async fn promote(
         .retain(|it| links::is_selected(&request.topics, &it.source_topic));
     if request.validate_only {
         promotion.warnings.extend(status.ignored);
-    } else {
-        promotion
-            .warnings
-            .extend(links::namespace_warning(host, &topics));
     }
     Ok(Promotion {
         blockers: bounded(promotion.blockers),

@@ -8,7 +8,7 @@ use headwater_core::ids::TopicId;
 use headwater_record::Offset;
 
 /// A cluster that speaks Kafka's protocol. Each call ends within a timeout and may be cancelled.
-/// The caller retries.
+/// The caller retries. All group ids are [qualified](crate::group_id).
 #[async_trait]
 pub trait Source: Send + Sync {
     /// Lists all topics that the login may describe.

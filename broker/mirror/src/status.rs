@@ -58,11 +58,7 @@ pub async fn describe(host: &dyn Host, name: &str) -> Result<MirrorStatus, Mirro
     let topics: Vec<_> = image.linked_topics(name).collect();
     let reports = host.reports(name, &links::ids(&topics)).await;
     let problems: BTreeSet<_> = reports.iter().flat_map(|it| it.problems.clone()).collect();
-    let ignored = reports
-        .iter()
-        .flat_map(|it| it.ignored.clone())
-        .chain(links::namespace_warning(host, &topics))
-        .collect();
+    let ignored = reports.iter().flat_map(|it| it.ignored.clone()).collect();
     let checkpoint_time_ms = reports.iter().filter_map(|it| it.checkpoint_time_ms).max();
     let (leaders, now_ms) = (leaders(reports), host.now().wall_ms);
     Ok(MirrorStatus {

@@ -2,6 +2,7 @@
 
 mod copying;
 mod limits;
+mod namespaces;
 mod promotion;
 mod requests;
 

@@ -10,6 +10,7 @@ use futures::future::{BoxFuture, try_join};
 use headwater_kafka::messages::api_versions::ApiVersion;
 use headwater_kafka::messages::{FetchRequest, FetchResponse};
 use headwater_kafka::{ApiKey, RequestHeader, Response, Str};
+use headwater_mirror::group_id::{CONFIRMATION_API_KEY, OPT_IN_CLIENT_ID};
 use headwater_mirror::source::{Memory, SourceError};
 use headwater_tls::Stream;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
@@ -17,6 +18,7 @@ use tokio::time::{Instant, timeout};
 
 use crate::call::Call;
 use crate::error::{CallError, malformed};
+use crate::group_ids;
 use crate::limits::{
     HANDSHAKE_BYTES_MAX, PARTITION_OVERHEAD_BYTES, REQUEST_TIMEOUT, THROTTLE_MAX, TIMED_READ_BYTES,
 };
@@ -130,6 +132,12 @@ impl Connection {
         Ok((response, memory))
     }
 
+    fn has_qualified_group_ids(&self) -> bool {
+        self.versions
+            .iter()
+            .any(|it| it.api_key == CONFIRMATION_API_KEY)
+    }
+
     fn encode<C: Call>(
         &mut self,
         call: &C,
@@ -143,13 +151,21 @@ impl Connection {
             ))
         })?;
         self.correlation_id = self.correlation_id.checked_add(1).unwrap_or_default();
+        let client_id = match api {
+            ApiKey::ApiVersions => OPT_IN_CLIENT_ID,
+            _ => CLIENT_ID,
+        };
         let header = RequestHeader {
             api,
             version,
             correlation_id: self.correlation_id,
-            client_id: Some(Str::from_static(CLIENT_ID)),
+            client_id: Some(Str::from_static(client_id)),
         };
-        let parts = call.to_request().write(&header);
+        let mut request = call.to_request();
+        if !self.has_qualified_group_ids() {
+            group_ids::unqualify(&mut request)?;
+        }
+        let parts = request.write(&header);
         let parts = parts.map_err(|it| SourceError::Failed(format!("{api:?} request: {it}")))?;
         parts.iter().for_each(|part| bytes.extend_from_slice(part));
         Ok(header)
@@ -162,7 +178,11 @@ impl Connection {
         list_bytes_max: usize,
     ) -> Result<C::Response, CallError> {
         let response = Response::read(header, frame, list_bytes_max);
-        let (body, throttle_ms) = C::unpack(response.map_err(|it| malformed(C::API, it))?);
+        let mut response = response.map_err(|it| malformed(C::API, it))?;
+        if !self.has_qualified_group_ids() {
+            group_ids::qualify(&mut response);
+        }
+        let (body, throttle_ms) = C::unpack(response);
         let throttle = Duration::from_millis(throttle_ms.unsigned_abs().into());
         self.throttled_until = Instant::now() + throttle.min(THROTTLE_MAX);
         Ok(body)

@@ -11,6 +11,7 @@ mod config;
 mod connect;
 mod connection;
 mod error;
+mod group_ids;
 mod limits;
 mod pool;
 mod source;

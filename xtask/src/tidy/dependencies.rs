@@ -244,6 +244,7 @@ const TABLE: &[Rule] = &[
             "headwater-core",
             "headwater-kafka",
             "headwater-log",
+            "headwater-mirror",
             "headwater-record",
             "headwater-settings",
         ],

@@ -152,9 +152,10 @@ impl<'a> Checks<'a> {
         .await?;
         let describe = |(topic, link): &Linked<'_>| {
             of_topic(&starts, topic.id).find_map(|(key, start)| {
-let (name, index, local) = (&link.source_name, key.index, leaders.get(key)?.leader.log_start);
-(local != *start).then(|| format!("partition {name}/{index} starts at {local} here, and at {start} at the source"))
-})
+                let (name, index) = (&link.source_name, key.index);
+                let local = leaders.get(key)?.leader.log_start;
+                (local != *start).then(|| format!("partition {name}/{index} starts at {local} here, and at {start} at the source"))
+            })
         };
         Ok(self.topics.iter().filter_map(describe).collect())
     }

@@ -14,7 +14,7 @@ use crate::Harness;
 
 pub(in super::super) struct Client<S = TcpStream> {
     pub(in super::super) stream: S,
-    pub(super) client_id: Option<StrBytes>,
+    pub(in super::super) client_id: Option<StrBytes>,
     next_id: i32,
 }
 

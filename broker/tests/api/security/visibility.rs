@@ -239,3 +239,41 @@ async fn a_topic_id_needs_the_same_permissions_as_the_name() {
         assert_eq!(codes, [code; 2]);
     }
 }
+
+#[tokio::test]
+async fn a_mirror_reads_only_the_groups_that_its_login_may_describe() {
+    let (cluster, _) = start(1).await;
+    let mut groups = GroupServiceClient::new(cluster.brokers[0].channel.clone());
+    for namespace in ["bank", "shop"] {
+        let request = v1::CommitOffsetsRequest {
+            namespace: namespace.to_owned(),
+            ..commit_request("z", "default/t")
+        };
+        groups.commit_offsets(request).await.unwrap();
+    }
+    cluster
+        .change([allow("cert:standby", Action::Describe, Group, "shop/z")])
+        .await;
+    let address = cluster.brokers[0].broker.kafka_address().unwrap();
+    let mut client = crate::kafka::Client::new(cluster.files.tls(address, Some("standby")).await);
+    client.client_id = Some("headwater-mirror.qualified-group-ids".into());
+    client.call(0, &kafka::ApiVersionsRequest::default()).await;
+    let listed = client
+        .call(4, &kafka::ListGroupsRequest::default())
+        .await
+        .groups;
+    assert_eq!(
+        Vec::from_iter(listed.iter().map(|it| &**it.group_id)),
+        ["shop/z"]
+    );
+    let denied = i16::from(headwater_kafka::ErrorCode::GroupAuthorizationFailed);
+    for (id, code) in [
+        ("shop/z", 0),
+        ("/shop/z", denied),
+        ("bank/z", denied),
+        ("z", denied),
+    ] {
+        let request = kafka::OffsetFetchRequest::default().with_group_id(kafka::GroupId(id.into()));
+        assert_eq!(client.call(7, &request).await.error_code, code, "{id}");
+    }
+}

@@ -8,6 +8,7 @@ use headwater_kafka::messages::{
     DescribeUserScramCredentialsRequest,
 };
 use headwater_kafka::{ApiKey, ErrorCode};
+use headwater_mirror::group_id;
 use headwater_mirror::source::{NodeId, SourceError, SourcePartition, SourceSetting};
 
 use super::groups::{self, GroupKind};
@@ -52,7 +53,10 @@ impl Inspector<'_> {
     }
 
     pub async fn groups(self) -> Result<BTreeMap<String, GroupKind>, SourceError> {
-        groups::list(self.pool).await
+        let groups = groups::list(self.pool).await?.into_iter();
+        Ok(groups
+            .map(|(id, kind)| (group_id::display_name(&id).to_owned(), kind))
+            .collect())
     }
 
     /// Returns the bytes on a broker's disks, by topic and partition.

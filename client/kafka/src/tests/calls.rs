@@ -158,3 +158,23 @@ async fn members_of_every_protocol_are_found() {
         r#"[Some({"a", "b"}), Some({"c", "d"}), Some({}), Some({}), None, None]"#
     );
 }
+
+#[tokio::test]
+async fn a_slash_in_a_kafka_group_id_is_no_namespace() {
+    for (cluster, source) in old_and_new().await {
+        let groups = ["/shop/x".to_owned()];
+        let mut offsets = source.group_offsets(&groups, false).await.unwrap();
+        assert_eq!(offsets.remove(0).unwrap()[0].metadata, "shop/x");
+        let namespaced = source.group_topics(&["shop/x".to_owned()]).await;
+        assert_fails(namespaced, "default namespace");
+        cluster.script(|it| {
+            if let Response::ListGroups(response) = &mut it.response {
+                response.groups.retain(|it| &*it.group_id == "classic");
+                for group in &mut response.groups {
+                    group.group_id = "shop/x".into();
+                }
+            }
+        });
+        assert_eq!(source.groups().await.unwrap(), groups);
+    }
+}

@@ -13,7 +13,7 @@ use headwater_core::replica::{Append, Rejection};
 use headwater_kafka_client::KafkaSource;
 use headwater_log::{Now, PartitionKey};
 use headwater_mirror::source::{Memory, Source};
-use headwater_mirror::{BrokerReport, Host, LeaderState, LocalRead, MirrorError};
+use headwater_mirror::{BrokerReport, Host, LeaderState, LocalRead, MirrorError, group_id};
 use headwater_record::{Batch, Offset};
 use tokio::sync::oneshot;
 use uuid::Uuid;
@@ -246,8 +246,9 @@ impl Host for MirrorHost<'_> {
         serial: Revision,
         offsets: &[MirroredOffset],
     ) -> Result<Vec<bool>, MirrorError> {
+        let (namespace, name) = group_id::split(group);
         // Kafka allows longer ids. An error would block the checkpoints of all other groups for good.
-        let Ok(group) = self.0.kafka_group_key("", group) else {
+        let Ok(group) = self.0.kafka_group_key(namespace, name) else {
             return Ok(vec![false; offsets.len()]);
         };
         let (principal, offsets) = (Principal::local(), offsets.to_vec());

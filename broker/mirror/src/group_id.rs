@@ -1,0 +1,44 @@
+//! Qualified group ids, which add a namespace to Kafka's group ids.
+//!
+//! `shop/x` is group `x` of namespace `shop`. A group of the default namespace has its plain name,
+//! with a leading slash if the name contains one: `x`, `/shop/x`.
+
+/// As the client id of a connection's first `ApiVersions` request, this requests qualified ids in
+/// the APIs that read groups.
+pub const OPT_IN_CLIENT_ID: &str = "headwater-mirror.qualified-group-ids";
+
+/// A broker confirms the opt-in by listing this API key, which has no request.
+pub const CONFIRMATION_API_KEY: i16 = 0x4857;
+
+/// An empty namespace selects the default one.
+pub fn qualify(namespace: &str, name: &str) -> String {
+    if namespace.is_empty() && !name.contains('/') {
+        name.to_owned()
+    } else {
+        format!("{namespace}/{name}")
+    }
+}
+
+/// The inverse of [`qualify`].
+pub fn split(id: &str) -> (&str, &str) {
+    id.split_once('/').unwrap_or(("", id))
+}
+
+/// Returns the text that patterns match: `NAME` in the default namespace, and else `NAMESPACE/NAME`.
+pub fn display_name(id: &str) -> &str {
+    id.strip_prefix('/').unwrap_or(id)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_name_changes_its_namespace() {
+        for name in ["", "x", "/", "/x", "shop/x", "/shop/x", "shop/"] {
+            assert_eq!(split(&qualify("", name)), ("", name));
+            assert_eq!(split(&qualify("shop", name)), ("shop", name));
+            assert_eq!(display_name(&qualify("", name)), name);
+        }
+    }
+}

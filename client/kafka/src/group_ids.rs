@@ -1,0 +1,50 @@
+//! Translates qualified group ids for a broker that has only plain ones, as Kafka does.
+//!
+//! This is done per connection, because a source's brokers differ during an upgrade.
+
+use headwater_kafka::{Request, Response, Str};
+use headwater_mirror::group_id;
+use headwater_mirror::source::SourceError;
+
+/// Fails for a group outside the default namespace, which the broker would report as empty.
+pub(crate) fn unqualify(request: &mut Request) -> Result<(), SourceError> {
+    let ids: Vec<&mut Str> = match request {
+        Request::FindCoordinator(it) => it
+            .coordinator_keys
+            .iter_mut()
+            .chain([&mut it.key])
+            .collect(),
+        Request::OffsetFetch(it) => {
+            let batched = it.groups.iter_mut().map(|it| &mut it.group_id);
+            batched.chain([&mut it.group_id]).collect()
+        }
+        Request::DescribeGroups(it) => it.groups.iter_mut().collect(),
+        Request::ConsumerGroupDescribe(it) => it.group_ids.iter_mut().collect(),
+        _ => return Ok(()),
+    };
+    for id in ids {
+        let ("", name) = group_id::split(id) else {
+            let message = "a broker of the source serves only the groups of its default namespace; finish its upgrade";
+            return Err(SourceError::Failed(message.to_owned()));
+        };
+        *id = name.into();
+    }
+    Ok(())
+}
+
+/// Puts every group into the default namespace, even if its id has a slash.
+pub(crate) fn qualify(response: &mut Response) {
+    let ids: Vec<&mut Str> = match response {
+        Response::ListGroups(it) => it.groups.iter_mut().map(|it| &mut it.group_id).collect(),
+        Response::FindCoordinator(it) => it.coordinators.iter_mut().map(|it| &mut it.key).collect(),
+        Response::OffsetFetch(it) => it.groups.iter_mut().map(|it| &mut it.group_id).collect(),
+        Response::DescribeGroups(it) => it.groups.iter_mut().map(|it| &mut it.group_id).collect(),
+        Response::ConsumerGroupDescribe(it) => {
+            it.groups.iter_mut().map(|it| &mut it.group_id).collect()
+        }
+        _ => return,
+    };
+    for id in ids {
+        *id = group_id::qualify("", id).into();
+    }
+}
