@@ -72,7 +72,7 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
     let adopt = async {
         let mut adoptions = Adoptions::default();
         loop {
-            record(Duty::Adoption, adoptions.run(context).await);
+            record(Duty::Adoption, adoptions.run(context, state).await);
             host.sleep(CHECKPOINT_INTERVAL_MS).await;
         }
     };

@@ -11,7 +11,7 @@ pub struct BrokerReport {
     pub partitions: Vec<PartitionReport>,
     /// The messages of the broker's findings about the mirror.
     pub problems: Vec<String>,
-    /// Settings, ACLs and offsets that are not copied. Only the controller reports any.
+    /// Settings, ACLs and offsets that are not copied, and pending adoptions. Only the controller reports any.
     pub ignored: Vec<String>,
     /// Unix time at which the controller's last complete checkpoint read the source.
     pub checkpoint_time_ms: Option<i64>,

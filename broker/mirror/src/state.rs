@@ -120,6 +120,11 @@ impl MirrorState {
         state.failing_since_ms = is_failing.then(|| state.failing_since_ms.unwrap_or(now_ms));
     }
 
+    /// Publishes the notes of a run that has not ended yet.
+    pub(crate) fn set_ignored(&mut self, duty: Duty, ignored: Vec<String>) {
+        self.duties.entry(duty).or_default().notes.ignored = bounded(ignored);
+    }
+
     /// Returns the problems, without the errors that have lasted less than `grace_ms`.
     pub(crate) fn problems(
         &self,

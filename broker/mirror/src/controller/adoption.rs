@@ -13,36 +13,65 @@ use crate::error::MirrorError;
 use crate::limits::ADOPTION_RETRY_MS;
 use crate::promote::wait_until_stopped;
 use crate::source::{Position, SourceMetadata};
-use crate::state::Notes;
+use crate::state::{Duty, Notes, SharedState};
 use crate::verify::Comparison;
 
-/// The topics that differ from their sources, with the monotonic time of the next comparison.
+/// Starts the note on a topic that awaits its adoption. `headwater mirror describe --wait` matches
+/// this text, so it must not change.
+const ADOPTION_NOTE_PREFIX: &str = "adoption in progress: ";
+
+/// The topics that cannot be adopted, with the monotonic time of the next attempt.
 #[derive(Default)]
 pub(super) struct Adoptions(BTreeMap<(TopicId, Revision), (MirrorError, u64)>);
 
 impl Adoptions {
-    pub(super) async fn run(&mut self, context: Context<'_>) -> Result<Notes, MirrorError> {
+    pub(super) async fn run(
+        &mut self,
+        context: Context<'_>,
+        state: &SharedState,
+    ) -> Result<Notes, MirrorError> {
         let (host, mut notes) = (context.host, Notes::default());
         let image = host.image();
         let metadata = context.source.metadata().await?;
+        let candidates = unlinked(context, &image, &metadata);
+        let candidates: Vec<_> = candidates
+            .iter()
+            .filter_map(|it| Some((it, it.local?)))
+            .collect();
+        state
+            .lock()
+            .set_ignored(Duty::Adoption, self.pending(&candidates));
         self.0
             .retain(|_, (_, until_ms)| host.now().monotonic_ms < *until_ms);
-        for candidate in unlinked(context, &image, &metadata) {
-            let Some(topic) = candidate.local else {
-                continue;
-            };
+        for (candidate, topic) in &candidates {
             let key = (topic.id, topic.revision);
             if let Some((error, _)) = self.0.get(&key) {
                 notes.add_topic_error(candidate.name, error);
-            } else if let Err(error) = adopt(context, &metadata, &candidate, topic).await {
+            } else if let Err(error) = adopt(context, &metadata, candidate, topic).await {
                 notes.add_topic_error(candidate.name, &error);
-                if topic.is_read_only && matches!(error, MirrorError::Mismatch(_)) {
+                if matches!(error, MirrorError::Mismatch(_)) {
+                    let delay_ms = if topic.is_read_only {
+                        ADOPTION_RETRY_MS
+                    } else {
+                        0
+                    };
                     self.0
-                        .insert(key, (error, host.now().monotonic_ms + ADOPTION_RETRY_MS));
+                        .insert(key, (error, host.now().monotonic_ms + delay_ms));
                 }
             }
         }
+        // An adopted topic keeps its note until the next run, because other brokers see its link later.
+        notes.ignored = self.pending(&candidates);
         Ok(notes)
+    }
+
+    /// Returns a note for each candidate that has not been rejected.
+    fn pending(&self, candidates: &[(&Unlinked<'_>, &Topic)]) -> Vec<String> {
+        candidates
+            .iter()
+            .filter(|(_, topic)| !self.0.contains_key(&(topic.id, topic.revision)))
+            .map(|(it, _)| format!("{ADOPTION_NOTE_PREFIX}topic {}", it.name))
+            .collect()
     }
 }
 

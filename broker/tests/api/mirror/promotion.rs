@@ -151,3 +151,31 @@ async fn an_emptied_topic_is_not_adopted_above_the_sources_records() {
     new.create_mirror(everything()).await.unwrap();
     new.await_problem("it is empty").await;
 }
+
+#[tokio::test]
+async fn an_adoption_is_reported_until_it_is_rejected_or_complete() {
+    let (mut source, sources) = start_source(&[]).await;
+    let mut copy = Harness::start_with(&[sources.setting()]).await;
+    for topic in ["t", "u"] {
+        source.create(topic, 1).await;
+        copy.create(topic, 1).await;
+    }
+    // The adoption waits for the end of this transaction.
+    let mut till = Till::start(&copy, "till").await;
+    till.send(0, "own").await.unwrap();
+    copy.set_read_only(true).await.unwrap();
+    copy.create_mirror(everything()).await.unwrap();
+    // `mirror describe --wait` depends on this text.
+    let note = "adoption in progress: topic t".to_owned();
+    copy.await_mirror(&note, |it| it.ignored.contains(&note))
+        .await;
+    till.end(COMMIT).await.unwrap();
+    let mirror = copy
+        .await_mirror("both adoptions end", |it| it.ignored.is_empty())
+        .await;
+    assert_eq!(mirror.topics[0].source_topic, "u");
+    assert!(
+        mirror.problems.concat().contains("cannot be continued"),
+        "{mirror:?}"
+    );
+}

@@ -15,6 +15,8 @@ use crate::units::pluralize;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Minimum time between two lines of progress.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
+/// Starts the broker's entry in [`Mirror::ignored`] for a topic that is not in [`Mirror::topics`] yet.
+const ADOPTION_NOTE_PREFIX: &str = "adoption in progress: ";
 
 /// Returns the mirror once `is_done` holds, it has a problem, or the timeout has expired.
 pub(crate) async fn wait_for(
@@ -69,7 +71,7 @@ pub(crate) async fn wait_until_caught_up(
         let ready = topics
             .filter(|(index, it)| is_caught_up(it, previous.get(*index)))
             .count();
-        if ready > 0 && ready == mirror.topics.len() {
+        if ready > 0 && ready == mirror.topics.len() && adoptions(&mirror).next().is_none() {
             return Ok(mirror);
         }
         if Instant::now() >= next_report {
@@ -82,6 +84,13 @@ pub(crate) async fn wait_until_caught_up(
         previous = mirror.topics;
         mirror = poll(admin, name, session.timeout).await?;
     }
+}
+
+fn adoptions(mirror: &Mirror) -> impl Iterator<Item = &String> {
+    mirror
+        .ignored
+        .iter()
+        .filter(|it| it.starts_with(ADOPTION_NOTE_PREFIX))
 }
 
 /// Retries for up to `timeout`, so that a broker's restart does not end the wait.
@@ -134,13 +143,15 @@ fn check_is_copying(mirror: &Mirror, session: &Session) -> Outcome {
 }
 
 fn report(mirror: &Mirror, ready: usize) -> Vec<String> {
-    let progress = match mirror.topics.len() {
-        0 => format!(
+    let adoption = adoptions(mirror).next();
+    let progress = match (mirror.topics.len(), adoption) {
+        (count, Some(note)) if count == ready => note.clone(),
+        (0, _) => format!(
             "waiting for a topic that matches {}",
             mirror.config.include_topics.join(", ")
         ),
         _ if total_lag(mirror) == Some(0) => "lag 0; waiting for the group offsets".to_owned(),
-        count => format!(
+        (count, _) => format!(
             "{ready} of {} caught up, lag {}",
             pluralize(count, "topic"),
             count_or_unknown(total_lag(mirror))
