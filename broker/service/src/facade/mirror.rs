@@ -154,6 +154,17 @@ impl Broker {
         partition: u32,
     ) -> Result<v1::VerifyMirrorResponse, BrokerError> {
         self.authorize(principal, Action::Alter, Resource::Cluster)?;
+        // Audited first, because a cancelled call reads records too. Only known names are logged.
+        if self
+            .image()
+            .linked_topics(name)
+            .any(|(_, link)| link.source_name == topic)
+        {
+            self.audit_change(
+                principal,
+                &format!("VerifyMirror {name} topic={topic} partition={partition}"),
+            );
+        }
         let verification = self.until_draining(Box::pin(async {
             let _permit = self.shared.mirror_permits.verifications.acquire().await;
             headwater_mirror::verify(&MirrorHost(self), name, topic, partition).await

@@ -84,8 +84,9 @@ async fn the_dialled_broker_logs_logins_denials_and_changes_but_no_records() {
 }
 
 #[tokio::test]
-async fn a_mirror_and_the_rules_that_it_copies_are_audited() {
-    let (source, sources) = mirror::start_source(&[]).await;
+async fn a_mirror_its_verification_and_the_rules_that_it_copies_are_audited() {
+    let (mut source, sources) = mirror::start_source(&[]).await;
+    source.create("t", 1).await;
     let principal = headwater_broker::runtime::auth::Principal::local();
     let changes = vec![allow("alice", Action::Read, Topic, "t")];
     source
@@ -100,7 +101,23 @@ async fn a_mirror_and_the_rules_that_it_copies_are_audited() {
         ..mirror::everything()
     };
     cluster.brokers[0].create_mirror(config).await.unwrap();
-    for words in [["cert:admin", "CreateMirror old"], ["alice", "mirror:old"]] {
+    cluster.brokers[0]
+        .await_state(v1::MirrorState::Mirroring)
+        .await;
+    let request = message!(VerifyMirrorRequest {
+        name: mirror::NAME,
+        topic: "t"
+    });
+    cluster.brokers[0]
+        .mirrors()
+        .verify_mirror(request)
+        .await
+        .unwrap();
+    for words in [
+        ["cert:admin", "CreateMirror old"],
+        ["cert:admin", "VerifyMirror old topic=t partition=0"],
+        ["alice", "mirror:old"],
+    ] {
         WAIT.until("the change is audited", async || {
             let text = std::fs::read_to_string(cluster.files.path("audit.log")).unwrap();
             observe(text, |text| {
