@@ -1,8 +1,10 @@
 //! Mirrors between Headwater clusters in this process.
 
 mod copying;
+mod in_doubt;
 mod limits;
 mod namespaces;
+mod open_transactions;
 mod promotion;
 mod requests;
 

@@ -35,7 +35,7 @@ impl Till {
         Till::with_timeout(harness, id, 0).await.unwrap()
     }
 
-    async fn with_timeout(
+    pub(crate) async fn with_timeout(
         harness: &Harness,
         id: &'static str,
         timeout_ms: i32,
