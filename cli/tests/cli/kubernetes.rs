@@ -50,6 +50,7 @@ pub(crate) fn demo_objects(path: &str) -> Option<Value> {
         "/apis/headwater.dev/v1alpha1/topics" => {
             list(&[resource("Topic", "orders", &topic, "there it is")])
         }
+        path if path == format!("{SHOP}/mirrors") => list(&[]),
         path if path.starts_with("/api/v1/namespaces/shop/") => list(&[]),
         _ => None,
     }

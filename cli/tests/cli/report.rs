@@ -24,10 +24,18 @@ fn leaky_objects(path: &str) -> Option<Value> {
     let topic = |name, cluster: &str| {
         resource("Topic", name, &json!({"clusterRef": {"name": cluster}}), "")
     };
+    let mirror = |name, cluster: &str| {
+        let source = json!({"bootstrapServers": ["kafka:9092"]});
+        let spec = json!({"clusterRef": {"name": cluster}, "source": source});
+        resource("Mirror", name, &spec, "")
+    };
     match path.strip_prefix("/api/v1/namespaces/").unwrap_or(path) {
         path if path == format!("{SHOP}/clusters") => list(&[leaky_cluster()]),
         "/apis/headwater.dev/v1alpha1/topics" => {
             list(&[topic("orders", "demo"), topic("foreign", "other")])
+        }
+        path if path == format!("{SHOP}/mirrors") => {
+            list(&[mirror("old", "demo"), mirror("foreign", "other")])
         }
         "shop/pods" => list(&[leaky_pod("demo-0"), leaky_pod("demo-1")]),
         "shop/configmaps" => list(&[json!({
@@ -143,6 +151,8 @@ fn bundle_has_diagnostics_and_no_credentials() {
             ("resources/cluster.yaml", "name: tier-key"),
             ("resources/cluster.yaml", "log.format: text"),
             ("resources/topics.yaml", "name: orders"),
+            ("resources/mirrors.yaml", "kafka:9092"),
+            ("status.yaml", "name: old"),
             ("resources/pods.yaml", "value: debug"),
             ("resources/configmaps.yaml", "region=eu&sig=REDACTED"),
             ("resources/events.yaml", "@registry failed"),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
-use headwater_crds::{Cluster, Topic};
+use headwater_crds::{Cluster, Mirror, Topic};
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::{
     ConfigMap, Event, PersistentVolumeClaim, Pod, Service, ServiceAccount,
@@ -48,7 +48,7 @@ pub(super) struct Pods {
     pub(super) operators: Vec<Pod>,
 }
 
-/// Adds the Cluster, its Topics, the objects created for the Cluster, the operator, and the events
+/// Adds the Cluster, its Topics and Mirrors, the objects created for the Cluster, the operator, and the events
 /// of all these objects.
 pub(super) async fn collect(
     kubernetes: &Kubernetes,
@@ -66,6 +66,12 @@ pub(super) async fn collect(
     let mut topics: Vec<Topic> = collector.list_all_namespaces(&ListParams::default()).await;
     topics.retain(|topic| topic.cluster() == (namespace.as_str(), name.as_str()));
     collector.add("topics", &topics);
+    let mirrors = collector
+        .list(Some(&namespace), &ListParams::default())
+        .await;
+    let mut mirrors: Vec<Mirror> = mirrors.unwrap_or_default();
+    mirrors.retain(|mirror| mirror.cluster() == (namespace.as_str(), name.as_str()));
+    collector.add("mirrors", &mirrors);
 
     let owned = ListParams::default().labels(&format!("{BROKER_LABELS},{INSTANCE_LABEL}={name}"));
     let brokers = collector.add_kind::<Pod>(&owned).await;

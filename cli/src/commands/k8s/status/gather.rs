@@ -1,6 +1,6 @@
 //! Reads the objects of Clusters from Kubernetes.
 
-use headwater_crds::{Cluster, Topic, User};
+use headwater_crds::{Cluster, Mirror, Topic, User};
 use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod};
 use kube::ResourceExt as _;
 use kube::api::ListParams;
@@ -18,6 +18,8 @@ pub(super) struct Snapshot {
     pub(super) topics: Vec<Topic>,
     /// Read only if a Cluster has `spec.security`.
     pub(super) users: Vec<User>,
+    /// The Mirrors in the Clusters' namespaces.
+    pub(super) mirrors: Vec<Mirror>,
     /// The broker pods in the Clusters' namespaces.
     pub(super) pods: Vec<Pod>,
     /// All persistent volume claims in the Clusters' namespaces.
@@ -77,10 +79,11 @@ pub(super) async fn gather(kubernetes: &Kubernetes, clusters: Vec<Cluster>) -> S
         let scope = Some(namespace.as_str());
         let brokers = ListParams::default().labels(BROKER_LABELS);
         let warnings = ListParams::default().fields("type=Warning");
-        let (pods, claims, events) = futures::join!(
+        let (pods, claims, events, mirrors) = futures::join!(
             kubernetes.list("pods", scope, &brokers),
             kubernetes.list("volume claims", scope, &all),
             kubernetes.list("events", scope, &warnings),
+            kubernetes.list("Mirrors", scope, &all),
         );
         let named = |what: &str| format!("{what} of namespace {namespace}");
         let pods = snapshot.items_or_record_error(&named("pods"), pods);
@@ -89,6 +92,11 @@ pub(super) async fn gather(kubernetes: &Kubernetes, clusters: Vec<Cluster>) -> S
         snapshot.claims.extend(claims);
         let events = snapshot.items_or_record_error(&named("events"), events);
         snapshot.events.extend(events);
+        // The charts of earlier releases lack this kind.
+        if !mirrors.as_ref().is_err_and(|it| it.is_not_found) {
+            let mirrors = snapshot.items_or_record_error(&named("Mirrors"), mirrors);
+            snapshot.mirrors.extend(mirrors);
+        }
         if topics_by_namespace {
             let topics = kubernetes.list("Topics", scope, &all).await;
             let topics = snapshot.items_or_record_error(&named("Topics"), topics);

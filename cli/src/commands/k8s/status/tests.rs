@@ -357,3 +357,29 @@ fn json_output_uses_the_api_field_names() {
             .is_empty()
     );
 }
+
+#[test]
+fn a_cluster_lists_its_mirrors_and_no_stale_lag() {
+    let mirror = |name: &str, cluster: &str| {
+        parse(json!({
+            "apiVersion": "headwater.dev/v1alpha1", "kind": "Mirror",
+            "metadata": {"name": name, "namespace": "shop", "generation": 1},
+            "spec": {"clusterRef": {"name": cluster}, "source": {"bootstrapServers": ["kafka:9092"]}},
+            "status": {"conditions": conditions(true, false, "Ready", "2 topics"), "lag": 7},
+        }))
+    };
+    let mut snapshot = healthy_snapshot();
+    snapshot.mirrors = vec![mirror("old", "demo"), mirror("foreign", "other")];
+    let text = view(&snapshot).table();
+    assert!(
+        text.contains("Mirror old is Ready, lag 7: 2 topics"),
+        "{text}"
+    );
+    assert!(!text.contains("foreign"), "{text}");
+    snapshot.operators = Some(Vec::new());
+    let text = view(&snapshot).table();
+    assert!(
+        text.contains("Mirror old is Unknown, lag unknown"),
+        "{text}"
+    );
+}

@@ -1,7 +1,7 @@
 //! Text output of `headwater k8s status`.
 
 use super::pods::{BrokerView, ClaimView};
-use super::view::{ClusterView, Readiness, StatusView, TopicView};
+use super::view::{ClusterView, MirrorView, Readiness, StatusView, TopicView};
 use super::warnings::WarningView;
 use crate::kubernetes::lease::Operator;
 use crate::output::{Printable, columns, key_values};
@@ -60,6 +60,16 @@ fn operator_notes(operators: &[Operator], paint: Paint) -> Vec<String> {
     vec![text]
 }
 
+fn mirror_line(mirror: &MirrorView) -> String {
+    let lag = mirror.lag.map_or("unknown".to_owned(), |it| it.to_string());
+    let Readiness { state, message, .. } = &mirror.readiness;
+    format!(
+        "Mirror {} is {state}, lag {lag}: {}",
+        mirror.name,
+        one_line(message)
+    )
+}
+
 impl ClusterView {
     fn text(&self, paint: Paint) -> String {
         let mut parts = vec![self.heading(paint), indent(&self.summary())];
@@ -70,6 +80,10 @@ impl ClusterView {
         parts.push(indent(&topics_table(&self.topics, paint)));
         if !self.users.is_empty() {
             parts.push(indent(&self.users_text()));
+        }
+        if !self.mirrors.is_empty() {
+            let lines: Vec<_> = self.mirrors.iter().map(mirror_line).collect();
+            parts.push(indent(&lines.join("\n")));
         }
         parts.push(indent(&self.health_text()));
         if !self.warnings.is_empty() {

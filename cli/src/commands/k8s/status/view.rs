@@ -1,7 +1,7 @@
 //! The status of each Cluster, built from its Kubernetes objects.
 
 use headwater_crds::{
-    CHECK_INTERVAL, Cluster, Finding, READY, RECONCILING, STALLED, Topic, condition,
+    CHECK_INTERVAL, Cluster, Finding, Mirror, READY, RECONCILING, STALLED, Topic, condition,
 };
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
@@ -48,6 +48,7 @@ pub(super) struct ClusterView {
     pub(super) claims: Vec<ClaimView>,
     pub(super) topics: Vec<TopicView>,
     pub(super) users: Vec<UserView>,
+    pub(super) mirrors: Vec<MirrorView>,
     pub(super) warnings: Vec<WarningView>,
     /// The merged findings of all brokers that responded.
     pub(super) health: Option<HealthView>,
@@ -76,6 +77,28 @@ pub(super) struct UserView {
     pub(super) principal: String,
     #[serde(flatten)]
     pub(super) readiness: Readiness,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct MirrorView {
+    pub(super) name: String,
+    #[serde(flatten)]
+    pub(super) readiness: Readiness,
+    /// In offsets. `None` if it is unknown, or the status is not current.
+    pub(super) lag: Option<i64>,
+}
+
+impl MirrorView {
+    fn new(mirror: &Mirror, stale_cause: Option<&str>) -> MirrorView {
+        let status = mirror.status.clone().unwrap_or_default();
+        let readiness =
+            Readiness::new(&mirror.metadata, &status.conditions).unless_stale(stale_cause);
+        MirrorView {
+            name: mirror.name_any(),
+            lag: status.lag.filter(|_| readiness.state != "Unknown"),
+            readiness,
+        }
+    }
 }
 
 /// A resource's readiness, derived from its status conditions.
@@ -249,6 +272,11 @@ impl ClusterView {
             )
             .unless_stale(stale_cause.as_deref()),
         });
+        let mirrors = snapshot
+            .mirrors
+            .iter()
+            .filter(|it| it.cluster() == (&namespace, &name))
+            .map(|it| MirrorView::new(it, stale_cause.as_deref()));
         let status = cluster.status.clone().unwrap_or_default();
         let spec = &cluster.spec;
         let reference = spec
@@ -269,6 +297,7 @@ impl ClusterView {
             claims,
             topics,
             users: users.collect(),
+            mirrors: mirrors.collect(),
             warnings,
             health: None,
             placement: status
