@@ -88,9 +88,7 @@ async fn adopt(
             link.mirror
         )));
     }
-    if topic.partitions.len() > candidate.source.leaders.len() {
-        return Err(differs("it has more partitions than the source"));
-    }
+    check_partition_count(topic, candidate)?;
     if topic.is_read_only {
         return link(context, metadata, candidate, id).await;
     }
@@ -137,6 +135,8 @@ async fn link(
     let topic = image
         .topic_by_id(id)
         .ok_or(Rejected::TopicNotFound { id })?;
+    // The link names this revision, so only this check excludes partitions that were added meanwhile.
+    check_partition_count(topic, candidate)?;
     let settings = source
         .topic_settings(&[candidate.name.to_owned()])
         .await?
@@ -192,6 +192,13 @@ async fn link(
         }
         None => Ok(()),
     }
+}
+
+fn check_partition_count(topic: &Topic, candidate: &Unlinked<'_>) -> Result<(), MirrorError> {
+    if topic.partitions.len() > candidate.source.leaders.len() {
+        return Err(differs("it has more partitions than the source"));
+    }
+    Ok(())
 }
 
 fn differs(problem: &str) -> MirrorError {
