@@ -367,7 +367,13 @@ impl Simulation {
         for batch in fetched.batches {
             history.check_read(&batch, consumer.position, consumer.isolation);
             if let Some(table) = &mut consumer.table {
-                table.apply(&history.compaction, &batch, sent_ms, self.now_ms);
+                table.apply(
+                    &history.compaction,
+                    &batch,
+                    consumer.position,
+                    sent_ms,
+                    self.now_ms,
+                );
             }
             consumer.position = batch.header().end_offset();
         }

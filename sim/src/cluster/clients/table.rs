@@ -44,10 +44,15 @@ impl TableReader {
         &mut self,
         history: &CompactionHistory,
         batch: &Batch,
+        position: Offset,
         sent_ms: Option<u64>,
         now_ms: u64,
     ) {
-        for stored in records_of(batch) {
+        // Like every client, it drops the records of a batch that precede its position.
+        for stored in records_of(batch)
+            .into_iter()
+            .filter(|it| it.offset >= position)
+        {
             let Some(key) = stored.record.key else {
                 continue;
             };
