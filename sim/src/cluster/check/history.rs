@@ -179,7 +179,7 @@ impl History {
             assert_eq!(sequence, *next, "producer {id} is out of order at {offset}");
             *next += header.record_count as i32;
         }
-        if !self.is_internal && !is_mirrored && !header.is_marker() {
+        if !self.is_internal && !self.is_mirrored(&batch) && !header.is_marker() {
             let id = BatchId::of(&batch);
             let earlier = self.offsets.insert(id, offset);
             assert!(
