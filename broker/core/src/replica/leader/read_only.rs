@@ -2,7 +2,7 @@
 
 use headwater_log::planted::{self, Bug};
 
-use super::Leader;
+use super::{Leader, receipts};
 use crate::replica::local::LocalLog;
 use crate::replica::messages::{Append, Outcome, Output, Rejection, TransactionRole};
 use crate::step::StepContext;
@@ -44,7 +44,7 @@ impl Leader {
         append: &Append,
     ) -> Option<Result<Outcome, Rejection>> {
         local.config.read_only.as_ref()?;
-        let Some(TransactionRole::Marker(receipt)) = append.transaction else {
+        let Some(TransactionRole::Marker(previous)) = append.transaction else {
             return None;
         };
         let (marker, state) = (append.batch.marker()?, local.log.transactions());
@@ -64,7 +64,7 @@ impl Leader {
         }
         Some(Ok(Outcome::Marked {
             offset: local.log.end(),
-            receipt,
+            receipt: Some(receipts::issue_skipped(&local.log, &marker, previous)),
             skipped_in: Some(self.epoch),
         }))
     }

@@ -8,6 +8,12 @@ use crate::transaction::{
     CommitRun, Decision, Position, Producer, Receipt, Serial, TransactionOutcome,
 };
 
+/// Precedes every batch, so a receipt with this position decides no outcome.
+const NO_MARKER: Position = Position {
+    epoch: LeaderEpoch(0),
+    offset: Offset::ZERO,
+};
+
 fn position(log: &Log, offset: Offset) -> Option<Position> {
     let epoch = log.epoch_at(offset)?;
     Some(Position { epoch, offset })
@@ -16,6 +22,15 @@ fn position(log: &Log, offset: Offset) -> Option<Position> {
 /// Whether the log has the receipt's marker, though perhaps damaged.
 fn has_marker(log: &Log, receipt: &Receipt) -> bool {
     position(log, receipt.marker.offset) == Some(receipt.marker)
+}
+
+/// Whether the marker of the receipt's serial was lost or [skipped](issue_skipped).
+fn lacks_serial(log: &Log, producer_id: i64, receipt: &Receipt) -> bool {
+    let last = log.transactions().last_marker(producer_id);
+    let is_lost = receipt.marker.offset >= log.local_start() && !has_marker(log, receipt);
+    let is_skipped = receipt.marker == NO_MARKER
+        || last.is_some_and(|last| last.offset >= receipt.marker.offset);
+    last.is_none_or(|last| last.serial < receipt.serial.0) && (is_lost || is_skipped)
 }
 
 /// Whether the transaction has no batch of this leader epoch. Only then can its marker be lost.
@@ -41,13 +56,8 @@ pub(super) fn lost_marker(
             recorded.or(is_fenced.then_some((Serial(0), TransactionOutcome::Abort)))?;
         (open.producer_epoch, serial, outcome)
     } else {
-        // The batches are lost too. The serial keeps a late marker from ending the next transaction.
-        let last = state.last_marker(producer.id);
-        let lost = receipt.filter(|receipt| {
-            last.is_none_or(|last| last.serial < receipt.serial.0)
-                && receipt.marker.offset >= log.local_start()
-                && !has_marker(log, receipt)
-        })?;
+        // There are no batches. The serial keeps a late marker from ending the next transaction.
+        let lost = receipt.filter(|receipt| lacks_serial(log, producer.id, receipt))?;
         (0, lost.serial, TransactionOutcome::Abort)
     };
     let decision = Decision {
@@ -87,6 +97,20 @@ pub(super) fn issue(
         serial: Serial(marker.serial),
         commits: commits.or(previous.and_then(|receipt| receipt.commits)),
     }
+}
+
+/// Returns the receipt for a marker that a read-only partition does not write. It has the new serial at
+/// the previous position, so the producer's next transaction finds the marker missing and writes it.
+pub(super) fn issue_skipped(log: &Log, marker: &Marker, previous: Option<Receipt>) -> Receipt {
+    let serial = Serial(marker.serial);
+    previous
+        .map(|previous| Receipt { serial, ..previous })
+        .filter(|receipt| lacks_serial(log, marker.producer_id, receipt))
+        .unwrap_or(Receipt {
+            marker: NO_MARKER,
+            serial,
+            commits: None,
+        })
 }
 
 /// Extends the previous run if it ends at the producer's last marker, or else starts one.

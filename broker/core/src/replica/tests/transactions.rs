@@ -142,6 +142,39 @@ fn a_read_only_leader_names_its_epoch_only_for_a_marker_that_it_skips() {
 }
 
 #[test]
+fn a_late_copy_of_a_skipped_marker_does_not_end_the_next_transaction() {
+    let mark = |harness: &mut Harness, serial, previous| {
+        let transaction = Some(TransactionRole::Marker(previous));
+        let mut responses = harness.append(Append {
+            transaction,
+            ..marker(0, serial)
+        });
+        match responses.remove(0).1 {
+            Ok(Outcome::Marked { receipt, .. }) => receipt,
+            other => panic!("{other:?}"),
+        }
+    };
+    let writable = || Input::Configure(config(Durability::Replicated));
+    for has_earlier_marker in [false, true] {
+        let mut harness = leader();
+        harness.step([writable()]);
+        let earlier = has_earlier_marker
+            .then(|| mark(&mut harness, 4, None))
+            .flatten();
+        mirrored::make_read_only(&mut harness, None);
+        let skipped = mark(&mut harness, 5, earlier);
+        harness.step([writable()]);
+        let call = begin(&mut harness, 0);
+        harness.step([completed(
+            call,
+            Response::PartitionsAdded(Serial(6), skipped),
+        )]);
+        mark(&mut harness, 5, earlier);
+        assert_eq!(harness.replica.log().transactions().open_count(), 1);
+    }
+}
+
+#[test]
 fn a_read_only_leader_skips_no_marker_while_a_batch_awaits_its_verification() {
     let mut harness = leader();
     let call = begin(&mut harness, 0);
