@@ -110,8 +110,9 @@ impl Checkpoints {
         }
         let leaders = leaders(context.host.reports(&context.mirror.name, &new).await);
         for topic in new {
-            let first_ends =
-                of_topic(ends, topic).map(|(key, end)| (*key, *earlier.get(key).unwrap_or(end)));
+            // The source may have been truncated since.
+            let first_ends = of_topic(ends, topic)
+                .map(|(key, end)| (*key, *earlier.get(key).unwrap_or(end).min(end)));
             self.first_ends.extend(first_ends);
             if of_topic(&self.first_ends, topic).all(|(key, end)| has_reached(&leaders, key, *end))
             {
