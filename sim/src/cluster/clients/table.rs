@@ -70,7 +70,7 @@ impl TableReader {
         }
         // Clocks drift by up to 5%.
         let retention_ms = history.delete_retention_ms_min.unwrap_or(0) * 9 / 10;
-        let offsets = batch.header().base_offset..batch.header().end_offset();
+        let offsets = position..batch.header().end_offset();
         for (tombstone, key) in history.final_tombstones(offsets) {
             if let Some(value) = self.values.remove(key) {
                 // In the tier, one leader's clock records a pass, and its successor's clock ages it.
