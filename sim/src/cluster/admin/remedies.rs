@@ -196,7 +196,11 @@ impl Simulation {
         let survivor =
             Survivor::open(Arc::new(disk.clone())).expect("the quorum's log is readable");
         // The checker cannot follow if a deleted topic returns.
-        let is_current = survivor.image.revision() >= self.check.image.revision();
+        // A former leader can reach the same revision with other, uncommitted entries.
+        let committed = &self.check.image;
+        let digest = survivor.digests.get(&committed.revision());
+        let is_current = survivor.image.revision() >= committed.revision()
+            && digest.is_none_or(|it| *it == committed.digest());
         let Some(image) = survivor
             .image
             .clone()
