@@ -164,6 +164,9 @@ impl History {
         );
         if let Some(producer) = header.producer.filter(|_| !header.is_marker()) {
             let (id, sequence) = (producer.id, producer.base_sequence);
+            if self.repeats_destroyed_batch(&batch) {
+                self.forgotten_producers.insert(id);
+            }
             let is_forgotten = self.is_forgotten(&batch);
             let may_resume =
                 self.has_gap || is_forgotten || self.resume_points.contains(&(id, sequence));
@@ -190,6 +193,18 @@ impl History {
         self.end = header.end_offset();
         self.apply(&batch);
         self.batches.insert(offset, batch);
+    }
+
+    /// Whether the first copy was destroyed on the only in-sync replica, and is deleted since. That
+    /// replica never knew it after its restart, and has no damage left to repair.
+    fn repeats_destroyed_batch(&self, batch: &Batch) -> bool {
+        let mut destroyed = self
+            .destroyed
+            .iter()
+            .flat_map(|it| self.batches.range(it.clone()));
+        destroyed.any(|(offset, first)| {
+            *offset < self.highest_log_start && first.header().producer == batch.header().producer
+        })
     }
 
     /// Whether a producer may continue after its lost batches. Compaction may have removed all its
