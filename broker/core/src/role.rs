@@ -24,6 +24,8 @@ pub enum Role {
         successors: Option<Vec<BrokerId>>,
         /// See [`Input::Lead`].
         unclean: Option<UncleanElection>,
+        /// See [`Input::Lead`].
+        has_intact_peer: bool,
     },
     /// Replicate from the leader.
     Follow {
@@ -94,6 +96,7 @@ impl Role {
             epoch,
             successors,
             unclean: unclean.filter(|it| is_only_complete && it.tier_epoch < it.loss_epoch),
+            has_intact_peer: image.intact_peers(partition, broker_id).next().is_some(),
             partition_epoch: partition.epoch,
             in_sync: in_sync
                 .filter(|broker| *broker != broker_id)
@@ -155,7 +158,9 @@ impl From<Role> for Input {
                 absent,
                 successors,
                 unclean,
+                has_intact_peer,
             } => Input::Lead {
+                has_intact_peer,
                 unclean,
                 successors,
                 epoch,

@@ -55,6 +55,7 @@ pub(super) struct Leader {
     initial_end: LogEnd,
     /// See [`super::Input::Lead`].
     successors: Option<Vec<BrokerId>>,
+    pub(super) has_intact_peer: bool,
     /// Set while the leader has proposed to resign in favour of this follower. The leader commits
     /// no records in the meantime.
     resign_in_favor_of: Option<Peer>,
@@ -78,6 +79,7 @@ impl Leader {
             in_sync: IsrTracker::default(),
             initial_end,
             successors: None,
+            has_intact_peer: false,
             resign_in_favor_of: None,
             appends_awaiting_epoch: None,
             waiting: WaitingAppends::default(),

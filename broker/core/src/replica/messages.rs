@@ -155,6 +155,8 @@ pub enum Input {
         absent: Vec<BrokerId>,
         /// The other in-sync and eligible replicas; `None` below the feature level at which a leader can resign.
         successors: Option<Vec<BrokerId>>,
+        /// Whether another in-sync replica has no recorded damage. Always false below feature level 13.
+        has_intact_peer: bool,
         /// Set if the tier's head was committed before the last unclean election, and no other
         /// replica is in sync or eligible. The leader must then check whether its log conflicts
         /// with the tier.

@@ -198,6 +198,7 @@ impl Replica {
                     absent,
                     successors,
                     unclean,
+                    has_intact_peer,
                 },
                 role,
             ) => {
@@ -212,6 +213,9 @@ impl Replica {
                     successors,
                     outputs,
                 );
+                if let Role::Leader(leader) = &mut self.role {
+                    leader.has_intact_peer = has_intact_peer;
+                }
             }
             (
                 Input::Follow {

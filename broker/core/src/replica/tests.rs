@@ -185,6 +185,7 @@ impl Harness {
 
 fn lead() -> Input {
     Input::Lead {
+        has_intact_peer: false,
         unclean: None,
         successors: None,
         epoch: LeaderEpoch(1),

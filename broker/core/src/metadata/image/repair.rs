@@ -11,7 +11,8 @@ use super::elections::ElectionSettings;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::REPLICA_REPORTS_PER_COMMAND_MAX;
 use crate::metadata::applied::Applied;
-use crate::metadata::feature_level::{OUTCOMES_LEVEL, REPAIR_LEVEL};
+use crate::metadata::entities::Partition;
+use crate::metadata::feature_level::{OUTCOMES_LEVEL, RECOVERY_LEVEL, REPAIR_LEVEL};
 use crate::metadata::rejected::Rejected;
 use crate::metadata::repair::{RepairAction, ReplicaHealth, ReportReplicas};
 
@@ -25,8 +26,8 @@ impl Image {
     ///
     /// A damaged replica still holds most records and accepts new ones, so it stays in the ISR
     /// until enough other replicas are in sync, one of them without recorded damage. Until then, it
-    /// yields leadership whenever another replica is catching up, because that replica may need to
-    /// fetch the damaged range from the leader.
+    /// yields leadership to an intact replica, and to any other while one is catching up, because
+    /// that one may need to fetch the damaged range from the leader.
     pub fn next_repair_step(
         &self,
         key: PartitionKey,
@@ -86,8 +87,13 @@ impl Image {
         let blocks_groups = self.groups_topic() == Some(TopicId(key.topic))
             && has_intact_peer
             && self.feature_level >= OUTCOMES_LEVEL;
+        // An election would return the leadership from a peer with a worse rank.
+        let live = self.live_brokers();
+        let has_successor = self
+            .intact_peers(partition, broker)
+            .any(|id| live.contains(id) && live.rank(id) <= live.rank(broker));
         match (is_offline, has_enough_in_sync_peers) {
-            (false, false) if can_yield && (any_catching_up || blocks_groups) => {
+            (false, false) if can_yield && (any_catching_up || blocks_groups || has_successor) => {
                 Some(RepairAction::YieldLeadership)
             }
             (false, false) => (!is_recorded && self.feature_level >= OUTCOMES_LEVEL)
@@ -96,6 +102,18 @@ impl Image {
             (true, true) => Some(RepairAction::Discard),
             (true, false) => Some(RepairAction::BringOnline),
         }
+    }
+
+    /// Returns the other in-sync replicas without recorded damage. There are none below
+    /// [`RECOVERY_LEVEL`], where the quorum's leader may not pass the leadership to them.
+    pub(crate) fn intact_peers(
+        &self,
+        partition: &Partition,
+        broker: BrokerId,
+    ) -> impl Iterator<Item = BrokerId> {
+        partition.isr.iter().copied().filter(move |id| {
+            self.feature_level >= RECOVERY_LEVEL && *id != broker && !partition.damaged.contains(id)
+        })
     }
 
     pub(super) fn report_replicas(&mut self, report: &ReportReplicas) -> Result<Applied, Rejected> {

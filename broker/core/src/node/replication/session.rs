@@ -54,6 +54,8 @@ struct FollowedPartition<P> {
     is_watched: bool,
     /// The [`bounds`] last sent to the follower.
     sent_bounds: Option<[Offset; 3]>,
+    /// Whether the pending fetch has had no response, and none was forced.
+    lacks_response: bool,
     /// See [`FetchUpdate::has_readers`].
     has_readers: bool,
     /// Unlike `sent_bounds`, a new fetch does not reset it.
@@ -104,6 +106,7 @@ impl<P: LeaderPartition> FetchSession<P> {
             if partition.handle.published().is_some() {
                 partition.fetch = Some(fetch);
                 partition.has_readers = has_readers;
+                partition.lacks_response = true;
                 partition.sent_bounds = planted::substitute(
                     Bug::BoundsSentOnce,
                     sent_bounds,
@@ -127,6 +130,7 @@ impl<P: LeaderPartition> FetchSession<P> {
             handle,
             fetch: Some(fetch),
             is_watched: false,
+            lacks_response: true,
             sent_bounds,
             has_readers,
             sent_high_watermark: Offset::ZERO,
@@ -191,6 +195,18 @@ impl<P: LeaderPartition> FetchSession<P> {
             let is_overdue = self.overdue.remove(&token);
             let (update, published) = match partition.poll(&fetch, token) {
                 Poll::Ready(update, published) => (update, published),
+                // A damaged replica is discarded only after a response, and the leader's bounds may
+                // stay at zero until then.
+                Poll::Pending
+                    if partition.lacks_response
+                        && image
+                            .partition(partition.key)
+                            .is_some_and(|it| it.offline.contains(&self.follower)) =>
+                {
+                    (partition.lacks_response, partition.sent_bounds) = (false, None);
+                    self.ready.push_back(token);
+                    continue;
+                }
                 Poll::Pending => continue,
                 Poll::Closed => {
                     self.remove_partition(token);
@@ -265,6 +281,7 @@ impl<P: LeaderPartition> FetchSession<P> {
             batches,
         };
         partition.sent_bounds = Some(bounds(&planned.published));
+        partition.lacks_response = false;
         partition.sent_high_watermark = response.high_watermark;
         if response.completes_fetch() {
             partition.fetch = None;

@@ -220,9 +220,17 @@ impl Leader {
             Some(Rejection::StorageFull)
         } else if append.acks == Acks::All && in_sync < min {
             Some(Rejection::NotEnoughReplicas { in_sync, min })
+        } else if producer.is_some() && self.defers_to_intact_peer(local) {
+            Some(Rejection::NotLeader)
         } else {
             None
         }
+    }
+
+    /// A leader that has replayed its log across damage would store the retry of a damaged batch
+    /// again. The repair passes the leadership to a replica that knows that batch.
+    fn defers_to_intact_peer(&self, local: &LocalLog) -> bool {
+        self.has_intact_peer && local.log.unreplayed().is_some() && local.log.view().is_damaged()
     }
 
     /// Checks the producer's sequence. Returns the original outcome if the batch is a duplicate.

@@ -99,6 +99,7 @@ impl Harness {
     fn lead_without(&mut self, absent: &[BrokerId]) {
         self.partition_epoch += 1;
         self.run(Input::Lead {
+            has_intact_peer: false,
             epoch: LeaderEpoch(1),
             partition_epoch: self.partition_epoch,
             in_sync: Vec::new(),

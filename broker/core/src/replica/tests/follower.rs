@@ -102,6 +102,7 @@ impl Harness {
     pub(super) fn lead_with(&mut self, epoch: u32, in_sync: &[Peer], followers: &[Peer]) {
         self.partition_epoch += 1;
         self.run(Input::Lead {
+            has_intact_peer: false,
             unclean: None,
             successors: Some(in_sync.iter().map(|peer| peer.broker).collect()),
             epoch: LeaderEpoch(epoch),

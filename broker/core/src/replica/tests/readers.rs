@@ -3,7 +3,7 @@
 use super::follower::FOLLOWER;
 use super::support::{at, fetch_at, leader_with};
 use super::*;
-use crate::metadata::Image;
+use crate::metadata::{Command, Image, ReplicaHealth, ReportReplicas, testing};
 use crate::node::{FetchSession, FetchUpdate, LeaderPartition, MoveThrottle, PublishedState};
 
 struct Published(Arc<PublishedState>);
@@ -20,10 +20,24 @@ impl LeaderPartition for Published {
     fn watch(&self, _: usize) {}
 }
 
-/// Returns the high watermarks that two fetches at the log end get, before or after the delay.
 fn high_watermarks(has_readers: bool, is_delay_over: bool) -> Vec<Offset> {
-    let leader = leader_with(&[], &[3]);
+    high_watermarks_of(
+        leader_with(&[], &[3]),
+        &Image::default(),
+        has_readers,
+        is_delay_over,
+    )
+}
+
+/// Returns the high watermarks that two fetches at the log end get, before or after the delay.
+fn high_watermarks_of(
+    leader: Harness,
+    image: &Image,
+    has_readers: bool,
+    is_delay_over: bool,
+) -> Vec<Offset> {
     let role = crate::role::Role::Lead {
+        has_intact_peer: false,
         epoch: LeaderEpoch(1),
         partition_epoch: 0,
         in_sync: Vec::new(),
@@ -35,7 +49,7 @@ fn high_watermarks(has_readers: bool, is_delay_over: bool) -> Vec<Offset> {
     let published = Arc::new(PublishedState::of(&leader.replica, &role));
     let update = FetchUpdate {
         key: PartitionKey {
-            topic: Uuid::nil(),
+            topic: testing::topic_id(1).0,
             index: 0,
         },
         fetch: fetch_at(1, 3),
@@ -45,12 +59,11 @@ fn high_watermarks(has_readers: bool, is_delay_over: bool) -> Vec<Offset> {
     let (mut session, throttle) = (FetchSession::new(FOLLOWER.broker), MoveThrottle::new(1));
     let respond = |()| {
         session.add_fetch(update, |_| Some(Published(published.clone())));
-        let image = Image::default();
-        let planned = session.plan_response(0, &image, &throttle).or_else(|| {
+        let planned = session.plan_response(0, image, &throttle).or_else(|| {
             if is_delay_over {
                 session.expire_deferred();
             }
-            session.plan_response(0, &image, &throttle)
+            session.plan_response(0, image, &throttle)
         })?;
         let response = session.complete(&planned, planned.read(1), leader.now, &throttle)?;
         Some(response.high_watermark)
@@ -68,6 +81,24 @@ fn only_a_follower_with_readers_gets_a_new_high_watermark_without_delay() {
 #[test]
 fn a_repeated_fetch_gets_the_high_watermark_again() {
     assert_eq!(high_watermarks(false, true), [at(3), at(3)]);
+}
+
+#[test]
+fn an_offline_follower_gets_a_response_before_anything_is_committed() {
+    let mut image = testing::cluster(3);
+    image
+        .apply(&Command::CreateTopic(testing::create("orders", 1, 1)))
+        .unwrap();
+    let responses =
+        |image: &Image| high_watermarks_of(leader_with(&[FOLLOWER], &[3]), image, false, true);
+    assert_eq!(responses(&image), []);
+    let (key, _) = image.all_partitions().next().unwrap();
+    let report = ReportReplicas {
+        broker: testing::peer(&image, FOLLOWER.broker.0),
+        conditions: vec![(key, ReplicaHealth::Damaged)],
+    };
+    image.apply(&Command::ReportReplicas(report)).unwrap();
+    assert_eq!(responses(&image), [at(0), at(0)]);
 }
 
 #[cfg(feature = "planted")]

@@ -358,6 +358,7 @@ fn a_replica_without_a_head_yet_keeps_its_tiered_records() {
     };
     harness.replica = Replica::new(replica.local.log, off);
     harness.step([Input::Lead {
+        has_intact_peer: false,
         unclean: None,
         successors: None,
         epoch: LeaderEpoch(2),
@@ -423,6 +424,7 @@ fn after_unclean_election(
         }]);
     }
     harness.step([Input::Lead {
+        has_intact_peer: false,
         successors: Some(Vec::new()),
         unclean: Some(crate::replica::UncleanElection {
             loss_epoch,
@@ -480,6 +482,7 @@ fn an_unclean_leader_discards_records_that_follow_the_tier_with_an_earlier_epoch
         assert_eq!(harness.replica.log().local_start(), segment_start(2));
         harness.run(follow_after_loss(5, 5));
         harness.step([Input::Lead {
+            has_intact_peer: false,
             successors: Some(Vec::new()),
             unclean: Some(crate::replica::UncleanElection {
                 loss_epoch: LeaderEpoch(5),

@@ -252,36 +252,62 @@ fn a_transaction_is_aborted_only_after_all_coordinators_have_confirmed_that_they
     }
 }
 
+/// Its log has a marker, and two batches of a transaction, of which the first is damaged.
+fn leader_with_replayed_damage(absent: Vec<BrokerId>, has_intact_peer: bool) -> Harness {
+    let mut harness = Harness::new(Durability::Fsync);
+    harness.append(marker(0, 1));
+    harness.sync();
+    open(&mut harness, 0, 5);
+    let second = transactional(&mut harness, 0, 1);
+    harness.append(second);
+    harness.sync();
+    let (key, disk) = (harness.replica.log().key(), harness.disk.clone());
+    drop(harness);
+    // The first recovery raises the sync mark to the log end.
+    drop(Harness::open(disk.clone(), config(Durability::Fsync)));
+    let segment = format!("topics/{}/0/{:020}.log", key.topic, 0);
+    let first_batch = marker(0, 1).batch.bytes().len() as u64;
+    disk.corrupt(std::path::Path::new(&segment), first_batch + 62, 0);
+
+    let mut harness = Harness::open(disk, config(Durability::Fsync));
+    harness.step([Input::Lead {
+        has_intact_peer,
+        unclean: None,
+        successors: None,
+        epoch: LeaderEpoch(2),
+        partition_epoch: 0,
+        in_sync: Vec::new(),
+        followers: Vec::new(),
+        absent,
+    }]);
+    let damaged = Offset::new(1)..Offset::new(2);
+    assert_eq!(harness.replica.log().unreplayed(), Some(damaged));
+    harness
+}
+
+#[test]
+fn a_leader_that_has_replayed_damage_leaves_idempotent_batches_to_an_intact_replica() {
+    for (has_intact_peer, has_producer, is_written) in [
+        (true, true, false),
+        (true, false, true),
+        (false, true, true),
+    ] {
+        let mut harness = leader_with_replayed_damage(Vec::new(), has_intact_peer);
+        let producer = has_producer.then_some(ProducerIdentity {
+            id: 8,
+            epoch: 0,
+            base_sequence: 0,
+        });
+        let append = harness.request(batch_of(1, producer));
+        harness.append(append);
+        assert_eq!(harness.end(), 3 + u64::from(is_written));
+    }
+}
+
 #[test]
 fn a_leader_that_has_replayed_damage_writes_no_abort_for_other_replicas() {
     for (absent, is_written) in [(vec![BrokerId(2)], false), (Vec::new(), true)] {
-        let mut harness = Harness::new(Durability::Fsync);
-        harness.append(marker(0, 1));
-        harness.sync();
-        open(&mut harness, 0, 5);
-        let second = transactional(&mut harness, 0, 1);
-        harness.append(second);
-        harness.sync();
-        let (key, disk) = (harness.replica.log().key(), harness.disk.clone());
-        drop(harness);
-        // The first recovery raises the sync mark to the log end.
-        drop(Harness::open(disk.clone(), config(Durability::Fsync)));
-        let segment = format!("topics/{}/0/{:020}.log", key.topic, 0);
-        let first_batch = marker(0, 1).batch.bytes().len() as u64;
-        disk.corrupt(std::path::Path::new(&segment), first_batch + 62, 0);
-
-        let mut harness = Harness::open(disk, config(Durability::Fsync));
-        harness.step([Input::Lead {
-            unclean: None,
-            successors: None,
-            epoch: LeaderEpoch(2),
-            partition_epoch: 0,
-            in_sync: Vec::new(),
-            followers: Vec::new(),
-            absent,
-        }]);
-        let damaged = Offset::new(1)..Offset::new(2);
-        assert_eq!(harness.replica.log().unreplayed(), Some(damaged));
+        let mut harness = leader_with_replayed_damage(absent, false);
         harness.append(Append::marker(
             &Decision {
                 producer: Producer { id: 7, epoch: 0 },
@@ -296,6 +322,7 @@ fn a_leader_that_has_replayed_damage_writes_no_abort_for_other_replicas() {
 
 fn lead(harness: &mut Harness, epoch: u32) {
     harness.step([Input::Lead {
+        has_intact_peer: false,
         unclean: None,
         successors: None,
         epoch: LeaderEpoch(epoch),
@@ -458,6 +485,7 @@ fn an_unclean_leader_leaves_a_transaction_to_the_tier_if_it_lacks_the_marker() {
             eager_local_deletion: false,
         });
         harness.run(Input::Lead {
+            has_intact_peer: false,
             unclean: Some(UncleanElection {
                 loss_epoch: LeaderEpoch(5),
                 tier_epoch: LeaderEpoch(1),

@@ -43,6 +43,7 @@ fn waiting_appends_fail_when_the_isr_falls_below_the_minimum() {
     leader.lead(1, &[SILENT_FOLLOWER]);
     assert_eq!(leader.write(1), []);
     let shrunk = Input::Lead {
+        has_intact_peer: false,
         unclean: None,
         successors: None,
         epoch: LeaderEpoch(1),

@@ -7,7 +7,7 @@ use super::elections::{
 use super::reassignments::with_topic;
 use super::*;
 use crate::metadata::command::LostWrites;
-use crate::metadata::feature_level::{OUTCOMES_LEVEL, REPAIR_LEVEL};
+use crate::metadata::feature_level::{OUTCOMES_LEVEL, RECOVERY_LEVEL, REPAIR_LEVEL};
 use crate::metadata::in_sync::IsrChangeRejected;
 use crate::metadata::repair::ReplicaHealth::{self, Damaged, Healthy, OpenFailed};
 use crate::metadata::repair::{RepairAction, ReportReplicas};
@@ -73,6 +73,7 @@ fn a_damaged_leader_yields_and_returns_under_a_new_epoch() {
 #[test]
 fn a_damaged_replica_stays_in_sync_until_two_others_are() {
     let mut image = three_brokers();
+    image.feature_level = RECOVERY_LEVEL - 1;
     fence(&mut image, 3);
     assert!(report(&mut image, 1, Damaged));
     assert_eq!(
@@ -100,6 +101,19 @@ fn a_damaged_replica_stays_in_sync_until_two_others_are() {
         next_repair(&image, 1, Damaged),
         Some(RepairAction::TakeOffline)
     );
+}
+
+#[test]
+fn a_damaged_leader_yields_to_an_intact_replica_and_not_back() {
+    let mut image = three_brokers();
+    fence(&mut image, 3);
+    for broker in [1, 2] {
+        assert!(report(&mut image, broker, Damaged));
+        assert_eq!(
+            partition_state(&image),
+            "led by 2 under 1, in sync [1, 2], eligible []"
+        );
+    }
 }
 
 #[test]

@@ -73,6 +73,7 @@ impl Fixture {
                 key,
                 config: config(),
                 role: Role::Lead {
+                    has_intact_peer: false,
                     unclean: None,
                     successors: None,
                     epoch: LeaderEpoch(1),

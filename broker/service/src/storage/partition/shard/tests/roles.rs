@@ -17,6 +17,7 @@ impl Fixture {
     /// that follower has fetched it.
     fn lead(&self, epoch: u32) {
         let lead = Role::Lead {
+            has_intact_peer: false,
             unclean: None,
             successors: None,
             epoch: LeaderEpoch(epoch),
