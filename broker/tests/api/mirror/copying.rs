@@ -142,16 +142,7 @@ async fn a_compacted_topic_keeps_its_gaps_and_compacts_in_the_copy_too() {
     });
     source.create_with("t", 1, config).await.unwrap();
     let write = async |source: &mut Harness, keys: &[&'static str], kept: &[i64]| {
-        let records = Vec::from_iter(keys.iter().map(|&key| v1::Record {
-            key: Some(key.into()),
-            ..record("v")
-        }));
-        let request = message!(ProduceRequest {
-            topic: "t",
-            partition: 0,
-            records
-        });
-        source.producer.produce(request).await.unwrap();
+        super::in_doubt::write_keys(source, keys).await;
         WAIT.until("the source compacts", async || {
             observe(offsets_of(&source.committed_records("t", 0).await?), |it| {
                 it == kept

@@ -17,7 +17,7 @@ async fn create_compacted(source: &mut Harness) {
     source.create_with("t", 1, config).await.unwrap();
 }
 
-async fn write_keys(source: &mut Harness, keys: &[&'static str]) {
+pub(super) async fn write_keys(source: &mut Harness, keys: &[&'static str]) {
     let records = Vec::from_iter(keys.iter().map(|&key| v1::Record {
         key: Some(key.into()),
         ..record("v")
