@@ -163,6 +163,7 @@ fn a_late_copy_of_a_skipped_marker_does_not_end_the_next_transaction() {
             .flatten();
         mirrored::make_read_only(&mut harness, None);
         let skipped = mark(&mut harness, 5, earlier);
+        assert!(earlier.is_none_or(|it| it.marker == skipped.unwrap().marker));
         harness.step([writable()]);
         let call = begin(&mut harness, 0);
         harness.step([completed(
