@@ -130,6 +130,8 @@ pub const DELETED_TOPICS_MAX: usize = 100_000;
 pub const COUNTER_MAX: u32 = i32::MAX as u32;
 /// Maximum groups with settings of one tenant. Every broker keeps them in memory, at most 2 KiB each.
 pub const CONFIGURED_GROUPS_MAX: usize = 10_000;
+/// Longest delay before a queue delivers a record again. A delayed record counts as unfinished.
+pub const QUEUE_DELAY_MS_MAX: u32 = 24 * 3_600_000;
 /// Allowed session timeouts of group members: from one second, which tolerates a lost heartbeat, to
 /// Kafka's 30 minutes.
 pub const SESSION_TIMEOUT_MS: RangeInclusive<u32> = 1_000..=1_800_000;

@@ -243,7 +243,7 @@ fn parse_page_token(token: &str) -> Result<GroupKey, BrokerError> {
 
 fn group_to_wire(group: &GroupSummary) -> v1::Group {
     let kind = match group.kind {
-        GroupKind::Consumer | GroupKind::Shared => v1::GroupKind::Consumer,
+        GroupKind::Consumer | GroupKind::Mixed => v1::GroupKind::Consumer,
         GroupKind::Classic => v1::GroupKind::Classic,
     };
     let state = match group.state {

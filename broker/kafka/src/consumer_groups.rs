@@ -58,7 +58,7 @@ async fn describe_group(
     let group = caller.broker.describe_group(&caller.principal, &key).await;
     let group = group.map_err(to_failure)?;
     let summary = &group.summary;
-    if summary.kind != GroupKind::Shared {
+    if summary.kind != GroupKind::Mixed {
         // Kafka's tools then send `DescribeGroups`.
         return Err(failure(
             ErrorCode::GroupIdNotFound,

@@ -28,7 +28,7 @@ const NOT_FOUND_SINCE: i16 = 6;
 /// Returns Kafka's name for a group state.
 pub(super) fn state_name(group: &GroupSummary) -> &'static str {
     match group.state {
-        GroupState::Reconciling if group.kind == GroupKind::Shared => "Reconciling",
+        GroupState::Reconciling if group.kind == GroupKind::Mixed => "Reconciling",
         GroupState::Empty => "Empty",
         GroupState::Reconciling | GroupState::Preparing => "PreparingRebalance",
         GroupState::Completing => "CompletingRebalance",
@@ -91,7 +91,7 @@ pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGro
         protocol_type: protocol_type(group).into(),
         group_state: state_name(group).into(),
         group_type: match group.kind {
-            GroupKind::Shared => "consumer".into(),
+            GroupKind::Mixed => "consumer".into(),
             GroupKind::Classic | GroupKind::Consumer => "classic".into(),
         },
     });

@@ -250,6 +250,16 @@ pub enum Bug {
     MirrorAppendsAfterPromotion,
     /// A checkpoint replaces an offset that a client has committed.
     MirrorOverwritesCommit,
+    /// A queue confirms an acknowledgement before it is committed.
+    QueueRespondsBeforeCommit,
+    /// A failed record is done although its dead letter was not written.
+    QueueDoneBeforeDeadLetter,
+    /// A rewrite keeps only a queue's start offsets.
+    QueueRewriteForgetsRanges,
+    /// An earlier delivery can acknowledge a record that another worker holds.
+    QueueAcceptsStaleReceipt,
+    /// A queue keeps the state of offsets that were lost and are assigned again.
+    QueueIgnoresLoss,
 }
 
 #[cfg(feature = "planted")]

@@ -212,6 +212,7 @@ mod tests {
     fn only_a_coordinator_that_had_groups_empties_its_backup() {
         let key = headwater_core::names::GroupKey::new("shop", "billing").unwrap();
         let groups = vec![GroupOffsets {
+            is_queue: false,
             key,
             offsets: Vec::new(),
         }];

@@ -239,6 +239,10 @@ reasons! {
         "the Kafka group rebalanced without this member", "";
     StaleAssignment "STALE_ASSIGNMENT" Precondition No,
         "the partition was reassigned after the member read it", "";
+    GroupTypeMismatch "GROUP_TYPE_MISMATCH" Precondition No,
+        "a queue and a consumer group cannot have the same name", "";
+    RecordNotLocked "RECORD_NOT_LOCKED" Precondition No,
+        "the acknowledged delivery has ended, or belongs to another worker", "";
     NotAssigned "NOT_ASSIGNED" Precondition No,
         "the partition is not assigned to the member", "";
     Draining "DRAINING" Unavailable Soon,

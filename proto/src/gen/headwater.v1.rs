@@ -5528,6 +5528,923 @@ pub mod producer_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// The settings of a queue. Responses have every field. The defaults below apply to a queue that
+/// `DeclareQueue` creates. One that a Kafka client creates has Kafka's defaults.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueueSettings {
+    /// The time for which a delivery or a renewal locks a record, from 1 second to 1 hour. Defaults to 30 seconds.
+    #[prost(int32, optional, tag = "1")]
+    pub lock_duration_ms: ::core::option::Option<i32>,
+    /// The number of deliveries after which a record has failed, from 2 to 100. Defaults to 5.
+    #[prost(int32, optional, tag = "2")]
+    pub delivery_limit: ::core::option::Option<i32>,
+    /// The limit of locked, delayed and failed records per partition, from 100 to 10,000. Defaults to 2,000.
+    #[prost(int32, optional, tag = "3")]
+    pub max_unfinished: ::core::option::Option<i32>,
+    /// The delay after a record's first failed delivery, which doubles with each further one. At most
+    /// 24 hours. Defaults to 1 second.
+    #[prost(int32, optional, tag = "4")]
+    pub backoff_ms: ::core::option::Option<i32>,
+    /// The delay stops doubling here. At most 24 hours. Defaults to 5 minutes.
+    #[prost(int32, optional, tag = "5")]
+    pub max_backoff_ms: ::core::option::Option<i32>,
+    /// The topic for failed records, as `name` or `namespace/name`. If it is empty, they are discarded.
+    /// Defaults to `<queue>.dlq` in the queue's namespace. `DeclareQueue` creates a missing topic.
+    #[prost(string, optional, tag = "6")]
+    pub dead_letter_topic: ::core::option::Option<::prost::alloc::string::String>,
+    /// Whether a dead letter has the record's key, value and headers. Defaults to true.
+    #[prost(bool, optional, tag = "7")]
+    pub copy_records: ::core::option::Option<bool>,
+    /// The records of transactions that are delivered. Defaults to the committed ones.
+    #[prost(enumeration = "Isolation", tag = "8")]
+    pub isolation: i32,
+    /// The start in a topic that is new to the queue: `earliest`, `latest`, or an ISO 8601 duration as in
+    /// `by_duration:PT1H`. Defaults to `earliest`.
+    #[prost(string, optional, tag = "9")]
+    pub start: ::core::option::Option<::prost::alloc::string::String>,
+}
+/// A queue.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Queue {
+    /// The queue's namespace.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// The name, which no consumer group of the namespace has.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// The topics that the caller may describe, as `namespace/name`.
+    #[prost(string, repeated, tag = "3")]
+    pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The settings in effect.
+    #[prost(message, optional, tag = "4")]
+    pub settings: ::core::option::Option<QueueSettings>,
+    /// The number of Kafka clients. Other workers are not members.
+    #[prost(int32, tag = "5")]
+    pub members: i32,
+    /// The sum of the partitions' backlogs. Unset if one is unknown.
+    #[prost(int64, optional, tag = "6")]
+    pub backlog: ::core::option::Option<i64>,
+    /// The partitions that have a start offset.
+    #[prost(message, repeated, tag = "7")]
+    pub partitions: ::prost::alloc::vec::Vec<QueuePartition>,
+}
+/// A queue's state in one partition.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueuePartition {
+    /// The topic, as `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub topic: ::prost::alloc::string::String,
+    /// The partition index.
+    #[prost(int32, tag = "2")]
+    pub partition: i32,
+    /// All records below this offset are done.
+    #[prost(int64, tag = "3")]
+    pub start_offset: i64,
+    /// The offsets that are not done, including the three kinds below. Unset if the leader does not respond.
+    #[prost(int64, optional, tag = "4")]
+    pub backlog: ::core::option::Option<i64>,
+    /// The records that workers hold.
+    #[prost(int64, tag = "5")]
+    pub locked: i64,
+    /// The records that wait for their next delivery.
+    #[prost(int64, tag = "6")]
+    pub delayed: i64,
+    /// The failed records that wait for their dead letters.
+    #[prost(int64, tag = "7")]
+    pub pending_dead_letters: i64,
+    /// The reason that dead letters cannot be written, if any.
+    #[prost(string, tag = "8")]
+    pub dead_letter_error: ::prost::alloc::string::String,
+    /// The age of the oldest record that is not done, in milliseconds. Unset if it is unknown.
+    #[prost(int64, optional, tag = "9")]
+    pub oldest_age_ms: ::core::option::Option<i64>,
+}
+/// Request for `DeclareQueue`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeclareQueueRequest {
+    /// The queue's namespace. If empty, the cluster's default namespace is used.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// The queue's name.
+    #[prost(string, tag = "2")]
+    pub queue: ::prost::alloc::string::String,
+    /// Existing topics to add, each as `name` or `namespace/name`. Without any, the queue must exist.
+    /// `GroupService.DeleteOffsets` removes a topic.
+    #[prost(string, repeated, tag = "3")]
+    pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Unset fields keep their values.
+    #[prost(message, optional, tag = "4")]
+    pub settings: ::core::option::Option<QueueSettings>,
+    /// Unset fields return to their defaults instead.
+    #[prost(bool, tag = "5")]
+    pub replace_settings: bool,
+}
+/// Response for `DeclareQueue`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DeclareQueueResponse {
+    /// The queue after the change.
+    #[prost(message, optional, tag = "1")]
+    pub queue: ::core::option::Option<Queue>,
+}
+/// Request for `GetQueue`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetQueueRequest {
+    /// The queue's namespace. If empty, the cluster's default namespace is used.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// The queue's name.
+    #[prost(string, tag = "2")]
+    pub queue: ::prost::alloc::string::String,
+}
+/// Response for `GetQueue`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetQueueResponse {
+    /// The queue.
+    #[prost(message, optional, tag = "1")]
+    pub queue: ::core::option::Option<Queue>,
+}
+/// Request for `ListQueues`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListQueuesRequest {
+    /// Lists only this namespace. If empty, all are listed.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// The maximum number of queues. If 0, the broker chooses.
+    #[prost(int32, tag = "2")]
+    pub page_size: i32,
+    /// The `next_page_token` of the previous response.
+    #[prost(string, tag = "3")]
+    pub page_token: ::prost::alloc::string::String,
+}
+/// Response for `ListQueues`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListQueuesResponse {
+    /// The queues, without their partitions.
+    #[prost(message, repeated, tag = "1")]
+    pub queues: ::prost::alloc::vec::Vec<Queue>,
+    /// Empty on the last page.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// Request for `DeleteQueue`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteQueueRequest {
+    /// The queue's namespace. If empty, the cluster's default namespace is used.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// The queue's name.
+    #[prost(string, tag = "2")]
+    pub queue: ::prost::alloc::string::String,
+}
+/// Response for `DeleteQueue`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DeleteQueueResponse {}
+/// A locked record.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Delivery {
+    /// The topic, as `namespace/name`.
+    #[prost(string, tag = "1")]
+    pub topic: ::prost::alloc::string::String,
+    /// The record, with its partition and offset.
+    #[prost(message, optional, tag = "2")]
+    pub record: ::core::option::Option<Record>,
+    /// 1 for the first delivery. One that a coordinator's failover interrupts is not counted.
+    #[prost(int32, tag = "3")]
+    pub delivery_count: i32,
+    /// Identifies this delivery in `Acknowledge`. It is valid only for the same queue and user.
+    #[prost(bytes = "bytes", tag = "4")]
+    pub receipt: ::prost::bytes::Bytes,
+}
+/// Request for `Pull`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PullRequest {
+    /// The queue's namespace. If empty, the cluster's default namespace is used.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// The name of an existing queue. The caller must be allowed to read it and all its topics.
+    #[prost(string, tag = "2")]
+    pub queue: ::prost::alloc::string::String,
+    /// The maximum number of records, up to 10,000. If 0, the default of 1 applies.
+    #[prost(int32, tag = "3")]
+    pub max_records: i32,
+    /// The approximate maximum size of the records, in bytes. If 0, the default of 1 MiB applies. The
+    /// first record is returned even if it is larger.
+    #[prost(int32, tag = "4")]
+    pub max_bytes: i32,
+    /// The maximum time to wait for a record, in milliseconds. Defaults to 5 seconds. Capped by the
+    /// broker and by the call's deadline.
+    #[prost(int32, optional, tag = "5")]
+    pub max_wait_ms: ::core::option::Option<i32>,
+}
+/// Response for `Pull`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct PullResponse {
+    /// Empty if the wait has ended without a record.
+    #[prost(message, repeated, tag = "1")]
+    pub deliveries: ::prost::alloc::vec::Vec<Delivery>,
+    /// The time for which the records are locked.
+    #[prost(int32, tag = "2")]
+    pub lock_duration_ms: i32,
+    /// Partitions that cannot be read now. The others continue.
+    #[prost(message, repeated, tag = "3")]
+    pub warnings: ::prost::alloc::vec::Vec<Error>,
+}
+/// A worker's message on a `Receive` stream.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReceiveRequest {
+    /// The queue's namespace, in the first message. If empty, the cluster's default namespace is used.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// The name of an existing queue, in the first message.
+    #[prost(string, tag = "2")]
+    pub queue: ::prost::alloc::string::String,
+    /// The number of further records that the broker may deliver. At most 10,000 may be outstanding.
+    #[prost(int32, tag = "3")]
+    pub credit: i32,
+    /// Withdraws all credit for good. The broker confirms it with `drained`, and keeps the stream and its locks.
+    #[prost(bool, tag = "4")]
+    pub drain: bool,
+}
+/// A broker's message on a `Receive` stream. The first confirms the stream, and has no deliveries.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReceiveResponse {
+    /// Each takes one credit.
+    #[prost(message, repeated, tag = "1")]
+    pub deliveries: ::prost::alloc::vec::Vec<Delivery>,
+    /// The time for which the records are locked.
+    #[prost(int32, tag = "2")]
+    pub lock_duration_ms: i32,
+    /// Partitions that cannot be read now. The others continue.
+    #[prost(message, repeated, tag = "3")]
+    pub warnings: ::prost::alloc::vec::Vec<Error>,
+    /// No further deliveries follow.
+    #[prost(bool, tag = "4")]
+    pub drained: bool,
+}
+/// The outcome of one delivery.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Acknowledgement {
+    /// The delivery's receipt.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub receipt: ::prost::bytes::Bytes,
+    /// The worker's decision.
+    #[prost(enumeration = "DeliveryOutcome", tag = "2")]
+    pub outcome: i32,
+    /// For a release, replaces the queue's backoff. At most 24 hours.
+    #[prost(int32, optional, tag = "3")]
+    pub delay_ms: ::core::option::Option<i32>,
+    /// For a release or a rejection, the message of the dead letter. It is truncated to 256 bytes.
+    #[prost(string, tag = "4")]
+    pub reason: ::prost::alloc::string::String,
+}
+/// Request for `Acknowledge`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct AcknowledgeRequest {
+    /// The queue's namespace. If empty, the cluster's default namespace is used.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// The queue's name.
+    #[prost(string, tag = "2")]
+    pub queue: ::prost::alloc::string::String,
+    /// At most 10,000. Each succeeds or fails on its own.
+    #[prost(message, repeated, tag = "3")]
+    pub acknowledgements: ::prost::alloc::vec::Vec<Acknowledgement>,
+}
+/// An acknowledgement that has changed nothing.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct AcknowledgementFailure {
+    /// The position in the request.
+    #[prost(int32, tag = "1")]
+    pub index: i32,
+    /// `RECORD_NOT_LOCKED` if the delivery has ended, also by an earlier attempt of this request.
+    #[prost(message, optional, tag = "2")]
+    pub error: ::core::option::Option<Error>,
+}
+/// Response for `Acknowledge`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct AcknowledgeResponse {
+    /// All other acknowledgements have taken effect.
+    #[prost(message, repeated, tag = "1")]
+    pub failures: ::prost::alloc::vec::Vec<AcknowledgementFailure>,
+    /// The time for which renewed records are locked.
+    #[prost(int32, tag = "2")]
+    pub lock_duration_ms: i32,
+}
+/// Request for `Redrive`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RedriveRequest {
+    /// The queue's namespace. If empty, the cluster's default namespace is used.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// The queue's name.
+    #[prost(string, tag = "2")]
+    pub queue: ::prost::alloc::string::String,
+    /// The maximum number of records to append. If 0, the broker chooses.
+    #[prost(int32, tag = "3")]
+    pub max_records: i32,
+    /// The `next_page_token` of the previous response. It excludes the dead letters that were written
+    /// after the first call, so that a record that fails again does not loop.
+    #[prost(string, tag = "4")]
+    pub page_token: ::prost::alloc::string::String,
+    /// Counts the records, and changes nothing.
+    #[prost(bool, tag = "5")]
+    pub dry_run: bool,
+}
+/// Response for `Redrive`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RedriveResponse {
+    /// The number of records that this call has appended.
+    #[prost(int64, tag = "1")]
+    pub redriven: i64,
+    /// The number of the queue's dead letters whose record or topic no longer exists.
+    #[prost(int64, tag = "2")]
+    pub skipped: i64,
+    /// Empty once all are handled.
+    #[prost(string, tag = "3")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+/// A worker's decision about a delivery.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum DeliveryOutcome {
+    /// Not a valid value.
+    Unspecified = 0,
+    /// The record is done.
+    Accept = 1,
+    /// The delivery has failed. The record is delivered again after a delay, or becomes a dead letter at
+    /// the delivery limit.
+    Release = 2,
+    /// The record becomes a dead letter.
+    Reject = 3,
+    /// The lock lasts for another lock duration.
+    Renew = 4,
+    /// The worker has not started on the record. It is available at once, and the delivery is not counted.
+    Return = 5,
+}
+impl DeliveryOutcome {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "DELIVERY_OUTCOME_UNSPECIFIED",
+            Self::Accept => "DELIVERY_OUTCOME_ACCEPT",
+            Self::Release => "DELIVERY_OUTCOME_RELEASE",
+            Self::Reject => "DELIVERY_OUTCOME_REJECT",
+            Self::Renew => "DELIVERY_OUTCOME_RENEW",
+            Self::Return => "DELIVERY_OUTCOME_RETURN",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "DELIVERY_OUTCOME_UNSPECIFIED" => Some(Self::Unspecified),
+            "DELIVERY_OUTCOME_ACCEPT" => Some(Self::Accept),
+            "DELIVERY_OUTCOME_RELEASE" => Some(Self::Release),
+            "DELIVERY_OUTCOME_REJECT" => Some(Self::Reject),
+            "DELIVERY_OUTCOME_RENEW" => Some(Self::Renew),
+            "DELIVERY_OUTCOME_RETURN" => Some(Self::Return),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod queue_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Delivers the records of a queue's topics to any number of workers, at least once and in no order.
+    /// Each delivery locks its record until the worker acknowledges it, or the lock expires.
+    ///
+    /// A queue is a group, which Kafka clients use as a share group if it is in the default namespace.
+    /// `GroupService.ResetOffsets` moves its start offsets. Any broker serves every call.
+    #[derive(Debug, Clone)]
+    pub struct QueueServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl QueueServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> QueueServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> QueueServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            QueueServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Creates a queue, or adds topics and changes settings. Safe to repeat.
+        pub async fn declare_queue(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DeclareQueueRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DeclareQueueResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.QueueService/DeclareQueue";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Returns a queue with its settings and the state of each partition.
+        pub async fn get_queue(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetQueueRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetQueueResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.QueueService/GetQueue";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Lists queues in name order, with pagination.
+        pub async fn list_queues(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListQueuesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListQueuesResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.QueueService/ListQueues";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Deletes a queue with its state and settings, but no topic. Fails if Kafka clients are members.
+        pub async fn delete_queue(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DeleteQueueRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteQueueResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.QueueService/DeleteQueue";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Locks and returns available records.
+        pub async fn pull(
+            &mut self,
+            request: impl tonic::IntoRequest<super::PullRequest>,
+        ) -> std::result::Result<tonic::Response<super::PullResponse>, tonic::Status> {
+            let path = "/headwater.v1.QueueService/Pull";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Delivers records while the worker has credit. The end of the stream releases its locks.
+        pub async fn receive(
+            &mut self,
+            request: impl tonic::IntoStreamingRequest<Message = super::ReceiveRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::ReceiveResponse>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.QueueService/Receive",
+            );
+            let mut req = request.into_streaming_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("headwater.v1.QueueService", "Receive"));
+            self.inner.streaming(req, path, codec).await
+        }
+        /// Ends or renews deliveries. It responds once the outcomes are replicated.
+        pub async fn acknowledge(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AcknowledgeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AcknowledgeResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.QueueService/Acknowledge";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+        /// Appends the queue's dead letters to their topics again, where other groups see them too. Each
+        /// call continues after the previous one. A call that fails may repeat records.
+        pub async fn redrive(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RedriveRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RedriveResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.QueueService/Redrive";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod queue_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with QueueServiceServer.
+    #[async_trait]
+    pub trait QueueService: std::marker::Send + std::marker::Sync + 'static {
+        /// Creates a queue, or adds topics and changes settings. Safe to repeat.
+        async fn declare_queue(
+            &self,
+            request: tonic::Request<super::DeclareQueueRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DeclareQueueResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("DeclareQueue"))
+        }
+        /// Returns a queue with its settings and the state of each partition.
+        async fn get_queue(
+            &self,
+            request: tonic::Request<super::GetQueueRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetQueueResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("GetQueue"))
+        }
+        /// Lists queues in name order, with pagination.
+        async fn list_queues(
+            &self,
+            request: tonic::Request<super::ListQueuesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListQueuesResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("ListQueues"))
+        }
+        /// Deletes a queue with its state and settings, but no topic. Fails if Kafka clients are members.
+        async fn delete_queue(
+            &self,
+            request: tonic::Request<super::DeleteQueueRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteQueueResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("DeleteQueue"))
+        }
+        /// Locks and returns available records.
+        async fn pull(
+            &self,
+            request: tonic::Request<super::PullRequest>,
+        ) -> std::result::Result<tonic::Response<super::PullResponse>, tonic::Status> {
+            Err(tonic::Status::unimplemented("Pull"))
+        }
+        /// Server streaming response type for the Receive method.
+        type ReceiveStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::ReceiveResponse, tonic::Status>,
+            >
+            + std::marker::Send
+            + 'static;
+        /// Delivers records while the worker has credit. The end of the stream releases its locks.
+        async fn receive(
+            &self,
+            request: tonic::Request<tonic::Streaming<super::ReceiveRequest>>,
+        ) -> std::result::Result<tonic::Response<Self::ReceiveStream>, tonic::Status> {
+            Err(tonic::Status::unimplemented("Receive"))
+        }
+        /// Ends or renews deliveries. It responds once the outcomes are replicated.
+        async fn acknowledge(
+            &self,
+            request: tonic::Request<super::AcknowledgeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AcknowledgeResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("Acknowledge"))
+        }
+        /// Appends the queue's dead letters to their topics again, where other groups see them too. Each
+        /// call continues after the previous one. A call that fails may repeat records.
+        async fn redrive(
+            &self,
+            request: tonic::Request<super::RedriveRequest>,
+        ) -> std::result::Result<tonic::Response<super::RedriveResponse>, tonic::Status> {
+            Err(tonic::Status::unimplemented("Redrive"))
+        }
+    }
+    /// Delivers the records of a queue's topics to any number of workers, at least once and in no order.
+    /// Each delivery locks its record until the worker acknowledges it, or the lock expires.
+    ///
+    /// A queue is a group, which Kafka clients use as a share group if it is in the default namespace.
+    /// `GroupService.ResetOffsets` moves its start offsets. Any broker serves every call.
+    #[derive(Debug)]
+    pub struct QueueServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> QueueServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for QueueServiceServer<T>
+    where
+        T: QueueService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/headwater.v1.QueueService/DeclareQueue" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as QueueService>::declare_queue(inner, request)
+                    })
+                }
+                "/headwater.v1.QueueService/GetQueue" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as QueueService>::get_queue(inner, request)
+                    })
+                }
+                "/headwater.v1.QueueService/ListQueues" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as QueueService>::list_queues(inner, request)
+                    })
+                }
+                "/headwater.v1.QueueService/DeleteQueue" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as QueueService>::delete_queue(inner, request)
+                    })
+                }
+                "/headwater.v1.QueueService/Pull" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as QueueService>::pull(inner, request)
+                    })
+                }
+                "/headwater.v1.QueueService/Receive" => {
+                    #[allow(non_camel_case_types)]
+                    struct ReceiveSvc<T: QueueService>(pub Arc<T>);
+                    impl<
+                        T: QueueService,
+                    > tonic::server::StreamingService<super::ReceiveRequest>
+                    for ReceiveSvc<T> {
+                        type Response = super::ReceiveResponse;
+                        type ResponseStream = T::ReceiveStream;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<
+                                tonic::Streaming<super::ReceiveRequest>,
+                            >,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as QueueService>::receive(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ReceiveSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.streaming(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/headwater.v1.QueueService/Acknowledge" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as QueueService>::acknowledge(inner, request)
+                    })
+                }
+                "/headwater.v1.QueueService/Redrive" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as QueueService>::redrive(inner, request)
+                    })
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for QueueServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "headwater.v1.QueueService";
+    impl<T> tonic::server::NamedService for QueueServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
 /// Allows or denies an action on the resources that match. A deny rule wins over any allow rule.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Rule {

@@ -56,6 +56,9 @@ pub struct GroupBackup {
     pub group: ::prost::alloc::string::String,
     #[prost(message, repeated, tag = "2")]
     pub offsets: ::prost::alloc::vec::Vec<OffsetBackup>,
+    /// The offsets are the start offsets of a queue. Feature level 13.
+    #[prost(bool, tag = "3")]
+    pub is_queue: bool,
 }
 /// The committed offset of one partition.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -73,6 +76,56 @@ pub struct OffsetBackup {
     /// A mirror wrote the offset. It is restored with the lowest serial. Feature level 13.
     #[prost(bool, tag = "6")]
     pub is_mirrored: bool,
+}
+/// The whole state of one partition. The committed offset becomes the first unfinished one, or
+/// `end_offset`. A later `PartitionOffset` drops this state.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct QueuePartition {
+    #[prost(bytes = "vec", tag = "1")]
+    pub topic: ::prost::alloc::vec::Vec<u8>,
+    #[prost(uint32, tag = "2")]
+    pub partition: u32,
+    /// The first offset that was never delivered. Those below it are done, unless they are listed.
+    #[prost(uint64, tag = "3")]
+    pub end_offset: u64,
+    /// The offsets are those of this epoch's leader.
+    #[prost(uint32, optional, tag = "4")]
+    pub leader_epoch: ::core::option::Option<u32>,
+    /// Milliseconds since the Unix epoch.
+    #[prost(int64, tag = "5")]
+    pub written_ms: i64,
+    /// In ascending order. A locked record is stored as available.
+    #[prost(message, repeated, tag = "6")]
+    pub unfinished: ::prost::alloc::vec::Vec<UnfinishedRange>,
+}
+/// Consecutive offsets in the same state.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UnfinishedRange {
+    /// The distance from the end of the previous range, or from offset 0.
+    #[prost(uint64, tag = "1")]
+    pub gap: u64,
+    /// The last offset minus the first.
+    #[prost(uint32, tag = "2")]
+    pub last_offset_delta: u32,
+    /// The number of failed deliveries.
+    #[prost(uint32, tag = "3")]
+    pub failures: u32,
+    /// The time from `written_ms` to the next delivery.
+    #[prost(uint32, tag = "4")]
+    pub delay_ms: u32,
+    /// If present, the records are not delivered again.
+    #[prost(message, optional, tag = "5")]
+    pub dead_letter: ::core::option::Option<PendingDeadLetter>,
+}
+/// A dead letter that is not known to be committed.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PendingDeadLetter {
+    /// Otherwise the record has reached the delivery limit.
+    #[prost(bool, tag = "1")]
+    pub is_rejected: bool,
+    /// The worker's message.
+    #[prost(string, optional, tag = "2")]
+    pub reason: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// One change. Transactional ids and groups have the form `namespace/name`.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -245,7 +298,7 @@ pub struct Record {
     /// `namespace/name`. From feature level 8, the name may be empty.
     #[prost(string, tag = "2")]
     pub group: ::prost::alloc::string::String,
-    #[prost(oneof = "record::Body", tags = "3, 4, 5, 6, 7, 8, 9, 10")]
+    #[prost(oneof = "record::Body", tags = "3, 4, 5, 6, 7, 8, 9, 10, 11")]
     pub body: ::core::option::Option<record::Body>,
 }
 /// Nested message and enum types in `Record`.
@@ -271,6 +324,9 @@ pub mod record {
         /// `group` is then empty. Feature level 12.
         #[prost(message, tag = "10")]
         Transaction(super::TransactionRecord),
+        /// Feature level 13.
+        #[prost(message, tag = "11")]
+        QueuePartition(super::QueuePartition),
     }
 }
 /// A group without its members and offsets.
@@ -460,6 +516,8 @@ pub enum GroupType {
     Classic = 2,
     /// Server-side assignment for members of all protocols. Feature level 12.
     Shared = 3,
+    /// A queue, which Kafka calls a share group. Feature level 13.
+    Queue = 4,
 }
 impl GroupType {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -472,6 +530,7 @@ impl GroupType {
             Self::Consumer => "GROUP_TYPE_CONSUMER",
             Self::Classic => "GROUP_TYPE_CLASSIC",
             Self::Shared => "GROUP_TYPE_SHARED",
+            Self::Queue => "GROUP_TYPE_QUEUE",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -481,6 +540,7 @@ impl GroupType {
             "GROUP_TYPE_CONSUMER" => Some(Self::Consumer),
             "GROUP_TYPE_CLASSIC" => Some(Self::Classic),
             "GROUP_TYPE_SHARED" => Some(Self::Shared),
+            "GROUP_TYPE_QUEUE" => Some(Self::Queue),
             _ => None,
         }
     }

@@ -53,6 +53,7 @@ impl GroupCoordinator<'_> {
         if self.context.wall_clock_suspect
             || topology.is_cleanup_paused
             || topology.is_below_recovery_level
+            || self.is_queue(key)
         {
             return;
         }

@@ -10,8 +10,10 @@ use uuid::Uuid;
 
 use super::description::GroupDescription;
 use super::log_ends::{LogEnds, malformed, read_offset};
+use super::messages::{CommitCondition, Request};
 use super::mirrored::LOWEST_SERIAL;
-use super::state::CommittedOffset;
+use super::queue;
+use super::state::{CommittedOffset, GroupKind};
 use crate::metadata::WireError;
 use crate::names::GroupKey;
 use crate::pb::group as pb;
@@ -48,6 +50,7 @@ impl Backup {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct GroupOffsets {
     pub key: GroupKey,
+    pub is_queue: bool,
     pub offsets: Vec<(PartitionKey, CommittedOffset)>,
 }
 
@@ -55,12 +58,31 @@ impl From<&GroupDescription> for GroupOffsets {
     fn from(group: &GroupDescription) -> GroupOffsets {
         GroupOffsets {
             key: group.summary.key.clone(),
+            is_queue: group.summary.kind == GroupKind::Queue,
             offsets: group.offsets.clone(),
         }
     }
 }
 
 impl GroupOffsets {
+    /// Returns the request that restores the offsets.
+    pub fn into_request(self) -> (GroupKey, Request) {
+        let request = if self.is_queue {
+            let starts = self
+                .offsets
+                .into_iter()
+                .map(|(partition, it)| (partition, it.offset));
+            Request::Queue(queue::Request::Reset(starts.collect()))
+        } else {
+            Request::Commit {
+                caller: None,
+                offsets: self.offsets,
+                condition: CommitCondition::Always,
+            }
+        };
+        (self.key, request)
+    }
+
     pub(super) fn write_all(groups: &[GroupOffsets]) -> Vec<pb::GroupBackup> {
         let offset = |(partition, committed): &(PartitionKey, CommittedOffset)| pb::OffsetBackup {
             topic: partition.topic.into(),
@@ -72,6 +94,7 @@ impl GroupOffsets {
         };
         let group = |group: &GroupOffsets| pb::GroupBackup {
             group: group.key.to_string(),
+            is_queue: group.is_queue,
             offsets: group.offsets.iter().map(offset).collect(),
         };
         groups.iter().map(group).collect()
@@ -102,7 +125,11 @@ impl GroupOffsets {
                 .into_iter()
                 .map(offset)
                 .collect::<Result<_, WireError>>()?;
-            Ok(GroupOffsets { key, offsets })
+            Ok(GroupOffsets {
+                key,
+                is_queue: message.is_queue,
+                offsets,
+            })
         };
         groups.into_iter().map(group).collect()
     }
@@ -129,6 +156,7 @@ mod tests {
         };
         let groups = [GroupOffsets {
             key: GroupKey::new("shop", "billing/eu").unwrap(),
+            is_queue: true,
             offsets: vec![(partition, committed)],
         }];
         let backup = Backup {

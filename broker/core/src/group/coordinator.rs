@@ -9,8 +9,9 @@ use super::classic::{ClassicGroup, ClassicGroups};
 use super::key::GroupEpoch;
 use super::messages::{Output, Rejection, Request, Response};
 use super::pending::{self, PendingOffsets};
+use super::queue::Queues;
 use super::record::encode;
-use super::state::{Change, Groups};
+use super::state::{Change, GroupKind, Groups};
 use super::topology::Topology;
 use crate::coordinator::{MemoryContext, SharedLedger, Writer};
 use crate::names::GroupKey;
@@ -51,6 +52,7 @@ pub(crate) struct State {
     pub(super) pending: PendingOffsets,
     /// Membership state of the non-empty classic groups.
     pub(super) classic: ClassicGroups,
+    pub(super) queues: Queues,
     pub(super) topology: Arc<Topology>,
     /// Incremented on each topology change, see [`super::state::Group::assigned_topology_version`].
     pub(super) topology_version: u64,
@@ -91,12 +93,13 @@ impl State {
     pub(crate) fn attach(&mut self, ledger: &SharedLedger) {
         self.groups.ledger.attach(ledger);
         self.classic.ledger.attach(ledger);
+        self.queues.ledger.attach(ledger);
         self.pending.ledger.attach(ledger);
     }
 
     /// Approximate memory use.
     pub(crate) fn bytes(&self) -> usize {
-        self.stored_bytes() + self.classic.bytes()
+        self.stored_bytes() + self.classic.bytes() + self.queues.ledger.total()
     }
 
     /// Approximate memory use of the stored fields. The encoded form is smaller.
@@ -104,12 +107,15 @@ impl State {
         self.groups.bytes() + self.pending.bytes()
     }
 
-    /// Returns the requests that wait for other members.
+    /// Returns the requests that wait for other members, or for a queue's records.
     pub(crate) fn pending_tickets(&self) -> impl Iterator<Item = Ticket> {
-        self.classic.pending_tickets()
+        self.classic
+            .pending_tickets()
+            .chain(self.queues.pending_tickets())
     }
 
     pub(crate) fn check_invariants(&self) {
+        self.queues.check_invariants();
         assert!(
             self.timers.len() <= self.groups.count(),
             "a timer has no group"
@@ -121,6 +127,7 @@ impl GroupCoordinator<'_> {
     /// Continues the groups of a replayed log.
     pub(crate) fn resume(&mut self) {
         self.restore_classic();
+        self.resume_queues();
         self.schedule_all_timers();
     }
 
@@ -163,7 +170,9 @@ impl GroupCoordinator<'_> {
         group: &GroupKey,
         request: Request,
     ) -> Result<Option<Response>, Rejection> {
+        self.check_group_type(group, &request)?;
         let response = match request {
+            Request::Queue(request) => return self.handle_queue(ticket, group, request),
             Request::Classic(request) => return self.handle_classic(ticket, group, request),
             Request::Join(join) => self.join(group, *join),
             Request::Heartbeat(caller) => self.heartbeat(group, &caller),
@@ -191,6 +200,14 @@ impl GroupCoordinator<'_> {
 
     /// Writes a change to the log and applies it.
     pub(super) fn write(&mut self, group: &GroupKey, change: Change) {
+        if let Some(queue) = self
+            .state
+            .groups
+            .get(group)
+            .filter(|it| it.kind == GroupKind::Queue)
+        {
+            self.state.queues.unload(group, queue, &change);
+        }
         let value = encode(group, &change);
         let end = self.outbox.write(value, self.context.now.wall_ms);
         self.state.groups.apply(group, change, end);

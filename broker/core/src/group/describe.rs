@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 
 use headwater_log::PartitionKey;
 
-use super::classic::ClassicGroup;
 use super::coordinator::{GroupCoordinator, State};
 use super::description::{
     ClassicPayloads, GroupDescription, GroupState, GroupSummary, MemberDescription,
 };
 use super::messages::{Rejection, Response};
-use super::state::{CommittedOffset, Group};
+use super::state::{CommittedOffset, Group, GroupKind};
 use crate::names::GroupKey;
 
 impl Group {
@@ -32,7 +31,7 @@ impl Group {
         }
     }
 
-    fn describe(&self, key: &GroupKey, classic: Option<&ClassicGroup>) -> GroupDescription {
+    fn describe(&self, key: &GroupKey, state: &State) -> GroupDescription {
         let mut incoming: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for (partition, owner) in &self.next_owners {
             incoming.entry(owner).or_default().push(*partition);
@@ -45,7 +44,10 @@ impl Group {
             session_timeout_ms: member.membership.session_timeout_ms,
             rebalance_timeout_ms: member.membership.rebalance_timeout_ms,
             epoch: member.membership.epoch,
-            assigned: member.membership.assigned().collect(),
+            assigned: match self.kind {
+                GroupKind::Queue => member.membership.subscribed_partitions(&state.topology),
+                _ => member.membership.assigned().collect(),
+            },
             revoking: member.membership.revoking().collect(),
             incoming: incoming.remove(id).unwrap_or_default(),
             classic: member
@@ -53,13 +55,14 @@ impl Group {
                 .is_classic()
                 .then(ClassicPayloads::default),
         });
-        let (summary, members) = match classic {
+        let (summary, members) = match state.classic.get(key) {
             None => (self.summary(key), members.collect()),
             Some(classic) => (classic.summary(self.summary(key)), classic.describe()),
         };
         GroupDescription {
             summary,
             members,
+            queue: state.queues.describe(key, self),
             offsets: self
                 .offsets()
                 .filter(|(_, offset)| offset.sentinel.is_none())
@@ -100,8 +103,9 @@ impl State {
                         .map_or_else(|| group.summary(key), |it| it.summary(group.summary(key))),
                     members: Vec::new(),
                     offsets: Default::default(),
+                    queue: Vec::new(),
                 },
-                classic => group.describe(key, classic),
+                _ => group.describe(key, self),
             })
             .collect()
     }
@@ -115,7 +119,7 @@ impl GroupCoordinator<'_> {
             .groups
             .get(key)
             .ok_or_else(|| Rejection::GroupNotFound { group: key.clone() })?;
-        let description = group.describe(key, self.state.classic.get(key));
+        let description = group.describe(key, self.state);
         Ok(Response::Group(Box::new(description)))
     }
 

@@ -5,6 +5,7 @@ use headwater_log::PartitionKey;
 
 use super::assignor::Assignor;
 use super::key::{GroupEpoch, InstanceId, MemberId};
+use super::queue::PartitionStatus;
 use super::state::{Client, CommittedOffset, GroupKind};
 use super::subscription::Subscription;
 use crate::names::GroupKey;
@@ -57,6 +58,8 @@ pub struct GroupDescription {
     /// Sorted by topic id and partition. Excludes the negative sentinel values that Kafka clients
     /// may commit.
     pub offsets: Vec<(PartitionKey, CommittedOffset)>,
+    /// For a queue, the status of each partition in `offsets`.
+    pub queue: Vec<(PartitionKey, PartitionStatus)>,
 }
 
 /// A member with its subscription and assignment.
@@ -78,7 +81,7 @@ pub struct MemberDescription {
     pub revoking: Vec<PartitionKey>,
     /// Partitions that the member gets once their owners have released them.
     pub incoming: Vec<PartitionKey>,
-    /// Set for classic members. In a shared group, the payloads are empty.
+    /// Set for classic members. In a mixed group, the payloads are empty.
     pub classic: Option<ClassicPayloads>,
 }
 

@@ -132,7 +132,7 @@ fn records_keep_their_bytes() {
         },
         Change::TopicRemoved(topic_id(1)),
         generation(None),
-        Change::group(GroupKind::Shared, GroupEpoch(15), None),
+        Change::group(GroupKind::Mixed, GroupEpoch(15), None),
         member(None, MemberProtocol::Consumer { is_away: true }),
         member(None, MemberProtocol::Classic("range".into())),
         Change::TopicAbandoned {
@@ -250,6 +250,7 @@ fn records_of_transactions_keep_their_bytes() {
 #[test]
 fn a_backup_keeps_its_bytes() {
     let groups = vec![GroupOffsets {
+        is_queue: false,
         key: group(),
         offsets: vec![(partition(3), committed(None))],
     }];
@@ -314,6 +315,7 @@ fn a_mirrored_offset_keeps_its_bytes() {
     );
     let backup = Backup {
         groups: vec![GroupOffsets {
+            is_queue: false,
             key: group(),
             offsets: vec![(partition(3), offset)],
         }],

@@ -1,9 +1,12 @@
 //! Finds a group's coordinator in the metadata, and decides when the groups topic is created.
 
+use super::queue::{self, QueueError};
 use super::{Progress, Rejection, Request, Response, classic};
 use crate::coordinator::Route;
 use crate::limits::GROUPS_TOPIC_PARTITIONS;
-use crate::metadata::{GROUPS_LEVEL, Image, KAFKA_LEVEL, Rejected, TRANSACTIONS_LEVEL};
+use crate::metadata::{
+    GROUPS_LEVEL, Image, KAFKA_LEVEL, RECOVERY_LEVEL, Rejected, TRANSACTIONS_LEVEL,
+};
 use crate::names::GroupKey;
 
 /// The result of [`look_up`].
@@ -24,14 +27,18 @@ pub fn look_up(image: &Image, group: &GroupKey, request: &Request) -> Lookup {
         return Lookup::Respond(response);
     }
     let kafka_level = needs_kafka_level(group, request).then_some(KAFKA_LEVEL);
-    let consumer_level = matches!(request, Request::Consumer(_)).then_some(TRANSACTIONS_LEVEL);
-    if let Some(needed) = consumer_level.filter(|level| !image.may_raise_implicitly(*level)) {
+    let protocol_level = match request {
+        Request::Consumer(_) => Some(TRANSACTIONS_LEVEL),
+        Request::Queue(_) => Some(RECOVERY_LEVEL),
+        _ => None,
+    };
+    if let Some(needed) = protocol_level.filter(|level| !image.may_raise_implicitly(*level)) {
         let current = image.feature_level();
         return Lookup::NeedsUpgrade(Rejected::FeatureLevelTooLow { needed, current });
     }
     Lookup::Coordinator(Route {
         feature_level: kafka_level
-            .max(consumer_level)
+            .max(protocol_level)
             .max(creates_topic.then_some(GROUPS_LEVEL)),
         creates_topic,
         partition: group.partition(GROUPS_TOPIC_PARTITIONS),
@@ -49,7 +56,14 @@ fn response_without_topic(
         | Request::CommitInTransaction(_)
         | Request::CommitMirrored(_)
         | Request::Classic(_)
-        | Request::Consumer(_) => None,
+        | Request::Consumer(_)
+        | Request::Queue(
+            queue::Request::Heartbeat(_) | queue::Request::Subscribe(_) | queue::Request::Reset(_),
+        ) => None,
+        Request::Queue(_) => Some(Err(QueueError::NotFound {
+            group: group.clone(),
+        }
+        .into())),
         // In a cluster the image may be stale, and a consumer that wrongly finds no offset skips or
         // repeats records. The command that creates the topic also brings the image up to date.
         Request::FetchOffsets { .. } if image.brokers().nth(1).is_some() => None,

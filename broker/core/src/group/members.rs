@@ -33,7 +33,7 @@ impl GroupCoordinator<'_> {
         let membership = membership(join);
         self.check_join_limits(key, &member, &membership)?;
         let kind = self.state.groups.get(key).map(|group| group.kind);
-        if !matches!(kind, Some(GroupKind::Consumer | GroupKind::Shared)) {
+        if !matches!(kind, Some(GroupKind::Consumer | GroupKind::Mixed)) {
             self.rebalance_if_topology_changed(key);
             self.set_kind(key, GroupKind::Consumer);
         }

@@ -10,7 +10,7 @@ use super::pending::VerifiedTransaction;
 pub use super::rejection::Rejection;
 use super::state::{Client, CommittedOffset};
 use super::subscription::Subscription;
-use super::{classic, consumer};
+use super::{classic, consumer, queue};
 use crate::names::GroupKey;
 use crate::step::Ticket;
 use crate::transaction::{self, Call};
@@ -51,6 +51,7 @@ pub enum Request {
     Classic(classic::Request),
     /// A request of Kafka's consumer protocol. The response is [`Response::Consumer`].
     Consumer(Box<consumer::Heartbeat>),
+    Queue(queue::Request),
     /// The response is [`Response::Group`].
     Describe,
     /// Deletes the group and its offsets. The response is [`Response::Done`].
@@ -156,6 +157,7 @@ pub enum Response {
     /// The response to a classic request.
     Classic(classic::Response),
     Consumer(consumer::HeartbeatResponse),
+    Queue(queue::Response),
     Transaction(transaction::Response),
 }
 
@@ -212,4 +214,5 @@ pub(crate) enum Output {
         epoch: GroupEpoch,
     },
     Call(Call),
+    DeadLetters(queue::DeadLetterCall),
 }

@@ -88,7 +88,7 @@ impl GroupCoordinator<'_> {
         offset: &MirroredOffset,
     ) -> Option<Result<(), Rejection>> {
         let is_pending = self.state.pending.is_pending(key, offset.partition);
-        if self.check_empty(key).is_err() || is_pending {
+        if self.check_empty(key).is_err() || is_pending || self.is_queue(key) {
             return Some(Err(Rejection::OffsetSuperseded));
         }
         let stored = self.state.groups.get(key)?.committed(offset.partition)?;

@@ -12,7 +12,7 @@
 //!
 //! An acknowledgement is a heartbeat that carries the assignment's epoch. Kafka clients
 //! acknowledge differently, see [`consumer`], or assign partitions themselves, see [`classic`]. Offsets
-//! and records are the same for all kinds of group.
+//! and records are the same for all kinds of group. A [`queue`] assigns no partitions.
 
 mod abandoned;
 mod assignor;
@@ -36,6 +36,7 @@ mod mirrored;
 mod offsets;
 pub(crate) mod pending;
 pub mod poll;
+pub mod queue;
 mod reconcile;
 mod record;
 mod rejection;

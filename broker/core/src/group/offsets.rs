@@ -18,7 +18,7 @@ use crate::names::GroupKey;
 pub(super) enum Committer<'c> {
     /// A gRPC member, with the epoch of its assignment.
     Consumer(&'c MemberId, GroupEpoch, CommitCondition),
-    /// A Kafka member of a shared group, with the epoch of its assignment.
+    /// A Kafka member of a mixed group, with the epoch of its assignment.
     Kafka(&'c MemberId, GroupEpoch),
     /// A member of a classic group, in which only the leader knows the assignment.
     Classic,

@@ -9,7 +9,7 @@ use super::assignor::{Assignor, SubscribedTopic, TargetAssignment};
 use super::coordinator::GroupCoordinator;
 use super::key::{GroupEpoch, MemberId};
 use super::messages::Output;
-use super::state::{Change, Group, MemberProtocol, Ownership};
+use super::state::{Change, Group, GroupKind, MemberProtocol, Ownership};
 use super::topology::Topology;
 use crate::names::{GroupKey, TopicName};
 
@@ -115,7 +115,9 @@ impl GroupCoordinator<'_> {
             .groups
             .get(key)
             .expect("only existing groups are rebalanced");
-        if !group.members.is_empty() {
+        if !group.members.is_empty() && group.kind == GroupKind::Queue {
+            self.rebalance_queue(key);
+        } else if !group.members.is_empty() {
             self.rebalance_members(key);
         } else if group.empty_since_ms.is_none() && self.state.classic.member_count(key) == 0 {
             // Keep the empty group even if it has no committed offsets. Its `initial_partitions`

@@ -11,6 +11,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use super::assignor::Assignor;
 use super::classic::{generation_message, read_generation};
 use super::key::{GroupEpoch, InstanceId, MemberId};
+use super::queue::StoredPartition;
 use super::state::{
     Change, Client, CommittedOffset, GroupKind, MemberProtocol, Membership, Ownership,
 };
@@ -34,7 +35,8 @@ pub(super) fn encode(group: &GroupKey, change: &Change) -> Vec<u8> {
             group_type: match kind {
                 GroupKind::Consumer => pb::GroupType::Consumer.into(),
                 GroupKind::Classic => pb::GroupType::Classic.into(),
-                GroupKind::Shared => pb::GroupType::Shared.into(),
+                GroupKind::Mixed => pb::GroupType::Shared.into(),
+                GroupKind::Queue => pb::GroupType::Queue.into(),
             },
             epoch: epoch.0,
             empty_since_ms: *empty_since_ms,
@@ -58,6 +60,7 @@ pub(super) fn encode(group: &GroupKey, change: &Change) -> Vec<u8> {
             abandoned_since_ms: Some(*since_ms),
             ..Default::default()
         }),
+        Change::QueuePartition(key, stored) => Body::QueuePartition(stored.encode(*key)),
         Change::TopicRemoved(topic) => Body::TopicRemoved(topic.0.as_bytes().to_vec()),
     };
     encode_envelope(group.as_str().to_owned(), body)
@@ -148,7 +151,8 @@ pub(crate) fn decode(key: &str, body: Body) -> Result<(GroupKey, Change), WireEr
             kind: match message.group_type.try_into() {
                 Ok(pb::GroupType::Consumer) => GroupKind::Consumer,
                 Ok(pb::GroupType::Classic) => GroupKind::Classic,
-                Ok(pb::GroupType::Shared) => GroupKind::Shared,
+                Ok(pb::GroupType::Shared) => GroupKind::Mixed,
+                Ok(pb::GroupType::Queue) => GroupKind::Queue,
                 Ok(pb::GroupType::Unspecified) | Err(_) => {
                     return Err(malformed("the kind of a group", message.group_type));
                 }
@@ -176,6 +180,10 @@ pub(crate) fn decode(key: &str, body: Body) -> Result<(GroupKey, Change), WireEr
             offsets: message.offsets.into_iter().map(read_offset).collect(),
         },
         Body::Generation(message) => Change::Generation(Box::new(read_generation(message)?)),
+        Body::QueuePartition(message) => {
+            let (key, stored) = StoredPartition::decode(message)?;
+            Change::QueuePartition(key, stored)
+        }
         Body::TopicRemoved(id) => Change::TopicRemoved(topic_id(&id)?),
     };
     let group = GroupKey::parse(key).map_err(invalid_key)?;

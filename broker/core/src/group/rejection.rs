@@ -11,6 +11,7 @@ use super::limits::{
     CLASSIC_ASSIGNMENTS_BYTES_MAX, CLASSIC_MEMBER_BYTES_MAX, CLASSIC_METADATA_BYTES_MAX,
     CLASSIC_PROTOCOLS_MAX, MEMBERS_MAX, METADATA_BYTES_MAX, SUBSCRIPTION_TOPICS_MAX,
 };
+use super::queue::QueueError;
 use crate::ids::PartitionIdx;
 use crate::names::{GroupKey, TopicName};
 use crate::transaction::TransactionError;
@@ -206,6 +207,8 @@ pub enum Rejection {
     TooManyTopics { count: usize },
     #[error(transparent)]
     Transaction(#[from] TransactionError),
+    #[error(transparent)]
+    Queue(#[from] QueueError),
 }
 
 impl Rejection {
@@ -246,6 +249,7 @@ impl Rejection {
             | Rejection::TooManyTopics { .. }
             | Rejection::MemberTooLarge { .. } => Reason::InvalidField,
             Rejection::Transaction(error) => error.reason(),
+            Rejection::Queue(error) => error.reason(),
             Rejection::GroupNotFound { .. } => Reason::GroupNotFound,
             Rejection::GroupNotEmpty { .. } => Reason::GroupNotEmpty,
             Rejection::TopicSubscribed { .. } => Reason::TopicSubscribed,

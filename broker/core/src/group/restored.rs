@@ -1,6 +1,6 @@
 //! The offsets that the first start after a restore or a recovery commits.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::path::Path;
@@ -65,7 +65,7 @@ impl RestoredOffsets {
     ///
     /// No offset stays beyond its log's end, where it would skip the records that reuse lost offsets.
     /// None is set below the start, where a client would follow its reset policy, often to the end.
-    /// Mirrored offsets get the lowest serial.
+    /// Mirrored offsets get the lowest serial. A queue keeps only its start offsets.
     pub fn into_commits(
         self,
         stored: Vec<GroupOffsets>,
@@ -73,14 +73,21 @@ impl RestoredOffsets {
     ) -> Vec<GroupOffsets> {
         let mut commits: BTreeMap<GroupKey, BTreeMap<PartitionKey, CommittedOffset>> =
             BTreeMap::new();
-        for GroupOffsets { key, offsets } in stored {
+        let queues = stored.iter().chain(&self.groups).filter(|it| it.is_queue);
+        let queues: BTreeSet<_> = queues.map(|it| it.key.clone()).collect();
+        for GroupOffsets {
+            key,
+            is_queue,
+            offsets,
+        } in stored
+        {
             for (partition, committed) in offsets {
                 let limit = match logs.get(&partition) {
                     Some(log) if self.rewinds_others => log.start,
                     Some(log) => log.end,
                     None => committed.offset,
                 };
-                if committed.offset > limit || committed.checkpoint.is_some() {
+                if committed.offset > limit || committed.checkpoint.is_some() || is_queue {
                     let offset = committed.offset.min(limit);
                     commits
                         .entry(key.clone())
@@ -89,7 +96,7 @@ impl RestoredOffsets {
                 }
             }
         }
-        for GroupOffsets { key, offsets } in self.groups {
+        for GroupOffsets { key, offsets, .. } in self.groups {
             let within_log = offsets.into_iter().map(|(partition, committed)| {
                 let offset = committed.offset;
                 let offset = logs
@@ -103,6 +110,7 @@ impl RestoredOffsets {
             committed.checkpoint = committed.checkpoint.and(Some(LOWEST_SERIAL));
         }
         let groups = commits.into_iter().map(|(key, offsets)| GroupOffsets {
+            is_queue: queues.contains(&key),
             key,
             offsets: offsets.into_iter().collect(),
         });
@@ -161,6 +169,7 @@ mod tests {
             };
             GroupOffsets {
                 key: GroupKey::new("shop", name).unwrap(),
+                is_queue: false,
                 offsets: vec![(topic_id(1).partition(PartitionIdx(0)), committed)],
             }
         };

@@ -4,6 +4,7 @@ use headwater_log::planted::{self, Bug};
 
 use super::coordinator::State;
 use super::pending;
+use super::queue::StoredPartition;
 use super::record::encode;
 use super::state::Change;
 use crate::coordinator::limits::REWRITE_STEPS_MAX;
@@ -22,7 +23,12 @@ impl State {
             if rewritten_bytes >= budget_bytes {
                 return false;
             }
-            for change in group.changes() {
+            for mut change in group.changes() {
+                if planted::substitute(Bug::QueueRewriteForgetsRanges, false, true)
+                    && let Change::QueuePartition(_, stored) = &mut change
+                {
+                    *stored = StoredPartition::starting_at(stored.start(), None);
+                }
                 if planted::substitute(Bug::GroupRewriteForgets, false, true)
                     && matches!(change, Change::Topic { .. })
                 {

@@ -12,6 +12,7 @@ use super::assignor::Assignor;
 use super::classic::Generation;
 use super::key::{GroupEpoch, InstanceId, MemberId};
 use super::limits::{CLIENT_BYTES_MAX, OFFSETS_PER_RECORD_MAX};
+use super::queue::StoredPartition;
 use super::subscription::Subscription;
 use crate::coordinator::Ledger;
 use crate::ids::{PartitionIdx, TopicId};
@@ -26,7 +27,9 @@ pub enum GroupKind {
     Classic,
     /// Like `Consumer`, after a member of Kafka's consumer protocol has joined. Members of all protocols
     /// may join it.
-    Shared,
+    Mixed,
+    /// Workers share all partitions, see [`super::queue`].
+    Queue,
 }
 
 /// A group's committed position in a partition.
@@ -190,6 +193,8 @@ pub(super) struct GroupTopic {
     /// consumed from their first record.
     pub(super) initial_partitions: u32,
     pub(super) offsets: BTreeMap<PartitionIdx, CommittedOffset>,
+    /// Queues only. A partition that has only an offset was not read since its reset.
+    pub(super) queue: BTreeMap<PartitionIdx, StoredPartition>,
     /// Wall-clock time at which a check found that no member uses the topic. A commit or an
     /// assignment clears it.
     pub(super) abandoned_since_ms: Option<i64>,
@@ -197,7 +202,35 @@ pub(super) struct GroupTopic {
 
 impl GroupTopic {
     fn bytes(&self) -> usize {
-        TOPIC_BYTES + self.offsets.values().map(offset_bytes).sum::<usize>()
+        let queue = self.queue.values().map(StoredPartition::bytes);
+        TOPIC_BYTES
+            + self
+                .offsets
+                .values()
+                .map(offset_bytes)
+                .chain(queue)
+                .sum::<usize>()
+    }
+
+    /// Replaces a partition's state, and returns the bytes of memory added and freed.
+    fn set(
+        &mut self,
+        partition: PartitionIdx,
+        offset: Option<CommittedOffset>,
+        queue: Option<StoredPartition>,
+    ) -> (usize, usize) {
+        let bytes = |offset: &Option<_>, queue: &Option<_>| {
+            offset.as_ref().map_or(0, offset_bytes)
+                + queue.as_ref().map_or(0, StoredPartition::bytes)
+        };
+        let added = bytes(&offset, &queue);
+        let freed = bytes(
+            &self.offsets.remove(&partition),
+            &self.queue.remove(&partition),
+        );
+        self.offsets.extend(offset.map(|it| (partition, it)));
+        self.queue.extend(queue.map(|it| (partition, it)));
+        (added, freed)
     }
 }
 
@@ -263,6 +296,8 @@ pub(crate) enum Change {
         since_ms: i64,
     },
     TopicRemoved(TopicId),
+    /// Also sets the partition's offset.
+    QueuePartition(PartitionKey, StoredPartition),
 }
 
 impl Change {
@@ -319,7 +354,15 @@ impl Group {
 
     /// Returns the number of records needed to describe the group.
     fn record_count(&self) -> usize {
-        1 + self.members.len() + self.topics.len() + usize::from(self.generation.is_some())
+        let queue_topics = self
+            .topics
+            .values()
+            .take_while(|_| self.kind == GroupKind::Queue);
+        let queue_partitions: usize = queue_topics.map(|topic| topic.queue.len()).sum();
+        1 + queue_partitions
+            + self.members.len()
+            + self.topics.len()
+            + usize::from(self.generation.is_some())
     }
 
     /// Returns the static member with this instance id.
@@ -335,13 +378,21 @@ impl Group {
     pub(super) fn changes(&self) -> Vec<Change> {
         let mut changes = vec![Change::group(self.kind, self.epoch, self.empty_since_ms)];
         for (&topic, state) in &self.topics {
+            // An offset would drop a queue's state, and the log can end between the two records.
             let offsets: Vec<_> = state
                 .offsets
                 .iter()
+                .filter(|(partition, _)| !state.queue.contains_key(partition))
                 .map(|(partition, offset)| (*partition, Some(offset.clone())))
                 .collect();
             changes.push(Change::topic(topic, state.initial_partitions));
             changes.extend(Change::offsets(topic, state.initial_partitions, &offsets));
+            changes.extend(
+                state
+                    .queue
+                    .iter()
+                    .map(|(index, it)| Change::QueuePartition(topic.partition(*index), it.clone())),
+            );
             let since_ms = state.abandoned_since_ms;
             changes.extend(since_ms.map(|since_ms| Change::TopicAbandoned { topic, since_ms }));
         }
@@ -415,12 +466,8 @@ impl Group {
                 topic.initial_partitions = initial_partitions;
                 topic.abandoned_since_ms = None;
                 for (partition, offset) in offsets {
-                    added += offset.as_ref().map_or(0, offset_bytes);
-                    let before = match offset {
-                        Some(offset) => topic.offsets.insert(partition, offset),
-                        None => topic.offsets.remove(&partition),
-                    };
-                    freed += before.as_ref().map_or(0, offset_bytes);
+                    let bytes = topic.set(partition, offset, None);
+                    (added, freed) = (added + bytes.0, freed + bytes.1);
                 }
                 (added, freed)
             }
@@ -433,6 +480,14 @@ impl Group {
             Change::TopicRemoved(topic) => {
                 let topic = self.topics.remove(&topic);
                 (0, topic.map_or(0, |topic| topic.bytes()))
+            }
+            Change::QueuePartition(key, stored) => {
+                self.kind = GroupKind::Queue;
+                let is_new = !self.topics.contains_key(&TopicId(key.topic));
+                let topic = self.topics.entry(TopicId(key.topic)).or_default();
+                let offset = CommittedOffset::at(stored.start());
+                let (added, freed) = topic.set(PartitionIdx(key.index), Some(offset), Some(stored));
+                (added + if is_new { TOPIC_BYTES } else { 0 }, freed)
             }
             Change::GroupDeleted => (0, 0),
         }

@@ -7,7 +7,7 @@ use headwater_record::Offset;
 use super::coordinator::GroupCoordinator;
 use super::key::MemberId;
 use super::limits::EXPIRY_CHECK_MS;
-use super::state::{Change, Group, Member};
+use super::state::{Change, Group, GroupKind, Member};
 use crate::names::GroupKey;
 
 impl GroupCoordinator<'_> {
@@ -35,7 +35,9 @@ impl GroupCoordinator<'_> {
             .classic
             .get(key)
             .map(|group| group.next_deadline_ms(self.state.sessions_start_ms));
-        let Some(group) = self.state.groups.get(key) else {
+        // A queue never expires: it may have unfinished records, and workers that are no members.
+        let has_deadline = |it: &&Group| it.kind != GroupKind::Queue || it.empty_since_ms.is_none();
+        let Some(group) = self.state.groups.get(key).filter(has_deadline) else {
             return;
         };
         let mut due_ms = classic.unwrap_or_else(|| self.next_deadline_ms(group));

@@ -84,6 +84,9 @@ impl Coordinator {
             self.transactions().fire_due_timers();
             self.groups().check_offset_owners();
             self.transactions().expire_ids();
+        }
+        self.groups().flush_queues();
+        if !context.lease_expired {
             self.rewrite(log_bytes);
         }
         self.check_invariants(log_end);
@@ -183,7 +186,11 @@ impl Coordinator {
                 }
                 _ => self.transactions().on_call_completed(*result),
             },
-            Input::Cancelled(ticket) => self.groups().cancel_request(ticket),
+            Input::Cancelled(ticket) => {
+                self.groups().cancel_request(ticket);
+                self.groups().cancel_watch(ticket);
+            }
+            Input::DeadLettersWritten(result) => self.groups().on_dead_letters(&result),
             Input::List {
                 ticket,
                 namespace,

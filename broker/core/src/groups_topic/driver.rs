@@ -248,6 +248,7 @@ fn ticket_of(input: &Input) -> Option<Ticket> {
         | Input::Transaction { ticket, .. } => Some(*ticket),
         Input::Cancelled(_)
         | Input::CallCompleted(_)
+        | Input::DeadLettersWritten(_)
         | Input::Committed(_)
         | Input::Topology(_)
         | Input::Tick => None,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use headwater_record::{Batch, Offset};
 
 use crate::coordinator::LogOutput;
+use crate::group::queue::{DeadLetterCall, DeadLetterResult};
 use crate::group::{self, GroupEpoch, MemberId, Rejection, Request, Response, Topology};
 use crate::names::GroupKey;
 use crate::step::Ticket;
@@ -37,6 +38,8 @@ pub enum Input {
     },
     /// The result of an [`Output::Call`].
     CallCompleted(Box<CallResult>),
+    /// The result of an [`Output::DeadLetters`].
+    DeadLettersWritten(Box<DeadLetterResult>),
     /// A pending request was cancelled because its connection closed.
     Cancelled(Ticket),
     /// The new high watermark of the groups partition.
@@ -69,6 +72,8 @@ pub enum Output {
     },
     /// Send this call, and report its result with [`Input::CallCompleted`].
     Call(Call),
+    /// Write these dead letters, and report the result with [`Input::DeadLettersWritten`].
+    DeadLetters(DeadLetterCall),
     /// Advances the log start to this offset. The state held by earlier records has been written
     /// again after this offset, so they can be deleted.
     AdvanceLogStart(Offset),
@@ -96,6 +101,7 @@ impl From<group::Output> for Output {
                 member,
                 epoch,
             },
+            group::Output::DeadLetters(call) => Output::DeadLetters(call),
             group::Output::Call(call) => Output::Call(call),
         }
     }

@@ -31,6 +31,7 @@ pub(crate) struct Harness {
     pub(crate) notified_members: Vec<String>,
     /// The calls that the coordinator has sent.
     pub(crate) calls: Vec<Call>,
+    pub(crate) dead_letters: Vec<group::queue::DeadLetterCall>,
     pub(crate) last_ticket: u64,
 }
 
@@ -65,6 +66,7 @@ impl Harness {
             responses: HashMap::new(),
             notified_members: Vec::new(),
             calls: Vec::new(),
+            dead_letters: Vec::new(),
             last_ticket: 0,
         }
     }
@@ -104,6 +106,7 @@ impl Harness {
                 }
                 Output::Assigned { member, .. } => self.notified_members.push(member.to_string()),
                 Output::Call(call) => self.calls.push(call),
+                Output::DeadLetters(call) => self.dead_letters.push(call),
                 Output::AdvanceLogStart(start) => self.log_start = start,
             }
         }

@@ -10,6 +10,7 @@
 
 mod group;
 mod keys;
+mod queue;
 mod syntax;
 #[cfg(test)]
 mod tests;
@@ -23,6 +24,7 @@ use headwater_settings::{Form, MESSAGE_BYTES_MAX, Setting, TOPIC_SETTINGS};
 pub use self::group::{AlterGroupSettings, GroupSettings};
 use self::keys::RECOVERY_LEVEL_KEYS;
 pub use self::keys::{GROUP_KEYS, KAFKA_KEYS, KafkaKey};
+pub use self::queue::{QueueSettings, ResetPolicy};
 pub use self::syntax::Syntax;
 use super::feature_level::{COMPACTION_LEVEL, KAFKA_LEVEL, RECOVERY_LEVEL};
 use super::topic_config::{

@@ -59,7 +59,7 @@ pub use impairment::Impairment;
 pub use in_sync::{AlterIsr, IsrChange, IsrChangeRejected, IsrChangeResults};
 pub use kafka_config::{
     AlterGroupSettings, GROUP_KEYS, GroupSettings, KAFKA_KEYS, KafkaConfigError, KafkaKey,
-    KafkaValues, Syntax,
+    KafkaValues, QueueSettings, ResetPolicy, Syntax,
 };
 pub use local::LocalBackend;
 pub(crate) use log::{

@@ -58,12 +58,7 @@ pub(super) async fn commit_restored_offsets(
     let groups = restored.into_commits(stored, &logs);
     let count = groups.len();
     coordinators.set_restoring(true);
-    for GroupOffsets { key, offsets } in groups {
-        let commit = Request::Commit {
-            caller: None,
-            offsets,
-            condition: CommitCondition::Always,
-        };
+    for (key, commit) in groups.into_iter().map(GroupOffsets::into_request) {
         loop {
             let committed = broker
                 .group_request(&Principal::local(), &key, commit.clone())

@@ -224,6 +224,7 @@ impl OffsetPlanner<'_> {
         }
         plan.groups.push(GroupOffsets {
             key: newest.key,
+            is_queue: newest.is_queue,
             offsets,
         });
     }

@@ -52,6 +52,7 @@ impl Bucket {
 
     fn back_up(&self, committed: u64, ends: LogEnds) {
         let group = GroupOffsets {
+            is_queue: false,
             key: GroupKey::new("shop", "billing").unwrap(),
             offsets: vec![(KEY, CommittedOffset::at(at(committed)))],
         };

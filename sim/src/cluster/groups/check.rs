@@ -188,7 +188,7 @@ impl GroupCheck {
             let waiting_ms = match group.summary.kind {
                 GroupKind::Classic => 2 * u64::from(member.rebalance_timeout_ms),
                 // A conversion then restarts its session.
-                GroupKind::Shared if member.classic.is_some() => {
+                GroupKind::Mixed if member.classic.is_some() => {
                     2 * u64::from(member.rebalance_timeout_ms + member.session_timeout_ms)
                 }
                 _ => 0,

@@ -81,7 +81,7 @@ impl Simulation {
             check: &mut group.check,
             counts: &mut counts,
             topology: &self.groups.topology,
-            // The Kafka members of a shared group start at the first record.
+            // The Kafka members of a mixed group start at the first record.
             initial_offset: &|partition| {
                 if is_shared {
                     Offset::ZERO

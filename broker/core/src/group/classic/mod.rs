@@ -25,10 +25,10 @@ mod groups;
 mod heartbeat;
 mod join;
 mod messages;
+mod mixed_group;
 mod rebalance;
 mod record;
 mod request;
-mod shared_group;
 mod sync;
 
 pub(super) use generation::Generation;
@@ -41,5 +41,5 @@ pub use messages::{
     CONSUMER_PROTOCOL_TYPE, Caller, GenerationId, JoinRequest, JoinResponse, JoinedMember,
     LeavingMember, MemberAssignment, Protocol, Request, Response, SyncRequest, SyncResponse,
 };
+pub use mixed_group::PLACEHOLDER_LEADER;
 pub(super) use record::{generation_message, read_generation};
-pub use shared_group::PLACEHOLDER_LEADER;

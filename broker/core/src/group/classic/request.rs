@@ -20,7 +20,7 @@ impl GroupCoordinator<'_> {
             join.client = self.storable_client(std::mem::take(&mut join.client));
         }
         if self.hosts_classic_members(key) {
-            let response = self.handle_in_shared_group(key, request)?;
+            let response = self.handle_in_mixed_group(key, request)?;
             return Ok(Some(messages::Response::Classic(response)));
         }
         let response = match request {

@@ -1,4 +1,4 @@
-//! Offset commits by the Kafka clients in a shared group.
+//! Offset commits by the Kafka clients in a mixed group.
 
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
@@ -13,7 +13,7 @@ use crate::group::state::{CommittedOffset, Group, MemberProtocol};
 use crate::names::GroupKey;
 
 impl GroupCoordinator<'_> {
-    pub(in crate::group) fn commit_shared(
+    pub(in crate::group) fn commit_mixed(
         &mut self,
         key: &GroupKey,
         caller: &Caller,

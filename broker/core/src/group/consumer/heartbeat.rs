@@ -76,7 +76,7 @@ impl GroupCoordinator<'_> {
                 current: holder.clone(),
             });
         }
-        let is_shared = group.is_some_and(|group| group.kind == GroupKind::Shared);
+        let is_mixed = group.is_some_and(|group| group.kind == GroupKind::Mixed);
         let topics = heartbeat.topics.unwrap_or_default();
         let membership = Membership {
             protocol: ACTIVE,
@@ -95,9 +95,9 @@ impl GroupCoordinator<'_> {
         self.check_join_limits(key, &heartbeat.member, &membership)?;
         if self.state.classic.member_count(key) > 0 {
             self.convert_classic(key, heartbeat.converts_epoch)?;
-        } else if !is_shared {
+        } else if !is_mixed {
             self.rebalance_if_topology_changed(key);
-            self.set_kind(key, GroupKind::Shared);
+            self.set_kind(key, GroupKind::Mixed);
         }
         self.add_member(key, &heartbeat.member, membership, |_| false);
         self.existing_member(key, &heartbeat.member).known_epoch = Some(GroupEpoch::default());

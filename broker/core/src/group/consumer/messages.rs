@@ -23,7 +23,7 @@ impl MemberEpoch {
     pub const AWAY: MemberEpoch = MemberEpoch(-2);
 
     /// Returns the epoch that this stands for, if the member can have received it since its join.
-    pub(super) fn unfold(self, membership: &Membership) -> Option<GroupEpoch> {
+    pub(in crate::group) fn unfold(self, membership: &Membership) -> Option<GroupEpoch> {
         let folded = u64::try_from(self.0).ok()?.checked_sub(1)?;
         let age = (membership.epoch.0 % EPOCH_COUNT + EPOCH_COUNT - folded) % EPOCH_COUNT;
         let epoch = GroupEpoch(membership.epoch.0.checked_sub(age)?);

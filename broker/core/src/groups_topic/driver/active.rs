@@ -88,6 +88,7 @@ impl ActiveCoordinator {
             }
             Output::Assigned { group, member, .. } => DriverOutput::Assigned { group, member },
             Output::Call(call) => DriverOutput::Call(call),
+            Output::DeadLetters(call) => DriverOutput::DeadLetters(call),
             Output::AdvanceLogStart(start) => DriverOutput::AdvanceLogStart(start),
         };
         outputs

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use headwater_record::{LeaderEpoch, Offset};
 
 use crate::coordinator::LoadError;
+use crate::group::queue::DeadLetterCall;
 use crate::group::{MemberId, Rejection, Response, Topology};
 use crate::groups_topic::{Input, Replay};
 use crate::names::GroupKey;
@@ -83,6 +84,8 @@ pub enum DriverOutput {
     Assigned { group: GroupKey, member: MemberId },
     /// See [`Output::Call`](crate::groups_topic::Output::Call).
     Call(Call),
+    /// See [`Output::DeadLetters`](crate::groups_topic::Output::DeadLetters).
+    DeadLetters(DeadLetterCall),
     /// Deletes the records before this offset. A failure only lengthens the next replay.
     AdvanceLogStart(Offset),
     /// Frees a part of the disk reserve, so that consumers can commit on a full disk.

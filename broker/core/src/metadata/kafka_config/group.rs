@@ -1,8 +1,8 @@
-//! A group's settings, which apply to members with Kafka's consumer protocol.
+//! A group's settings, which apply to members with Kafka's consumer protocol, or to a queue.
 
 use std::collections::BTreeMap;
 
-use super::{GROUP_KEYS, KafkaConfigError};
+use super::{GROUP_KEYS, KafkaConfigError, QueueSettings};
 use crate::limits::{CONSUMER_SESSION_TIMEOUT_MS, HEARTBEAT_INTERVAL_MS};
 use crate::names::GroupKey;
 
@@ -46,12 +46,18 @@ impl GroupSettings {
         let timeout_ms = settings
             .session_timeout_ms()
             .unwrap_or(CONSUMER_SESSION_TIMEOUT_MS);
-        if interval_ms >= timeout_ms {
-            let problem = format!(
-                "is {interval_ms}; give less than {SESSION_TIMEOUT}, which is {timeout_ms}"
-            );
-            return Err(KafkaConfigError::new(HEARTBEAT_INTERVAL, problem));
-        }
+        check_less(
+            (HEARTBEAT_INTERVAL, interval_ms),
+            (SESSION_TIMEOUT, timeout_ms),
+        )?;
+        let queue = settings.queue();
+        check_less(
+            (
+                QueueSettings::HEARTBEAT_INTERVAL,
+                queue.heartbeat_interval_ms,
+            ),
+            (QueueSettings::SESSION_TIMEOUT, queue.session_timeout_ms),
+        )?;
         Ok(settings)
     }
 
@@ -77,4 +83,15 @@ impl GroupSettings {
     pub fn session_timeout_ms(&self) -> Option<u32> {
         self.get(SESSION_TIMEOUT)?.parse().ok()
     }
+}
+
+fn check_less(
+    (key, value): (&str, u32),
+    (limit_key, limit): (&str, u32),
+) -> Result<(), KafkaConfigError> {
+    if value < limit {
+        return Ok(());
+    }
+    let problem = format!("is {value}; give less than {limit_key}, which is {limit}");
+    Err(KafkaConfigError::new(key, problem))
 }

@@ -3,7 +3,7 @@
 use headwater_settings::{Setting, TOPIC_SETTINGS};
 
 use super::syntax::Syntax::{self, Boolean, GzipLevel, Int, Long, Policies, Ratio, Replicas, Word};
-use crate::limits::SESSION_TIMEOUT_MS;
+use crate::limits::{QUEUE_DELAY_MS_MAX, SESSION_TIMEOUT_MS};
 
 /// A setting under Kafka's name.
 #[derive(Debug)]
@@ -104,10 +104,25 @@ const SESSION_TIMEOUT: Syntax = Int(
     *SESSION_TIMEOUT_MS.end() as i32,
 );
 
-// In Kafka, broker settings determine these ranges.
+const DELAY: Syntax = Int(0, QUEUE_DELAY_MS_MAX as i32);
+
+// In Kafka, broker settings determine these ranges. It has no `share.retry.*`.
 keys! {
     GROUP_KEYS:
     "consumer.assignment.interval.ms": Int(0, 15_000), Some("0"), Some("group.consumer.assignment.interval.ms");
     "consumer.heartbeat.interval.ms": Int(500, 60_000), Some("5000"), Some("group.consumer.heartbeat.interval.ms");
     "consumer.session.timeout.ms": SESSION_TIMEOUT, Some("45000"), Some("group.consumer.session.timeout.ms");
+    "errors.deadletterqueue.copy.record.enable": Boolean, Some("false"), Some("errors.deadletterqueue.copy.record.enable");
+    "errors.deadletterqueue.topic.name": Syntax::Topic, Some(""), Some("errors.deadletterqueue.topic.name");
+    "share.assignment.interval.ms": Int(0, 15_000), Some("1000"), Some("group.share.assignment.interval.ms");
+    "share.auto.offset.reset": Syntax::ResetPolicy, Some("latest"), Some("share.auto.offset.reset");
+    "share.delivery.count.limit": Int(2, 100), Some("5"), Some("group.share.delivery.count.limit");
+    "share.heartbeat.interval.ms": Int(500, 60_000), Some("5000"), Some("group.share.heartbeat.interval.ms");
+    "share.isolation.level": Word(&["read_committed", "read_uncommitted"]), Some("read_uncommitted"), Some("share.isolation.level");
+    "share.partition.max.record.locks": Int(100, 10_000), Some("2000"), Some("group.share.partition.max.record.locks");
+    "share.record.lock.duration.ms": Int(1_000, 3_600_000), Some("30000"), Some("group.share.record.lock.duration.ms");
+    "share.renew.acknowledge.enable": Boolean, Some("true"), Some("share.renew.acknowledge.enable");
+    "share.retry.backoff.max.ms": DELAY, Some("300000"), Some("share.retry.backoff.max.ms");
+    "share.retry.backoff.ms": DELAY, Some("0"), Some("share.retry.backoff.ms");
+    "share.session.timeout.ms": SESSION_TIMEOUT, Some("45000"), Some("group.share.session.timeout.ms");
 }

@@ -1,5 +1,7 @@
 //! Values as Kafka's `ConfigDef` parses and prints them.
 
+use crate::names::TopicName;
+
 /// The type and range of a value.
 #[derive(Clone, Copy, Debug)]
 pub enum Syntax {
@@ -19,6 +21,10 @@ pub enum Syntax {
     Policies,
     /// A list of `partition:broker`, or `*`.
     Replicas,
+    /// A topic's name, or nothing.
+    Topic,
+    /// `earliest`, `latest` or `by_duration:` with an ISO 8601 duration.
+    ResetPolicy,
 }
 
 impl Syntax {
@@ -44,9 +50,16 @@ impl Syntax {
             Syntax::GzipLevel => integer(&|it| matches!(it, -1 | 1..=9)),
             Syntax::Ratio => ratio(text),
             Syntax::Word(words) => words.contains(&text).then(|| text.to_owned()),
-            Syntax::Policies | Syntax::Replicas if text.is_empty() => Some(String::new()),
+            Syntax::Policies | Syntax::Replicas | Syntax::Topic if text.is_empty() => {
+                Some(String::new())
+            }
             Syntax::Policies => policies(text),
             Syntax::Replicas => replicas(text),
+            Syntax::Topic => (TopicName::parse(text, "default").is_ok() && !text.starts_with("__"))
+                .then(|| text.to_owned()),
+            Syntax::ResetPolicy => (matches!(text, "earliest" | "latest")
+                || reset_duration_ms(text).is_some())
+            .then(|| text.to_owned()),
         }
     }
 
@@ -61,6 +74,10 @@ impl Syntax {
             Syntax::Word(words) => format!("one of {}", words.join(", ")),
             Syntax::Policies => "a list of compact and delete".to_owned(),
             Syntax::Replicas => "a list of partition:broker, or *".to_owned(),
+            Syntax::Topic => "a topic's name that does not start with __".to_owned(),
+            Syntax::ResetPolicy => {
+                "earliest, latest, or a duration as in by_duration:P1DT2H30M".to_owned()
+            }
         }
     }
 }
@@ -109,4 +126,30 @@ fn replicas(text: &str) -> Option<String> {
     };
     let items: Vec<&str> = text.split(',').map(trim).collect();
     (text == "*" || items.iter().all(is_valid)).then(|| items.join(","))
+}
+
+/// Parses `by_duration:` and a duration of Java's form `PnDTnHnMn.nS`, without signs.
+pub(super) fn reset_duration_ms(text: &str) -> Option<u64> {
+    let text = text.strip_prefix("by_duration:")?.to_ascii_uppercase();
+    let text = text
+        .strip_prefix('P')
+        .filter(|it| !it.is_empty() && !it.ends_with('T'))?;
+    let (date, time) = text.split_once('T').unwrap_or((text, ""));
+    let sum = |mut rest: &str, units: &[(char, f64)]| {
+        let mut seconds = 0.0;
+        for &(unit, factor) in units {
+            if let Some((number, after)) = rest.split_once(unit) {
+                let is_plain = number
+                    .chars()
+                    .all(|it| it.is_ascii_digit() || (it, unit) == ('.', 'S'));
+                seconds += number.parse::<f64>().ok().filter(|_| is_plain)? * factor;
+                rest = after;
+            }
+        }
+        rest.is_empty().then_some(seconds)
+    };
+    let seconds =
+        sum(date, &[('D', 86_400.0)])? + sum(time, &[('H', 3_600.0), ('M', 60.0), ('S', 1.0)])?;
+    // The text is stored, and could have any number of leading zeros.
+    (text.len() <= 64).then_some((seconds * 1_000.0).round() as u64)
 }

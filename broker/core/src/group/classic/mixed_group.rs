@@ -1,4 +1,4 @@
-//! Classic members of a shared group. They let a group change its protocol one member at a time.
+//! Classic members of a mixed group. They let a group change its protocol one member at a time.
 //!
 //! The coordinator assigns their partitions, so none is the leader and none waits for another.
 //! A classic member's generation is its join epoch. Its heartbeat asks it to rejoin when its
@@ -24,7 +24,7 @@ use crate::names::GroupKey;
 pub const PLACEHOLDER_LEADER: &str = "(coordinator)";
 
 impl GroupCoordinator<'_> {
-    /// Turns a classic group into a shared one, whose classic members keep their partitions.
+    /// Turns a classic group into a mixed one, whose classic members keep their partitions.
     /// `checked_epoch` must be the group's epoch.
     pub(in crate::group) fn convert_classic(
         &mut self,
@@ -41,7 +41,7 @@ impl GroupCoordinator<'_> {
         let members = std::mem::take(&mut group.members);
         let (epoch, phase, protocol) = (group.epoch, group.phase, group.protocol.clone());
         self.state.classic.put(key, group);
-        self.set_kind(key, GroupKind::Shared);
+        self.set_kind(key, GroupKind::Mixed);
         let mut taken = BTreeSet::new();
         for (id, member) in members {
             if let Some(ticket) = member.pending_request {
@@ -72,22 +72,22 @@ impl GroupCoordinator<'_> {
         Ok(())
     }
 
-    /// Whether classic requests to this group come from members of a shared group. An empty group
+    /// Whether classic requests to this group come from members of a mixed group. An empty group
     /// becomes classic again.
     pub(in crate::group) fn hosts_classic_members(&self, key: &GroupKey) -> bool {
         let group = self.state.groups.get(key);
-        group.is_some_and(|group| group.kind == GroupKind::Shared && !group.members.is_empty())
+        group.is_some_and(|group| group.kind == GroupKind::Mixed && !group.members.is_empty())
     }
 
-    pub(super) fn handle_in_shared_group(
+    pub(super) fn handle_in_mixed_group(
         &mut self,
         key: &GroupKey,
         request: Request,
     ) -> Result<Response, Rejection> {
         self.rebalance_if_topology_changed(key);
         match request {
-            Request::Join { join, new_id } => self.join_shared_group(key, *join, new_id),
-            Request::Sync(sync) => self.sync_shared_group(key, &sync.caller),
+            Request::Join { join, new_id } => self.join_mixed_group(key, *join, new_id),
+            Request::Sync(sync) => self.sync_mixed_group(key, &sync.caller),
             Request::Heartbeat(caller) => {
                 let member = self.renew_classic_member_session(key, &caller)?;
                 let is_current = member.known_epoch == Some(member.membership.epoch);
@@ -105,13 +105,13 @@ impl GroupCoordinator<'_> {
                 Ok(Response::Left(results))
             }
             Request::Commit { caller, offsets } => {
-                let results = self.commit_shared(key, &caller, offsets)?;
+                let results = self.commit_mixed(key, &caller, offsets)?;
                 Ok(Response::Committed(results))
             }
         }
     }
 
-    fn join_shared_group(
+    fn join_mixed_group(
         &mut self,
         key: &GroupKey,
         join: JoinRequest,
@@ -170,11 +170,7 @@ impl GroupCoordinator<'_> {
         })))
     }
 
-    fn sync_shared_group(
-        &mut self,
-        key: &GroupKey,
-        caller: &Caller,
-    ) -> Result<Response, Rejection> {
+    fn sync_mixed_group(&mut self, key: &GroupKey, caller: &Caller) -> Result<Response, Rejection> {
         let member = self.renew_classic_member_session(key, caller)?;
         member.known_epoch = Some(member.membership.epoch);
         let MemberProtocol::Classic(protocol) = &member.membership.protocol else {

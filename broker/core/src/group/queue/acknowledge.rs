@@ -1,0 +1,141 @@
+//! The end of a delivery: an acknowledgement, a closed session or an expired lock.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use headwater_log::planted::{self, Bug};
+use headwater_record::Offset;
+
+use super::error::QueueError;
+use super::fetch::are_ascending;
+use super::limits::{PARTITION_REASON_BYTES_MAX, QUEUE_DELAY_MS_MAX, REASON_BYTES_MAX};
+use super::messages::{AcknowledgedRange, Acknowledgement, Outcome};
+use super::partition::{Partition, RecordState, Run};
+use crate::group::key::MemberId;
+use crate::metadata::QueueSettings;
+
+impl Run {
+    fn release(&mut self, delay_ms: Option<u32>, settings: &QueueSettings, now_ms: u64) {
+        if self.failures + 1 >= settings.delivery_limit {
+            return self.archive(false);
+        }
+        self.failures += 1;
+        self.state = match delay_ms.unwrap_or_else(|| settings.delay_ms(self.failures)) {
+            0 => RecordState::Available,
+            delay_ms => RecordState::Delayed {
+                until_ms: now_ms + u64::from(delay_ms.min(QUEUE_DELAY_MS_MAX)),
+            },
+        };
+    }
+
+    fn archive(&mut self, is_rejected: bool) {
+        self.failures += 1;
+        self.state = RecordState::Archiving {
+            is_rejected,
+            reason: None,
+            is_sent: false,
+        };
+    }
+}
+
+impl Partition {
+    pub(super) fn acknowledge(
+        &mut self,
+        entry: &Acknowledgement,
+        settings: &QueueSettings,
+        now_ms: u64,
+    ) -> Result<(), QueueError> {
+        if !are_ascending(
+            entry.ranges.iter().map(|it| &it.offsets),
+            &(Offset::ZERO..Offset::MAX),
+        ) {
+            return Err(QueueError::InvalidRanges);
+        }
+        for range in &entry.ranges {
+            if range.outcome == Outcome::Renew && !settings.allows_renewal {
+                return Err(QueueError::RenewalDisabled);
+            }
+            self.check_lock(&range.offsets, &entry.owner)?;
+        }
+        for range in &entry.ranges {
+            self.apply_outcome(range, settings, now_ms);
+        }
+        Ok(())
+    }
+
+    fn check_lock(&self, offsets: &Range<Offset>, owner: &MemberId) -> Result<(), QueueError> {
+        let mut offset = offsets.start;
+        for run in self.overlapping(offsets.clone()) {
+            let is_held = matches!(&run.state, RecordState::Acquired { holder, .. }
+                if planted::substitute(Bug::QueueAcceptsStaleReceipt, holder.owner == *owner, true));
+            if !is_held || run.offsets.start > offset {
+                break;
+            }
+            offset = run.offsets.end;
+        }
+        (offset >= offsets.end)
+            .then_some(())
+            .ok_or(QueueError::NotLocked { offset })
+    }
+
+    fn apply_outcome(&mut self, range: &AcknowledgedRange, settings: &QueueSettings, now_ms: u64) {
+        let (text, _) = range
+            .reason
+            .split_at(range.reason.floor_char_boundary(REASON_BYTES_MAX));
+        let mut reason_bytes = self.reason_bytes;
+        for run in self.isolate(range.offsets.clone()) {
+            match range.outcome {
+                Outcome::Accept => run.state = RecordState::Done,
+                Outcome::Release => run.release(range.delay_ms, settings, now_ms),
+                Outcome::Reject => run.archive(true),
+                Outcome::Return => run.state = RecordState::Available,
+                Outcome::Renew => {
+                    if let RecordState::Acquired { until_ms, .. } = &mut run.state {
+                        *until_ms = (*until_ms).max(now_ms + u64::from(settings.lock_duration_ms));
+                    }
+                }
+            }
+            if let RecordState::Archiving { reason, .. } = &mut run.state
+                && !text.is_empty()
+                && reason_bytes + text.len() <= PARTITION_REASON_BYTES_MAX
+            {
+                reason_bytes += text.len();
+                *reason = Some(Arc::from(text));
+            }
+        }
+        self.reason_bytes = reason_bytes;
+        // A locked record is stored as available.
+        self.is_dirty |= !matches!(range.outcome, Outcome::Renew | Outcome::Return);
+    }
+
+    /// The deliveries count, because one of the records may have crashed the worker.
+    pub(super) fn close_session(&mut self, session: u64, settings: &QueueSettings, now_ms: u64) {
+        for run in &mut self.runs {
+            if matches!(&run.state, RecordState::Acquired { holder, .. } if holder.session == session)
+            {
+                run.release(None, settings, now_ms);
+                self.is_dirty = true;
+            }
+        }
+    }
+
+    /// Ends the locks and delays that are due.
+    pub(super) fn expire(&mut self, settings: &QueueSettings, now_ms: u64) {
+        if self.due_ms.is_none_or(|due_ms| now_ms < due_ms) {
+            return;
+        }
+        for run in &mut self.runs {
+            match run.state {
+                RecordState::Acquired { until_ms, .. } if until_ms <= now_ms => {
+                    run.release(None, settings, now_ms);
+                    self.is_dirty = true;
+                }
+                RecordState::Delayed { until_ms } if until_ms <= now_ms => {
+                    run.state = RecordState::Available
+                }
+                _ => {}
+            }
+        }
+        self.settle();
+    }
+}

@@ -1,0 +1,147 @@
+//! Chooses the records of a read that a worker gets.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use headwater_record::Offset;
+
+use super::messages::{Acquire, AcquiredRange};
+use super::partition::{Partition, RecordState, Run};
+use crate::metadata::QueueSettings;
+
+/// An acquisition in progress.
+struct Grant {
+    lock: RecordState,
+    ranges: Vec<AcquiredRange>,
+    count: u64,
+    count_max: u64,
+    /// The number of undelivered records that may still become unfinished.
+    capacity: u64,
+}
+
+impl Grant {
+    fn add(&mut self, offsets: Range<Offset>, failures: u32) {
+        let delivery_count = failures + 1;
+        self.count += offsets.end.since(offsets.start);
+        match self.ranges.last_mut() {
+            Some(last)
+                if (last.offsets.end, last.delivery_count) == (offsets.start, delivery_count) =>
+            {
+                last.offsets.end = offsets.end
+            }
+            _ => self.ranges.push(AcquiredRange {
+                offsets,
+                delivery_count,
+            }),
+        }
+    }
+}
+
+impl Partition {
+    pub(super) fn acquire(
+        &mut self,
+        request: Acquire,
+        unfinished_max: u64,
+        settings: &QueueSettings,
+        now_ms: u64,
+    ) -> Vec<AcquiredRange> {
+        let (read, records_max) = (request.read, u64::from(request.records_max));
+        if Some(read.leader_epoch) != self.leader_epoch || read.offsets.start > self.status.end {
+            return Vec::new();
+        }
+        let mut grant = Grant {
+            lock: RecordState::Acquired {
+                holder: Arc::new(request.holder),
+                until_ms: now_ms + u64::from(settings.lock_duration_ms),
+            },
+            ranges: Vec::new(),
+            count: 0,
+            count_max: if request.completes_batch {
+                u64::MAX
+            } else {
+                records_max
+            },
+            capacity: unfinished_max.saturating_sub(self.status.unfinished()),
+        };
+        let mut covered = read.offsets.start;
+        for batch in read.batches {
+            self.skip(covered..batch.start);
+            if grant.count >= records_max
+                || !self.acquire_again(&mut grant, &batch, settings.delivery_limit)
+                || !self.acquire_undelivered(&mut grant, batch.end)
+            {
+                return grant.ranges;
+            }
+            covered = batch.end;
+        }
+        self.skip(covered..read.offsets.end);
+        grant.ranges
+    }
+
+    /// Locks the available records of a batch. Returns whether the grant may take more.
+    fn acquire_again(
+        &mut self,
+        grant: &mut Grant,
+        batch: &Range<Offset>,
+        delivery_limit: u32,
+    ) -> bool {
+        let available = self
+            .overlapping(batch.clone())
+            .filter(|run| run.state == RecordState::Available);
+        for run in available.cloned().collect::<Vec<_>>() {
+            let suspect_max = suspect_records_max(&run, delivery_limit);
+            if grant.count >= grant.count_max || (suspect_max.is_some() && grant.count > 0) {
+                return false;
+            }
+            let start = run.offsets.start.max(batch.start);
+            let count = run.offsets.end.min(batch.end).since(start);
+            let count = count
+                .min(grant.count_max - grant.count)
+                .min(suspect_max.unwrap_or(count));
+            for run in self.isolate(start..start.plus(count)) {
+                run.state = grant.lock.clone();
+            }
+            grant.add(start..start.plus(count), run.failures);
+            if run.failures > 0 {
+                self.status.redeliveries += count;
+            }
+            if suspect_max.is_some() {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Locks the records below `end` that were never delivered. Returns whether it got all.
+    fn acquire_undelivered(&mut self, grant: &mut Grant, end: Offset) -> bool {
+        let start = self.status.end;
+        let wanted = end.get().saturating_sub(start.get());
+        let count = wanted
+            .min(grant.capacity)
+            .min(grant.count_max - grant.count);
+        if count > 0 {
+            self.status.end = start.plus(count);
+            let offsets = start..self.status.end;
+            grant.capacity -= count;
+            grant.add(offsets.clone(), 0);
+            self.runs.push(Run {
+                offsets,
+                failures: 0,
+                state: grant.lock.clone(),
+            });
+        }
+        count == wanted
+    }
+}
+
+/// A record that crashes its worker fails its neighbours too. From half the delivery limit on, a run
+/// is therefore delivered alone and in shrinking parts, and finally record by record, as in Kafka.
+fn suspect_records_max(run: &Run, delivery_limit: u32) -> Option<u64> {
+    let halvings = run.failures.checked_sub(delivery_limit.div_ceil(2))? + 1;
+    let is_last = run.failures + 1 >= delivery_limit;
+    Some(if is_last {
+        1
+    } else {
+        run.len().unbounded_shr(halvings).max(1)
+    })
+}

@@ -1,0 +1,159 @@
+//! Dead letters. A failed record stays unfinished until its dead letter is committed.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use headwater_log::PartitionKey;
+use headwater_log::planted::{self, Bug};
+use headwater_record::{Header, Offset, Record};
+
+use super::limits::{DEAD_LETTER_RETRY_MS, DEAD_LETTER_TIMEOUT_MS, DEAD_LETTERS_PER_CALL_MAX};
+use super::partition::{Partition, RecordState};
+use crate::names::GroupKey;
+
+/// Starts the name of each header that a dead letter adds, as in Kafka.
+pub const HEADER_PREFIX: &str = "__dlq.errors.";
+
+/// The coordinator's own broker appends these dead letters in order, with `acks=all`, to the topic in
+/// the queue's settings. A partition has one call at a time.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct DeadLetterCall {
+    pub group: GroupKey,
+    pub partition: PartitionKey,
+    /// Unique among the calls of one process for this partition and queue.
+    pub attempt: u64,
+    /// In ascending order, and never empty.
+    pub ranges: Vec<DeadLetterRange>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct DeadLetterRange {
+    pub offsets: Range<Offset>,
+    pub delivery_count: u32,
+    pub message: Arc<str>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct DeadLetterResult {
+    pub call: DeadLetterCall,
+    /// The call's offsets below this one have a committed dead letter.
+    pub written_end: Offset,
+    /// Without an error, the next call follows at once.
+    pub error: Option<String>,
+}
+
+impl DeadLetterCall {
+    /// Builds one dead letter. `topic` is the source's name for Kafka clients. `original` is `None` if
+    /// copying is off, the log no longer has the record, or the copy would be too large.
+    pub fn record(
+        &self,
+        topic: &str,
+        range: &DeadLetterRange,
+        offset: Offset,
+        original: Option<Record>,
+        wall_ms: i64,
+    ) -> Record {
+        let mut record = Record {
+            timestamp_ms: wall_ms,
+            ..original.unwrap_or_default()
+        };
+        // A producer must not choose the topic to which a redrive writes.
+        record
+            .headers
+            .retain(|header| !header.name.starts_with(HEADER_PREFIX));
+        let headers = [
+            ("topic", topic.to_owned()),
+            ("partition", self.partition.index.to_string()),
+            ("offset", offset.to_string()),
+            ("group", self.group.name().to_owned()),
+            ("delivery.count", range.delivery_count.to_string()),
+            ("message", range.message.to_string()),
+        ];
+        record.headers.extend(headers.map(|(name, value)| Header {
+            name: format!("{HEADER_PREFIX}{name}"),
+            value: Some(value.into()),
+        }));
+        record
+    }
+}
+
+impl Partition {
+    /// Returns the time of the next call, if one is needed.
+    pub(super) fn dead_letters_due_ms(&self) -> Option<u64> {
+        (self.status.archiving > 0).then_some(self.next_attempt_ms)
+    }
+
+    /// Finishes the failed records of a queue that has no dead-letter topic.
+    pub(super) fn discard_failed(&mut self) {
+        self.runs
+            .retain(|run| !matches!(run.state, RecordState::Archiving { .. }));
+        self.status.discarded += self.status.archiving;
+        self.is_dirty = true;
+    }
+
+    /// Returns the ranges of a call that replaces the previous one.
+    pub(super) fn start_dead_letters(&mut self, attempt: u64, now_ms: u64) -> Vec<DeadLetterRange> {
+        if self.attempt.replace(attempt).is_some() {
+            self.status.dead_letter_error = Some("the append has timed out".to_owned());
+        }
+        self.next_attempt_ms = now_ms + DEAD_LETTER_TIMEOUT_MS;
+        let (mut ranges, mut remaining) = (Vec::new(), DEAD_LETTERS_PER_CALL_MAX);
+        for run in &mut self.runs {
+            let (start, count) = (run.offsets.start, run.len().min(remaining));
+            let RecordState::Archiving {
+                is_rejected,
+                reason,
+                is_sent,
+            } = &mut run.state
+            else {
+                continue;
+            };
+            *is_sent = count > 0;
+            if *is_sent {
+                let default = if *is_rejected {
+                    "Offset rejected by client."
+                } else {
+                    "Offset delivery count exceeded the threshold."
+                };
+                remaining -= count;
+                ranges.push(DeadLetterRange {
+                    offsets: start..start.plus(count),
+                    delivery_count: run.failures,
+                    message: reason.clone().unwrap_or_else(|| default.into()),
+                });
+            }
+        }
+        ranges
+    }
+
+    pub(super) fn finish_dead_letters(&mut self, result: &DeadLetterResult, now_ms: u64) {
+        if self
+            .attempt
+            .take_if(|it| *it == result.call.attempt)
+            .is_none()
+        {
+            return;
+        }
+        let call_end = result
+            .call
+            .ranges
+            .last()
+            .map_or(Offset::ZERO, |it| it.offsets.end);
+        let end = planted::substitute(
+            Bug::QueueDoneBeforeDeadLetter,
+            result.written_end.min(call_end),
+            call_end,
+        );
+        let mut written = 0;
+        for run in self.isolate(Offset::ZERO..end) {
+            if matches!(run.state, RecordState::Archiving { is_sent: true, .. }) {
+                written += run.len();
+                run.state = RecordState::Done;
+            }
+        }
+        self.status.dead_letters += written;
+        self.is_dirty |= written > 0;
+        self.status.dead_letter_error.clone_from(&result.error);
+        self.next_attempt_ms = now_ms + result.error.as_ref().map_or(0, |_| DEAD_LETTER_RETRY_MS);
+    }
+}

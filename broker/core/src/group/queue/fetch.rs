@@ -1,0 +1,145 @@
+//! The part of a fetch that runs on the broker of the client.
+
+use std::ops::Range;
+
+use headwater_record::{BatchHeader, LeaderEpoch, Offset};
+
+/// The place of a partition's next read. An outdated one is safe to use: it acquires less.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Position {
+    /// The partition does not exist, or its topic is not in the queue.
+    Unknown,
+    /// There is no start offset. The queue's reset policy chooses one.
+    NoOffset,
+    /// There is no start offset, and the partition is newer than the subscription.
+    NewPartition,
+    /// The limit of unfinished records, of memory or of the disk is reached.
+    Full,
+    At {
+        /// The first available offset, or the first that was never delivered.
+        offset: Offset,
+        /// The state describes the log of this epoch's leader. `None` after a reset.
+        leader_epoch: Option<LeaderEpoch>,
+    },
+}
+
+/// A broker's next action for one partition.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum FetchStep {
+    /// Sends [`Request::Watch`](super::Request::Watch).
+    Wait,
+    /// Sends [`Request::Start`](super::Request::Start), for the log start or by the reset policy.
+    Start {
+        is_log_start: bool,
+    },
+    /// Sends [`Request::Align`](super::Request::Align).
+    Align {
+        previous: Option<LeaderEpoch>,
+    },
+    /// The leader was replaced.
+    RefreshLeader,
+    Read(Offset),
+}
+
+impl Position {
+    /// `epoch` and `log_start` are those of the partition's leader.
+    pub fn next_step(self, epoch: LeaderEpoch, log_start: Offset) -> FetchStep {
+        match self {
+            Position::Unknown | Position::Full => FetchStep::Wait,
+            Position::NoOffset => FetchStep::Start {
+                is_log_start: false,
+            },
+            Position::NewPartition => FetchStep::Start { is_log_start: true },
+            Position::At { leader_epoch, .. } if leader_epoch > Some(epoch) => {
+                FetchStep::RefreshLeader
+            }
+            Position::At {
+                offset,
+                leader_epoch,
+            } if leader_epoch < Some(epoch) || offset < log_start => FetchStep::Align {
+                previous: leader_epoch,
+            },
+            Position::At { offset, .. } => FetchStep::Read(offset),
+        }
+    }
+
+    /// Whether a reader that waits at `known` must look again. It sees later offsets in the log.
+    pub(super) fn wakes(self, known: Position) -> bool {
+        match (self, known) {
+            (Position::Full, _) => false,
+            (
+                Position::At {
+                    offset,
+                    leader_epoch,
+                },
+                Position::At {
+                    offset: known,
+                    leader_epoch: known_epoch,
+                },
+            ) => offset < known || leader_epoch != known_epoch,
+            _ => self != known,
+        }
+    }
+}
+
+/// The offsets that one read of the log has covered.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Read {
+    /// The epoch of the leader that served it.
+    pub leader_epoch: LeaderEpoch,
+    pub offsets: Range<Offset>,
+    /// The parts of `offsets` that may have records, in ascending order. All others become done.
+    pub batches: Vec<Range<Offset>>,
+}
+
+impl Read {
+    /// Leaves out markers and fillers, because a client allocates memory for each acquired offset.
+    pub fn of_batches(
+        leader_epoch: LeaderEpoch,
+        offsets: Range<Offset>,
+        headers: impl Iterator<Item = BatchHeader>,
+    ) -> Read {
+        let batches = headers
+            .filter(|header| !header.is_control())
+            .map(|it| it.base_offset.max(offsets.start)..it.end_offset().min(offsets.end))
+            .filter(|batch| !batch.is_empty())
+            .collect();
+        Read {
+            leader_epoch,
+            offsets,
+            batches,
+        }
+    }
+
+    /// `records` has the offset of every record in `offsets`.
+    pub fn of_records(
+        leader_epoch: LeaderEpoch,
+        offsets: Range<Offset>,
+        records: impl Iterator<Item = Offset>,
+    ) -> Read {
+        let mut batches: Vec<Range<Offset>> = Vec::new();
+        for offset in records.filter(|it| offsets.contains(it)) {
+            match batches.last_mut() {
+                Some(last) if last.end == offset => last.end = offset.plus(1),
+                _ => batches.push(offset..offset.plus(1)),
+            }
+        }
+        Read {
+            leader_epoch,
+            offsets,
+            batches,
+        }
+    }
+}
+
+/// Whether the ranges are not empty, and follow each other within `bounds`.
+pub(super) fn are_ascending<'a>(
+    mut ranges: impl Iterator<Item = &'a Range<Offset>>,
+    bounds: &Range<Offset>,
+) -> bool {
+    let follows =
+        |end, range: &Range<Offset>| (end <= range.start && !range.is_empty()).then_some(range.end);
+    ranges
+        .try_fold(bounds.start, follows)
+        .is_some_and(|end| end <= bounds.end)
+}

@@ -1,0 +1,135 @@
+//! The end of a step, which writes each changed partition once.
+
+use headwater_log::planted::{self, Bug};
+use headwater_record::Offset;
+
+use super::dead_letters::{DeadLetterCall, DeadLetterResult};
+use super::record::StoredPartition;
+use super::state::Slot;
+use crate::group::coordinator::GroupCoordinator;
+use crate::group::messages::Output;
+use crate::group::state::Change;
+use crate::metadata::QueueSettings;
+use crate::step::Ticket;
+
+impl GroupCoordinator<'_> {
+    pub(crate) fn on_dead_letters(&mut self, result: &DeadLetterResult) {
+        let slot = (result.call.group.clone(), result.call.partition);
+        let settings = self.queue_settings(&slot.0);
+        self.change_partition(&slot, &settings, |it, now_ms| {
+            it.finish_dead_letters(result, now_ms)
+        });
+    }
+
+    pub(crate) fn cancel_watch(&mut self, ticket: Ticket) {
+        self.state.queues.remove_watch(ticket);
+    }
+
+    pub(crate) fn flush_queues(&mut self) {
+        let now_ms = self.context.now.monotonic_ms;
+        // Requests that change a partition are rejected meanwhile, so no response is deferred.
+        if !self.context.storage_full && !self.context.lease_expired {
+            let queues = &mut self.state.queues;
+            let due = queues.timers.iter().take_while(|timer| timer.0 <= now_ms);
+            queues.touched.extend(due.map(|timer| timer.1.clone()));
+            while let Some(slot) = self.state.queues.touched.first().cloned() {
+                // A deleted topic has no dead letters to write.
+                self.rebalance_if_topology_changed(&slot.0);
+                let settings = self.queue_settings(&slot.0);
+                self.flush_partition(&slot, &settings);
+                self.wake_watchers(&slot, &settings);
+                self.state.queues.touched.remove(&slot);
+            }
+        }
+        for (ticket, key, response) in std::mem::take(&mut self.state.queues.deferred) {
+            let written_end = self
+                .state
+                .groups
+                .get(&key)
+                .map_or(self.outbox.end(), |it| it.written_end);
+            let after =
+                planted::substitute(Bug::QueueRespondsBeforeCommit, written_end, Offset::ZERO);
+            self.outbox
+                .release_after(after, Output::Response(ticket, Ok(response)));
+        }
+        while let Some(&(deadline_ms, ticket)) = self.state.queues.watch_deadlines.first()
+            && deadline_ms <= now_ms
+        {
+            self.complete_watch(ticket);
+        }
+    }
+
+    fn flush_partition(&mut self, slot: &Slot, settings: &QueueSettings) {
+        let (call, now) = (self.fire_partition_timer(slot, settings), self.context.now);
+        let queues = &mut self.state.queues;
+        let Some(partition) = queues.partitions.get_mut(slot) else {
+            return;
+        };
+        let timer_ms = partition
+            .due_ms
+            .into_iter()
+            .chain(partition.dead_letters_due_ms())
+            .min();
+        if let Some(previous_ms) = std::mem::replace(&mut partition.timer_ms, timer_ms) {
+            queues.timers.remove(&(previous_ms, slot.clone()));
+        }
+        queues.timers.extend(timer_ms.map(|it| (it, slot.clone())));
+        if std::mem::take(&mut partition.is_dirty) {
+            let stored = StoredPartition::of(partition, now);
+            self.write(&slot.0, Change::QueuePartition(slot.1, stored));
+        }
+        if let Some(call) = call {
+            // Otherwise a successor could deliver a record that already has a dead letter.
+            self.outbox
+                .release_after(self.outbox.end(), Output::DeadLetters(call));
+        }
+    }
+
+    fn fire_partition_timer(
+        &mut self,
+        slot: &Slot,
+        settings: &QueueSettings,
+    ) -> Option<DeadLetterCall> {
+        let now_ms = self.context.now.monotonic_ms;
+        let is_due = |time_ms: Option<u64>| time_ms.is_some_and(|it| it <= now_ms);
+        let partition = self.load_partition(slot)?;
+        if !is_due(partition.due_ms) && !is_due(partition.dead_letters_due_ms()) {
+            return None;
+        }
+        // The time sets it apart from the attempts of an earlier coordinator in this process.
+        let attempt = (self.state.queues.last_attempt + 1).max(now_ms << 16);
+        self.state.queues.last_attempt = attempt;
+        let ranges = self.change_partition(slot, settings, |partition, _| {
+            match settings.dead_letter_topic {
+                _ if !is_due(partition.dead_letters_due_ms()) => None,
+                Some(_) => Some(partition.start_dead_letters(attempt, now_ms)),
+                None => {
+                    partition.discard_failed();
+                    None
+                }
+            }
+        })??;
+        Some(DeadLetterCall {
+            group: slot.0.clone(),
+            partition: slot.1,
+            attempt,
+            ranges,
+        })
+    }
+
+    fn wake_watchers(&mut self, slot: &Slot, settings: &QueueSettings) {
+        let position = self.position(slot, self.unfinished_max(&slot.0, settings));
+        let watchers = self.state.queues.watchers.get(slot).into_iter().flatten();
+        let woken = watchers.filter(|(_, known)| position.wakes(**known));
+        for ticket in woken.map(|(ticket, _)| *ticket).collect::<Vec<_>>() {
+            self.complete_watch(ticket);
+        }
+    }
+
+    fn complete_watch(&mut self, ticket: Ticket) {
+        if let Some(watch) = self.state.queues.remove_watch(ticket) {
+            let positions = self.positions(&watch.group, watch.partitions);
+            self.respond_with_positions(ticket, positions);
+        }
+    }
+}

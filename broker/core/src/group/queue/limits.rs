@@ -1,0 +1,17 @@
+//! Limits of queues, with their rationale.
+
+pub use crate::limits::QUEUE_DELAY_MS_MAX;
+
+/// Longest wait of a [`Request::Watch`](super::Request::Watch). Freed memory and changed settings do not end it.
+pub const WATCH_MS_MAX: u32 = 5_000;
+/// A worker's reason for a failure is truncated to this length.
+pub const REASON_BYTES_MAX: usize = 256;
+/// Limit of the reasons that wait in one partition, which is written whole. Further dead letters get
+/// the default message.
+pub const PARTITION_REASON_BYTES_MAX: usize = 128 << 10;
+/// Records per [`DeadLetterCall`](super::DeadLetterCall), which a failover may write twice.
+pub const DEAD_LETTERS_PER_CALL_MAX: u64 = 500;
+/// A call without a result is repeated after this long. The broker reports its progress within half of it.
+pub const DEAD_LETTER_TIMEOUT_MS: u64 = 30_000;
+/// Delay after a call that failed.
+pub const DEAD_LETTER_RETRY_MS: u64 = 1_000;

@@ -1,0 +1,31 @@
+//! Queues, which Kafka calls share groups: workers lock single records and acknowledge them.
+//! `docs/internals/design/queues.md` has the design.
+//!
+//! The coordinator owns all record state, and never reads the queue's topics. A broker gets a
+//! [`Position`] from it, reads the log there, and [acquires](Acquire) the offsets that it has read.
+
+mod acknowledge;
+mod acquire;
+mod dead_letters;
+mod error;
+mod fetch;
+mod flush;
+pub mod limits;
+mod members;
+mod messages;
+mod partition;
+mod record;
+mod requests;
+mod state;
+#[cfg(test)]
+mod tests;
+
+pub use dead_letters::{DeadLetterCall, DeadLetterRange, DeadLetterResult, HEADER_PREFIX};
+pub use error::QueueError;
+pub use fetch::{FetchStep, Position, Read};
+pub use messages::{
+    AcknowledgedRange, Acknowledgement, Acquire, AcquiredRange, Align, Holder, Outcome,
+    PartitionStatus, Request, Response,
+};
+pub(super) use record::StoredPartition;
+pub(super) use state::Queues;

@@ -1,0 +1,226 @@
+//! The states of one partition's records in one queue.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use headwater_log::planted::{self, Bug};
+use headwater_record::{LeaderEpoch, Offset};
+
+use super::fetch::Position;
+use super::messages::{Align, Holder, PartitionStatus};
+
+/// Upper bound of a partition's memory without its records.
+const PARTITION_BYTES: usize = 640;
+
+/// Consecutive unfinished offsets in the same state.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Run {
+    pub(super) offsets: Range<Offset>,
+    /// The deliveries that have failed. The current one is not included.
+    pub(super) failures: u32,
+    pub(super) state: RecordState,
+}
+
+/// Times are monotonic.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum RecordState {
+    Available,
+    Delayed {
+        until_ms: u64,
+    },
+    Acquired {
+        holder: Arc<Holder>,
+        until_ms: u64,
+    },
+    /// The record waits for its dead letter.
+    Archiving {
+        is_rejected: bool,
+        reason: Option<Arc<str>>,
+        /// Whether it is part of the latest call.
+        is_sent: bool,
+    },
+    /// Lasts until [`Partition::settle`].
+    Done,
+}
+
+impl Run {
+    pub(super) fn len(&self) -> u64 {
+        self.offsets.end.since(self.offsets.start)
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Partition {
+    /// In ascending order. Other offsets below `status.end` are done, so a slow record takes no
+    /// more memory than any other.
+    pub(super) runs: Vec<Run>,
+    pub(super) leader_epoch: Option<LeaderEpoch>,
+    /// Whether a change must be written.
+    pub(super) is_dirty: bool,
+    /// No record is delivered until the groups topic is committed up to here, with the start offset.
+    pub(super) start_written_end: Offset,
+    /// The dead-letter call in flight.
+    pub(super) attempt: Option<u64>,
+    pub(super) next_attempt_ms: u64,
+    /// The time of the partition's entry in the timers.
+    pub(super) timer_ms: Option<u64>,
+
+    /// [`Partition::settle`] derives the counts by state, and the following fields, from `runs`.
+    pub(super) status: PartitionStatus,
+    pub(super) first_available: Option<Offset>,
+    /// The first end of a lock or a delay.
+    pub(super) due_ms: Option<u64>,
+    pub(super) reason_bytes: usize,
+    pub(super) holder_bytes: usize,
+}
+
+impl Partition {
+    /// Counts each record as a run, because acknowledgements split runs and are never refused for memory.
+    pub(super) fn bytes(&self) -> usize {
+        PARTITION_BYTES
+            + self.status.unfinished() as usize * size_of::<Run>()
+            + self.reason_bytes
+            + self.holder_bytes
+    }
+
+    /// A redelivery takes no further memory, so it is possible beyond `unfinished_max`.
+    pub(super) fn position(&self, unfinished_max: u64) -> Position {
+        let undelivered = (self.status.unfinished() < unfinished_max).then_some(self.status.end);
+        let at = |offset| Position::At {
+            offset,
+            leader_epoch: self.leader_epoch,
+        };
+        self.first_available
+            .or(undelivered)
+            .map_or(Position::Full, at)
+    }
+
+    /// Returns the runs that overlap `offsets`.
+    pub(super) fn overlapping(&self, offsets: Range<Offset>) -> impl Iterator<Item = &Run> {
+        let first = self
+            .runs
+            .partition_point(|run| run.offsets.end <= offsets.start);
+        self.runs
+            .iter()
+            .skip(first)
+            .take_while(move |run| run.offsets.start < offsets.end)
+    }
+
+    /// Splits the runs at both ends of `offsets`, and returns those in between.
+    pub(super) fn isolate(&mut self, offsets: Range<Offset>) -> &mut [Run] {
+        let (first, end) = (self.split_at(offsets.start), self.split_at(offsets.end));
+        self.runs.get_mut(first..end).unwrap_or_default()
+    }
+
+    /// Returns the index of the first run at or after `offset`.
+    fn split_at(&mut self, offset: Offset) -> usize {
+        let index = self.runs.partition_point(|run| run.offsets.end <= offset);
+        let Some(run) = self
+            .runs
+            .get_mut(index)
+            .filter(|run| run.offsets.start < offset)
+        else {
+            return index;
+        };
+        let rest = Run {
+            offsets: offset..run.offsets.end,
+            ..run.clone()
+        };
+        run.offsets.end = offset;
+        self.runs.insert(index + 1, rest);
+        index + 1
+    }
+
+    /// Finishes offsets that have no record. A worker can still acknowledge those that it holds.
+    /// `offsets` must not start after `status.end`.
+    pub(super) fn skip(&mut self, offsets: Range<Offset>) {
+        if offsets.is_empty() {
+            return;
+        }
+        let (mut has_changed, mut removed) = (offsets.end > self.status.end, 0);
+        self.status.end = self.status.end.max(offsets.end);
+        for run in self.isolate(offsets) {
+            if matches!(
+                run.state,
+                RecordState::Available | RecordState::Delayed { .. }
+            ) {
+                removed += run.len();
+                (run.state, has_changed) = (RecordState::Done, true);
+            }
+        }
+        self.status.removed += removed;
+        self.is_dirty |= has_changed;
+    }
+
+    pub(super) fn align(&mut self, align: &Align) {
+        if align.previous != self.leader_epoch || Some(align.leader_epoch) < self.leader_epoch {
+            return;
+        }
+        if self.leader_epoch.replace(align.leader_epoch) != Some(align.leader_epoch) {
+            let end = planted::substitute(Bug::QueueIgnoresLoss, align.end, Offset::MAX);
+            let kept = self.split_at(end);
+            self.runs.truncate(kept);
+            self.status.end = self.status.end.min(end);
+            self.is_dirty = true;
+        }
+        self.status.removed += align.log_start.get().saturating_sub(self.status.end.get());
+        self.skip(Offset::ZERO..align.log_start);
+    }
+
+    /// Removes done runs, merges equal ones, and updates the derived fields.
+    pub(super) fn settle(&mut self) {
+        self.runs.retain(|run| run.state != RecordState::Done);
+        self.runs.dedup_by(|next, run| {
+            let continues = run.offsets.end == next.offsets.start
+                && (run.failures, &run.state) == (next.failures, &next.state);
+            if continues {
+                run.offsets.end = next.offsets.end;
+            }
+            continues
+        });
+        self.runs.shrink_to(2 * self.runs.len());
+        let status = &mut self.status;
+        status.start = self
+            .runs
+            .first()
+            .map_or(status.end, |run| run.offsets.start);
+        (
+            status.available,
+            status.delayed,
+            status.acquired,
+            status.archiving,
+        ) = (0, 0, 0, 0);
+        (
+            self.first_available,
+            self.due_ms,
+            self.reason_bytes,
+            self.holder_bytes,
+        ) = (None, None, 0, 0);
+        for run in &self.runs {
+            match &run.state {
+                RecordState::Available => {
+                    status.available += run.len();
+                    self.first_available.get_or_insert(run.offsets.start);
+                }
+                RecordState::Delayed { .. } => status.delayed += run.len(),
+                RecordState::Acquired { holder, .. } => {
+                    status.acquired += run.len();
+                    self.holder_bytes += size_of::<Holder>() + holder.owner.as_str().len();
+                }
+                RecordState::Archiving { reason, .. } => {
+                    status.archiving += run.len();
+                    self.reason_bytes += reason.as_deref().map_or(0, str::len);
+                }
+                RecordState::Done => {}
+            }
+            if let RecordState::Delayed { until_ms } | RecordState::Acquired { until_ms, .. } =
+                run.state
+            {
+                self.due_ms = Some(self.due_ms.map_or(until_ms, |it| it.min(until_ms)));
+            }
+        }
+        if status.archiving == 0 {
+            (status.dead_letter_error, self.attempt, self.next_attempt_ms) = (None, None, 0);
+        }
+    }
+}

@@ -1,0 +1,189 @@
+//! The stored form of a partition. `docs/internals/format/groups.md` describes it.
+
+use std::sync::Arc;
+
+use headwater_log::{Now, PartitionKey};
+use headwater_record::{LeaderEpoch, Offset};
+
+use super::messages::PartitionStatus;
+use super::partition::{Partition, RecordState, Run};
+use crate::coordinator::record::{malformed, topic_id};
+use crate::group::log_ends::read_offset;
+use crate::ids::PartitionIdx;
+use crate::metadata::WireError;
+use crate::pb::group as pb;
+
+/// Upper bound of a stored partition's memory without its runs.
+const STORED_BYTES: usize = 160;
+
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct StoredPartition {
+    end: Offset,
+    leader_epoch: Option<LeaderEpoch>,
+    written_ms: i64,
+    /// None is acquired, and a delay is relative to `written_ms`.
+    runs: Vec<Run>,
+}
+
+impl StoredPartition {
+    pub(in crate::group) fn starting_at(
+        offset: Offset,
+        leader_epoch: Option<LeaderEpoch>,
+    ) -> StoredPartition {
+        StoredPartition {
+            end: offset,
+            leader_epoch,
+            ..StoredPartition::default()
+        }
+    }
+
+    pub(super) fn of(partition: &Partition, now: Now) -> StoredPartition {
+        let store = |run: &Run| Run {
+            offsets: run.offsets.clone(),
+            failures: run.failures,
+            state: match &run.state {
+                RecordState::Delayed { until_ms } if *until_ms > now.monotonic_ms => {
+                    RecordState::Delayed {
+                        until_ms: until_ms - now.monotonic_ms,
+                    }
+                }
+                RecordState::Archiving {
+                    is_rejected,
+                    reason,
+                    ..
+                } => RecordState::Archiving {
+                    is_rejected: *is_rejected,
+                    reason: reason.clone(),
+                    is_sent: false,
+                },
+                _ => RecordState::Available,
+            },
+        };
+        StoredPartition {
+            end: partition.status.end,
+            leader_epoch: partition.leader_epoch,
+            written_ms: now.wall_ms,
+            runs: partition.runs.iter().map(store).collect(),
+        }
+    }
+
+    /// A clock that is behind the writer's can restart a delay, but not extend it further.
+    pub(super) fn load(mut self, now: Now) -> Partition {
+        let elapsed_ms =
+            u64::try_from(now.wall_ms.saturating_sub(self.written_ms)).unwrap_or_default();
+        for run in &mut self.runs {
+            if let RecordState::Delayed { until_ms } = &mut run.state {
+                *until_ms = now.monotonic_ms + until_ms.saturating_sub(elapsed_ms);
+            }
+        }
+        let mut partition = Partition {
+            runs: self.runs,
+            leader_epoch: self.leader_epoch,
+            status: PartitionStatus {
+                end: self.end,
+                ..PartitionStatus::default()
+            },
+            ..Partition::default()
+        };
+        partition.settle();
+        partition
+    }
+
+    pub(in crate::group) fn start(&self) -> Offset {
+        self.runs.first().map_or(self.end, |run| run.offsets.start)
+    }
+
+    pub(in crate::group) fn bytes(&self) -> usize {
+        let run_bytes = |run: &Run| match &run.state {
+            RecordState::Archiving {
+                reason: Some(reason),
+                ..
+            } => size_of::<Run>() + reason.len(),
+            _ => size_of::<Run>(),
+        };
+        STORED_BYTES + self.runs.iter().map(run_bytes).sum::<usize>()
+    }
+
+    pub(in crate::group) fn encode(&self, key: PartitionKey) -> pb::QueuePartition {
+        let mut previous_end = Offset::ZERO;
+        let encode = |run: &Run| {
+            let mut message = pb::UnfinishedRange {
+                gap: run
+                    .offsets
+                    .start
+                    .since(std::mem::replace(&mut previous_end, run.offsets.end)),
+                last_offset_delta: (run.len() - 1) as u32,
+                failures: run.failures,
+                ..Default::default()
+            };
+            match &run.state {
+                RecordState::Delayed { until_ms } => message.delay_ms = *until_ms as u32,
+                RecordState::Archiving {
+                    is_rejected,
+                    reason,
+                    ..
+                } => {
+                    let reason = reason.as_deref().map(str::to_owned);
+                    message.dead_letter = Some(pb::PendingDeadLetter {
+                        is_rejected: *is_rejected,
+                        reason,
+                    });
+                }
+                RecordState::Available | RecordState::Acquired { .. } | RecordState::Done => {}
+            }
+            message
+        };
+        pb::QueuePartition {
+            topic: key.topic.into(),
+            partition: key.index,
+            end_offset: self.end.get(),
+            leader_epoch: self.leader_epoch.map(|epoch| epoch.0),
+            written_ms: self.written_ms,
+            unfinished: self.runs.iter().map(encode).collect(),
+        }
+    }
+
+    pub(in crate::group) fn decode(
+        message: pb::QueuePartition,
+    ) -> Result<(PartitionKey, StoredPartition), WireError> {
+        let mut previous_end = 0_u64;
+        let decode = |range: pb::UnfinishedRange| {
+            let start = previous_end.saturating_add(range.gap);
+            previous_end = start.saturating_add(u64::from(range.last_offset_delta) + 1);
+            // Kafka's protocol has 16 bits for a delivery count.
+            if previous_end > message.end_offset || i16::try_from(range.failures).is_err() {
+                return Err(malformed("an unfinished range", range));
+            }
+            let state = match (range.dead_letter, range.delay_ms) {
+                (Some(it), _) => RecordState::Archiving {
+                    is_rejected: it.is_rejected,
+                    reason: it.reason.map(Arc::from),
+                    is_sent: false,
+                },
+                (None, 0) => RecordState::Available,
+                (None, delay_ms) => RecordState::Delayed {
+                    until_ms: delay_ms.into(),
+                },
+            };
+            Ok(Run {
+                offsets: read_offset(start)?..read_offset(previous_end)?,
+                failures: range.failures,
+                state,
+            })
+        };
+        let stored = StoredPartition {
+            end: read_offset(message.end_offset)?,
+            leader_epoch: message.leader_epoch.map(LeaderEpoch),
+            written_ms: message.written_ms,
+            runs: message
+                .unfinished
+                .into_iter()
+                .map(decode)
+                .collect::<Result<_, _>>()?,
+        };
+        Ok((
+            topic_id(&message.topic)?.partition(PartitionIdx(message.partition)),
+            stored,
+        ))
+    }
+}

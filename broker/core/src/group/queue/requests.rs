@@ -1,0 +1,262 @@
+//! The dispatch of requests to queues, and the requests of a fetch.
+
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use super::error::QueueError;
+use super::fetch::{Position, are_ascending};
+use super::limits::WATCH_MS_MAX;
+use super::messages::{Acknowledgement, Acquire, Request, Response};
+use super::record::StoredPartition;
+use super::state::Slot;
+use crate::group::coordinator::GroupCoordinator;
+use crate::group::messages::{Output, Rejection, Response as GroupResponse};
+use crate::group::state::Change;
+use crate::ids::TopicId;
+use crate::metadata::QueueSettings;
+use crate::names::GroupKey;
+use crate::step::Ticket;
+
+impl GroupCoordinator<'_> {
+    /// Returns `None` if the response is sent in another way.
+    pub(in crate::group) fn handle_queue(
+        &mut self,
+        ticket: Ticket,
+        key: &GroupKey,
+        request: Request,
+    ) -> Result<Option<GroupResponse>, Rejection> {
+        self.rebalance_if_topology_changed(key);
+        match request {
+            Request::Heartbeat(it) => {
+                return self
+                    .share_heartbeat(key, *it)
+                    .map(|it| Some(GroupResponse::Consumer(it)));
+            }
+            Request::Subscribe(topics) => return self.subscribe_queue(key, &topics).map(Some),
+            Request::Reset(offsets) => return self.reset_queue(key, offsets).map(Some),
+            _ if !self.is_queue(key) => {
+                return Err(QueueError::NotFound { group: key.clone() }.into());
+            }
+            Request::Topics => {
+                let topics = self
+                    .state
+                    .groups
+                    .get(key)
+                    .into_iter()
+                    .flat_map(|it| it.topics.keys());
+                self.respond_after(
+                    Offset::ZERO,
+                    ticket,
+                    Response::Topics(topics.copied().collect()),
+                );
+            }
+            Request::Positions(partitions) => {
+                let positions = self.positions(key, partitions);
+                self.respond_with_positions(ticket, positions);
+            }
+            Request::Watch { known, wait_ms } => self.watch(ticket, key, &known, wait_ms),
+            _ if self.context.storage_full => return Err(Rejection::StorageFull),
+            Request::Start {
+                partition,
+                offset,
+                leader_epoch,
+            } => {
+                self.start(
+                    key,
+                    partition,
+                    StoredPartition::starting_at(offset, Some(leader_epoch)),
+                )?;
+                let positions = Response::Positions(self.positions(key, [partition]));
+                return Ok(Some(GroupResponse::Queue(positions)));
+            }
+            Request::Align(align) => {
+                let settings = self.queue_settings(key);
+                self.change_partition(&(key.clone(), align.partition), &settings, |it, _| {
+                    it.align(&align)
+                });
+                let positions = self.positions(key, [align.partition]);
+                self.respond_with_positions(ticket, positions);
+            }
+            Request::Acquire(acquire) => self.acquire(ticket, key, *acquire)?,
+            Request::Acknowledge(entries) => self.acknowledge(ticket, key, &entries),
+            Request::CloseSession(session) => self.close_session(ticket, key, session),
+        }
+        Ok(None)
+    }
+
+    fn respond_after(&mut self, offset: Offset, ticket: Ticket, response: Response) {
+        self.outbox.release_after(
+            offset,
+            Output::Response(ticket, Ok(GroupResponse::Queue(response))),
+        );
+    }
+
+    /// Positions promise nothing, so they wait for no commit.
+    pub(super) fn respond_with_positions(&mut self, ticket: Ticket, positions: Vec<Position>) {
+        self.respond_after(Offset::ZERO, ticket, Response::Positions(positions));
+    }
+
+    /// While the tenant's memory is full, only unfinished records are delivered.
+    pub(super) fn unfinished_max(&self, key: &GroupKey, settings: &QueueSettings) -> u64 {
+        self.admit_offset(key)
+            .map_or(0, |()| settings.unfinished_max.into())
+    }
+
+    pub(super) fn positions(
+        &mut self,
+        key: &GroupKey,
+        partitions: impl IntoIterator<Item = PartitionKey>,
+    ) -> Vec<Position> {
+        let unfinished_max = self.unfinished_max(key, &self.queue_settings(key));
+        let position = |partition| self.position(&(key.clone(), partition), unfinished_max);
+        partitions.into_iter().map(position).collect()
+    }
+
+    pub(super) fn position(&mut self, slot: &Slot, unfinished_max: u64) -> Position {
+        if self.context.storage_full {
+            return Position::Full;
+        }
+        if let Some(partition) = self.load_partition(slot) {
+            return partition.position(unfinished_max);
+        }
+        let (key, partition) = slot;
+        let topic = self
+            .state
+            .groups
+            .get(key)
+            .and_then(|it| it.topics.get(&TopicId(partition.topic)));
+        match topic.filter(|_| self.state.topology.partition(*partition).is_some()) {
+            None => Position::Unknown,
+            Some(topic) if partition.index >= topic.initial_partitions => Position::NewPartition,
+            Some(_) => Position::NoOffset,
+        }
+    }
+
+    fn watch(
+        &mut self,
+        ticket: Ticket,
+        key: &GroupKey,
+        known: &[(PartitionKey, Position)],
+        wait_ms: u32,
+    ) {
+        let positions = self.positions(key, known.iter().map(|it| it.0));
+        if positions
+            .iter()
+            .zip(known)
+            .any(|(position, known)| position.wakes(known.1))
+        {
+            return self.respond_with_positions(ticket, positions);
+        }
+        let deadline_ms = self.context.now.monotonic_ms + u64::from(wait_ms.min(WATCH_MS_MAX));
+        self.state.queues.add_watch(ticket, key, known, deadline_ms);
+    }
+
+    fn start(
+        &mut self,
+        key: &GroupKey,
+        partition: PartitionKey,
+        stored: StoredPartition,
+    ) -> Result<(), Rejection> {
+        let slot = (key.clone(), partition);
+        if matches!(
+            self.position(&slot, 0),
+            Position::NoOffset | Position::NewPartition
+        ) {
+            self.admit_offset(key)?;
+            self.write(key, Change::QueuePartition(partition, stored));
+            self.state.queues.touched.insert(slot);
+        }
+        Ok(())
+    }
+
+    fn acquire(
+        &mut self,
+        ticket: Ticket,
+        key: &GroupKey,
+        request: Acquire,
+    ) -> Result<(), QueueError> {
+        if !are_ascending(request.read.batches.iter(), &request.read.offsets) {
+            return Err(QueueError::InvalidRanges);
+        }
+        let (slot, settings) = ((key.clone(), request.partition), self.queue_settings(key));
+        let unfinished_max = self.unfinished_max(key, &settings);
+        let acquired = self.change_partition(&slot, &settings, |it, now_ms| {
+            (
+                it.acquire(request, unfinished_max, &settings, now_ms),
+                it.start_written_end,
+            )
+        });
+        let (ranges, after) = acquired.unwrap_or_default();
+        let (lock_duration_ms, next) = (
+            settings.lock_duration_ms,
+            self.position(&slot, unfinished_max),
+        );
+        self.respond_after(
+            after,
+            ticket,
+            Response::Acquired {
+                ranges,
+                lock_duration_ms,
+                next,
+            },
+        );
+        Ok(())
+    }
+
+    fn acknowledge(&mut self, ticket: Ticket, key: &GroupKey, entries: &[Acknowledgement]) {
+        let (settings, mut results) = (self.queue_settings(key), Vec::with_capacity(entries.len()));
+        for entries in entries.chunk_by(|a, b| a.partition == b.partition) {
+            let applied = entries.first().and_then(|first| {
+                self.change_partition(
+                    &(key.clone(), first.partition),
+                    &settings,
+                    |partition, now_ms| {
+                        results.extend(
+                            entries
+                                .iter()
+                                .map(|it| partition.acknowledge(it, &settings, now_ms)),
+                        );
+                    },
+                )
+            });
+            if applied.is_none() {
+                results.extend(entries.iter().map(|entry| match entry.ranges.first() {
+                    Some(range) => Err(QueueError::NotLocked {
+                        offset: range.offsets.start,
+                    }),
+                    None => Ok(()),
+                }));
+            }
+        }
+        let results = results
+            .into_iter()
+            .map(|it| it.map_err(Rejection::from))
+            .collect();
+        self.state
+            .queues
+            .deferred
+            .push((ticket, key.clone(), GroupResponse::Partitions(results)));
+    }
+
+    fn close_session(&mut self, ticket: Ticket, key: &GroupKey, session: u64) {
+        let settings = self.queue_settings(key);
+        let statuses = self
+            .state
+            .groups
+            .get(key)
+            .map(|group| self.state.queues.describe(key, group));
+        for (partition, _) in statuses
+            .into_iter()
+            .flatten()
+            .filter(|it| it.1.acquired > 0)
+        {
+            self.change_partition(&(key.clone(), partition), &settings, |it, now_ms| {
+                it.close_session(session, &settings, now_ms)
+            });
+        }
+        self.state
+            .queues
+            .deferred
+            .push((ticket, key.clone(), GroupResponse::Done));
+    }
+}

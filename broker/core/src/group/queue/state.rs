@@ -1,0 +1,221 @@
+//! The volatile state of a coordinator's queues: loaded partitions, timers and waiting requests.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_log::PartitionKey;
+
+use super::fetch::Position;
+use super::messages::PartitionStatus;
+use super::partition::Partition;
+use super::record::StoredPartition;
+use crate::coordinator::Ledger;
+use crate::group::coordinator::GroupCoordinator;
+use crate::group::messages::Response;
+use crate::group::state::{Change, Group, GroupKind};
+use crate::ids::{PartitionIdx, TopicId};
+use crate::metadata::QueueSettings;
+use crate::names::GroupKey;
+use crate::step::Ticket;
+
+/// A partition in one queue.
+pub(super) type Slot = (GroupKey, PartitionKey);
+
+/// A waiting [`Request::Watch`](super::Request::Watch).
+#[derive(Debug)]
+pub(super) struct Watch {
+    pub(super) group: GroupKey,
+    pub(super) partitions: Vec<PartitionKey>,
+    deadline_ms: u64,
+}
+
+#[derive(Debug, Default)]
+pub(in crate::group) struct Queues {
+    pub(super) partitions: BTreeMap<Slot, Partition>,
+    pub(super) timers: BTreeSet<(u64, Slot)>,
+    /// The partitions that the end of the step visits.
+    pub(super) touched: BTreeSet<Slot>,
+    /// The responses that wait for the records of the end of the step.
+    pub(super) deferred: Vec<(Ticket, GroupKey, Response)>,
+    watches: BTreeMap<Ticket, Watch>,
+    pub(super) watch_deadlines: BTreeSet<(u64, Ticket)>,
+    /// The position that each watch knows.
+    pub(super) watchers: BTreeMap<Slot, BTreeMap<Ticket, Position>>,
+    pub(super) last_attempt: u64,
+    pub(in crate::group) ledger: Ledger,
+}
+
+impl Queues {
+    pub(in crate::group) fn pending_tickets(&self) -> impl Iterator<Item = Ticket> {
+        self.watches.keys().copied()
+    }
+
+    pub(super) fn add_watch(
+        &mut self,
+        ticket: Ticket,
+        group: &GroupKey,
+        known: &[(PartitionKey, Position)],
+        deadline_ms: u64,
+    ) {
+        for (partition, position) in known {
+            self.watchers
+                .entry((group.clone(), *partition))
+                .or_default()
+                .insert(ticket, *position);
+        }
+        let (group, partitions) = (group.clone(), known.iter().map(|it| it.0).collect());
+        self.watches.insert(
+            ticket,
+            Watch {
+                group,
+                partitions,
+                deadline_ms,
+            },
+        );
+        self.watch_deadlines.insert((deadline_ms, ticket));
+    }
+
+    pub(super) fn remove_watch(&mut self, ticket: Ticket) -> Option<Watch> {
+        let watch = self.watches.remove(&ticket)?;
+        self.watch_deadlines.remove(&(watch.deadline_ms, ticket));
+        for partition in &watch.partitions {
+            let slot = (watch.group.clone(), *partition);
+            if let Some(watchers) = self.watchers.get_mut(&slot) {
+                watchers.remove(&ticket);
+                if watchers.is_empty() {
+                    self.watchers.remove(&slot);
+                }
+            }
+        }
+        Some(watch)
+    }
+
+    /// Unloads the partitions whose start offsets a change is going to replace or remove.
+    pub(in crate::group) fn unload(&mut self, key: &GroupKey, group: &Group, change: &Change) {
+        let stored = group.offsets().map(|(partition, _)| partition);
+        let partitions: Vec<_> = match change {
+            Change::GroupDeleted => stored.collect(),
+            Change::TopicRemoved(topic) => stored.filter(|it| it.topic == topic.0).collect(),
+            Change::Topic { topic, offsets, .. } => {
+                offsets.iter().map(|it| topic.partition(it.0)).collect()
+            }
+            _ => return,
+        };
+        for slot in partitions.into_iter().map(|it| (key.clone(), it)) {
+            if let Some(partition) = self.partitions.remove(&slot) {
+                self.ledger.change(key.as_str(), 0, partition.bytes());
+                if let Some(timer_ms) = partition.timer_ms {
+                    self.timers.remove(&(timer_ms, slot.clone()));
+                }
+            }
+            self.touched.insert(slot);
+        }
+    }
+
+    /// Describes each partition that has a start offset. Other kinds of group have none.
+    pub(in crate::group) fn describe(
+        &self,
+        key: &GroupKey,
+        group: &Group,
+    ) -> Vec<(PartitionKey, PartitionStatus)> {
+        if group.kind != GroupKind::Queue {
+            return Vec::new();
+        }
+        let status = |partition, start| match self.partitions.get(&(key.clone(), partition)) {
+            Some(loaded) => loaded.status.clone(),
+            None => PartitionStatus {
+                start,
+                end: start,
+                ..PartitionStatus::default()
+            },
+        };
+        group
+            .offsets()
+            .map(|(partition, it)| (partition, status(partition, it.offset)))
+            .collect()
+    }
+
+    pub(in crate::group) fn check_invariants(&self) {
+        assert!(self.deferred.is_empty(), "a response has outlived its step");
+        assert!(
+            self.timers.len() <= self.partitions.len(),
+            "a timer has no partition"
+        );
+    }
+}
+
+impl GroupCoordinator<'_> {
+    pub(in crate::group) fn is_queue(&self, key: &GroupKey) -> bool {
+        self.state
+            .groups
+            .get(key)
+            .is_some_and(|group| group.kind == GroupKind::Queue)
+    }
+
+    pub(super) fn queue_settings(&self, key: &GroupKey) -> QueueSettings {
+        self.state
+            .topology
+            .group_settings
+            .get(key)
+            .map(|it| it.queue())
+            .unwrap_or_default()
+    }
+
+    /// Continues the delays and dead letters of a replayed log. Its locks are gone.
+    pub(in crate::group) fn resume_queues(&mut self) {
+        let queues = self
+            .state
+            .groups
+            .after(None)
+            .filter(|it| it.1.kind == GroupKind::Queue);
+        let slots =
+            queues.flat_map(|(key, group)| group.offsets().map(move |it| (key.clone(), it.0)));
+        for slot in slots.collect::<Vec<_>>() {
+            self.load_partition(&slot);
+            self.state.queues.touched.insert(slot);
+        }
+    }
+
+    /// Returns `None` if the partition has no start offset.
+    pub(super) fn load_partition(&mut self, slot: &Slot) -> Option<&mut Partition> {
+        let (queues, (key, partition)) = (&mut self.state.queues, slot);
+        if !queues.partitions.contains_key(slot) {
+            let group = self
+                .state
+                .groups
+                .get(key)
+                .filter(|it| it.kind == GroupKind::Queue)?;
+            let topic = group.topics.get(&TopicId(partition.topic))?;
+            let stored = match topic.queue.get(&PartitionIdx(partition.index)) {
+                Some(stored) => stored.clone(),
+                None => StoredPartition::starting_at(group.committed(*partition)?.offset, None),
+            };
+            let mut loaded = stored.load(self.context.now);
+            loaded.start_written_end = group.written_end;
+            queues.ledger.change(key.as_str(), loaded.bytes(), 0);
+            queues.partitions.insert(slot.clone(), loaded);
+        }
+        queues.partitions.get_mut(slot)
+    }
+
+    /// Changes a partition that has a start offset. The end of the step writes it.
+    pub(super) fn change_partition<T>(
+        &mut self,
+        slot: &Slot,
+        settings: &QueueSettings,
+        change: impl FnOnce(&mut Partition, u64) -> T,
+    ) -> Option<T> {
+        let now_ms = self.context.now.monotonic_ms;
+        let partition = self.load_partition(slot)?;
+        let freed = partition.bytes();
+        partition.expire(settings, now_ms);
+        let result = change(partition, now_ms);
+        partition.settle();
+        let added = partition.bytes();
+        self.state
+            .queues
+            .ledger
+            .change(slot.0.as_str(), added, freed);
+        self.state.queues.touched.insert(slot.clone());
+        Some(result)
+    }
+}
