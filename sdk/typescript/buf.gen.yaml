@@ -5,6 +5,7 @@ inputs:
     paths:
       - proto/headwater/v1/consumer_service.proto
       - proto/headwater/v1/producer_service.proto
+      - proto/headwater/v1/queue_service.proto
       - proto/headwater/v1/topic_service.proto
 plugins:
   # ts-proto writes code for each field, so encoding needs no reflection.

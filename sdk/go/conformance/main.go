@@ -24,7 +24,8 @@ const (
 )
 
 var errUsage = errors.New("usage: driver produce TOPIC PREFIX | consume GROUP TOPIC | " +
-	"read TOPIC offset PARTITION OFFSET | read TOPIC time UNIX_MS | topics NAME")
+	"read TOPIC offset PARTITION OFFSET | read TOPIC time UNIX_MS | topics NAME | " +
+	"declare QUEUE TOPIC LOCK_MS | work QUEUE MAX_PROCESSING_MS | retire QUEUE")
 
 func main() {
 	if err := run(os.Args[1:]); err != nil {
@@ -53,6 +54,12 @@ func run(args []string) (err error) {
 		return read(client, args[1], headwater.ReadOptions{Start: headwater.AtTime(time.UnixMilli(number(args[3])))})
 	case len(args) == 2 && args[0] == "topics":
 		return topics(client, args[1])
+	case len(args) == 4 && args[0] == "declare":
+		return declare(client, args[1], args[2], time.Duration(number(args[3]))*time.Millisecond)
+	case len(args) == 3 && args[0] == "work":
+		return work(client, args[1], time.Duration(number(args[2]))*time.Millisecond)
+	case len(args) == 2 && args[0] == "retire":
+		return retire(client, args[1])
 	}
 	return errUsage
 }

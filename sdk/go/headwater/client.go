@@ -1,6 +1,6 @@
 // Package headwater is the Go client for Headwater. It produces records, consumes them with or
-// without a group, and manages topics. Calls are retried across brokers, and a retry neither
-// duplicates nor skips a record.
+// without a group, runs the workers of queues, and manages topics and queues. Calls are retried
+// across brokers, and a producer's or consumer's retry neither duplicates nor skips a record.
 package headwater
 
 import (
@@ -21,6 +21,7 @@ type Client struct {
 	namespace string
 	producers closerSet
 	groups    closerSet
+	workers   closerSet
 }
 
 // NewClient validates the configuration, which may be nil. The first call connects.
@@ -36,11 +37,11 @@ func NewClient(config *Config) (*Client, error) {
 	return &Client{caller: newCaller(pool, resolved), namespace: resolved.Namespace}, nil
 }
 
-// Close closes the client's producers, then its groups, then its connections. It returns the errors
-// of [Producer.Close] and [Group.Close].
+// Close closes the client's workers, producers, groups and connections, in that order. It returns the
+// errors of [Producer.Close] and [Group.Close].
 func (c *Client) Close() error {
 	defer c.caller.pool.close()
-	return errors.Join(c.producers.closeAll(), c.groups.closeAll())
+	return errors.Join(c.workers.closeAll(), c.producers.closeAll(), c.groups.closeAll())
 }
 
 func (c *Client) qualify(topic string) string {
@@ -48,6 +49,14 @@ func (c *Client) qualify(topic string) string {
 		return topic
 	}
 	return c.namespace + "/" + topic
+}
+
+// splitGroup returns the namespace and the name of a group or a queue.
+func (c *Client) splitGroup(group string) (namespace, name string) {
+	if namespace, name, found := strings.Cut(group, "/"); found {
+		return namespace, name
+	}
+	return c.namespace, group
 }
 
 type closerSet struct {

@@ -16,6 +16,11 @@ import (
 // ErrClosed is the result of using a closed client, producer or group.
 var ErrClosed = errors.New("headwater: the client, producer or group is closed")
 
+// ErrLockLost means that a delivery had ended before its outcome arrived, so the record may be
+// delivered again. Its lock has expired, the queue's coordinator has changed, or an earlier attempt
+// of the call has taken effect. Test for it with [errors.Is].
+var ErrLockLost = errors.New("headwater: the delivery's lock is lost")
+
 // Error is the failure of a call or of one partition. It may be wrapped, so use [errors.As].
 type Error struct {
 	// Code is the gRPC status code.
@@ -36,6 +41,11 @@ type Error struct {
 // Error returns the reason, or else the code, and the message.
 func (e *Error) Error() string {
 	return fmt.Sprintf("%s: %s", cmp.Or(e.Reason, e.Code.String()), e.Message)
+}
+
+// Is matches the reason RECORD_NOT_LOCKED with [ErrLockLost].
+func (e *Error) Is(target error) bool {
+	return target == ErrLockLost && e.Reason == "RECORD_NOT_LOCKED"
 }
 
 // Reason returns the reason of the [Error] in err's tree, or the empty string.

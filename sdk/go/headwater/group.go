@@ -6,9 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"iter"
-	"math"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -64,19 +62,15 @@ type Group struct {
 func (c *Client) Group(name string, topics []string, options *GroupOptions) *Group {
 	settings := valueOrZero(options)
 	template := &v1.PollRequest{
-		Namespace:           c.namespace,
-		Group:               name,
 		Start:               settings.Start.encode(),
 		MaxRecords:          settings.MaxRecords,
 		MaxBytes:            settings.MaxBytes,
-		ProcessingTimeoutMs: int32(min(max(settings.ProcessingTimeout.Milliseconds(), -1), math.MaxInt32)),
+		ProcessingTimeoutMs: milliseconds(settings.ProcessingTimeout),
 		MemberId:            cmp.Or(settings.MemberID, rand.Text()),
 		ClientId:            c.caller.clientID,
 		Isolation:           settings.Isolation,
 	}
-	if namespace, group, found := strings.Cut(name, "/"); found {
-		template.Namespace, template.Group = namespace, group
-	}
+	template.Namespace, template.Group = c.splitGroup(name)
 	for _, topic := range topics {
 		template.Topics = append(template.Topics, c.qualify(topic))
 	}
@@ -190,7 +184,7 @@ func (g *Group) poll(ctx context.Context, wait time.Duration) (batch []Record, c
 	for _, data := range response.Partitions {
 		batch = slices.Grow(batch, len(data.Records))
 		for _, record := range data.Records {
-			batch = append(batch, decodeRecord(data, record))
+			batch = append(batch, decodeRecord(data.Topic, data.Partition, record))
 		}
 	}
 	return batch, response.Cursor, nil

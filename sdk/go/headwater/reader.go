@@ -72,7 +72,7 @@ func (r *reader) run(ctx context.Context, name string, yield func(Record, error)
 		}
 		for i, data := range fetched {
 			for _, record := range data.Records {
-				if record.Offset < r.positions[i].end && !yield(decodeRecord(data, record), nil) {
+				if record.Offset < r.positions[i].end && !yield(decodeRecord(data.Topic, data.Partition, record), nil) {
 					return nil
 				}
 			}

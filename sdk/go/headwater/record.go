@@ -96,10 +96,10 @@ func (r *Record) encode() (encoded *v1.Record, size int, err error) {
 	return encoded, size, nil
 }
 
-func decodeRecord(data *v1.PartitionData, encoded *v1.Record) Record {
+func decodeRecord(topic string, partition int32, encoded *v1.Record) Record {
 	record := Record{
-		Topic:     data.Topic,
-		Partition: data.Partition,
+		Topic:     topic,
+		Partition: partition,
 		Offset:    encoded.Offset,
 		Key:       encoded.Key,
 		Value:     encoded.Value,

@@ -41,6 +41,49 @@ async def consume(client: aio.Client, group: str, topic: str) -> None:
             events.emit_record(record)
 
 
+async def work(client: aio.Client, queue: str, max_processing_ms: str) -> None:
+    worker = client.worker(queue, concurrency=events.CONCURRENCY, max_processing_time=int(max_processing_ms) / 1000)
+    ended = asyncio.Event()
+
+    def end() -> None:
+        worker.stop()
+        ended.set()
+
+    async def handle(job: aio.Delivery) -> None:
+        value = (job.record.value or b"").decode()
+        events.emit("started", value, job.delivery_count)
+        match value:
+            case "return":
+                pass
+            case "fail":
+                raise RuntimeError("out of tea")
+            case "reject":
+                await job.reject("not an order")
+            case "delay":
+                await job.release(delay=events.RELEASE_DELAY)
+            case _:
+                if value == "hold":
+                    await ended.wait()
+                try:
+                    await job.accept()
+                    events.emit("accepted", value)
+                except headwater.LockLostError:
+                    events.emit("lost", value)
+
+    events.on_end_of_input(partial(asyncio.get_running_loop().call_soon_threadsafe, end))
+    await worker.run(handle)
+
+
+async def retire_queue(queues: aio.Queues, name: str) -> None:
+    events.emit("redriven", (await queues.redrive(name)).redriven)
+    found = await queues.get(name)
+    events.emit("backlog", found.backlog)
+    if any(queue.name == found.name for queue in await queues.list()):
+        events.emit("listed")
+    await queues.delete(name)
+    events.emit("deleted")
+
+
 async def manage_topic(topics: aio.Topics, name: str) -> None:
     events.emit("created", (await topics.create(name, partitions=2)).partitions)
     events.emit("grown", (await topics.add_partitions(name, total=3)).partitions)
@@ -64,10 +107,16 @@ async def run(client: aio.Client) -> None:
         case ["read", topic, "time", unix_ms]:
             async for record in client.read(topic, start=events.parse_time(unix_ms)):
                 events.emit_record(record)
+        case ["declare", queue, topic, lock_ms]:
+            await client.queues.declare(queue, topic, lock_duration=int(lock_ms) / 1000, delivery_limit=2, backoff=0)
+        case ["work", queue, max_processing_ms]:
+            await work(client, queue, max_processing_ms)
+        case ["retire", queue]:
+            await retire_queue(client.queues, queue)
         case ["topics", name]:
             await manage_topic(client.topics, name)
         case _:
-            sys.exit("usage: driver [--asyncio] (produce | consume | read | topics) ARGUMENT...")
+            sys.exit("usage: driver [--asyncio] COMMAND ARGUMENT...; sdk/README.md lists the commands")
 
 
 async def main() -> None:

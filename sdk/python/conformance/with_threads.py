@@ -39,6 +39,49 @@ def consume(client: headwater.Client, group: str, topic: str) -> None:
             events.emit_record(record)
 
 
+def work(client: headwater.Client, queue: str, max_processing_ms: str) -> None:
+    worker = client.worker(queue, concurrency=events.CONCURRENCY, max_processing_time=int(max_processing_ms) / 1000)
+    ended = threading.Event()
+
+    def end() -> None:
+        worker.stop()
+        ended.set()
+
+    def handle(job: headwater.Delivery) -> None:
+        value = (job.record.value or b"").decode()
+        events.emit("started", value, job.delivery_count)
+        match value:
+            case "return":
+                pass
+            case "fail":
+                raise RuntimeError("out of tea")
+            case "reject":
+                job.reject("not an order")
+            case "delay":
+                job.release(delay=events.RELEASE_DELAY)
+            case _:
+                if value == "hold":
+                    ended.wait()
+                try:
+                    job.accept()
+                    events.emit("accepted", value)
+                except headwater.LockLostError:
+                    events.emit("lost", value)
+
+    events.on_end_of_input(end)
+    worker.run(handle)
+
+
+def retire_queue(queues: headwater.Queues, name: str) -> None:
+    events.emit("redriven", queues.redrive(name).redriven)
+    found = queues.get(name)
+    events.emit("backlog", found.backlog)
+    if any(queue.name == found.name for queue in queues.list()):
+        events.emit("listed")
+    queues.delete(name)
+    events.emit("deleted")
+
+
 def manage_topic(topics: headwater.Topics, name: str) -> None:
     events.emit("created", topics.create(name, partitions=2).partitions)
     events.emit("grown", topics.add_partitions(name, total=3).partitions)
@@ -62,10 +105,16 @@ def run(client: headwater.Client) -> None:
         case ["read", topic, "time", unix_ms]:
             for record in client.read(topic, start=events.parse_time(unix_ms)):
                 events.emit_record(record)
+        case ["declare", queue, topic, lock_ms]:
+            client.queues.declare(queue, topic, lock_duration=int(lock_ms) / 1000, delivery_limit=2, backoff=0)
+        case ["work", queue, max_processing_ms]:
+            work(client, queue, max_processing_ms)
+        case ["retire", queue]:
+            retire_queue(client.queues, queue)
         case ["topics", name]:
             manage_topic(client.topics, name)
         case _:
-            sys.exit("usage: driver [--asyncio] (produce | consume | read | topics) ARGUMENT...")
+            sys.exit("usage: driver [--asyncio] COMMAND ARGUMENT...; sdk/README.md lists the commands")
 
 
 def main() -> None:

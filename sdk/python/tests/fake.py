@@ -9,7 +9,7 @@ import grpc
 from google.protobuf import message_factory
 from google.rpc import error_details_pb2, status_pb2
 
-from headwater.v1 import consumer_service_pb2, producer_service_pb2, topic_service_pb2
+from headwater.v1 import consumer_service_pb2, producer_service_pb2, queue_service_pb2, topic_service_pb2
 
 # Only a failing test waits this long.
 TIMEOUT = 10
@@ -46,7 +46,7 @@ class FakeBroker:
         self.calls = queue.Queue()
         self._pool = ThreadPoolExecutor(8)
         self._server = grpc.server(self._pool, options=[("grpc.so_reuseport", 0)])
-        for module in (consumer_service_pb2, producer_service_pb2, topic_service_pb2):
+        for module in (consumer_service_pb2, producer_service_pb2, queue_service_pb2, topic_service_pb2):
             (service,) = module.DESCRIPTOR.services_by_name.values()
             handlers = {method.name: self._handler(method) for method in service.methods}
             self._server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler(service.full_name, handlers)])

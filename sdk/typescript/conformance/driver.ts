@@ -1,14 +1,25 @@
 // The program that the conformance suite runs. It prints one line for each event.
+import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { status } from "@grpc/grpc-js";
-import { Client, type ConsumerRecord, HeadwaterError, type ReadOptions } from "@headwater/client";
+import {
+  Client,
+  type ConsumerRecord,
+  type Delivery,
+  HeadwaterError,
+  LockLostError,
+  type ReadOptions,
+} from "@headwater/client";
 
 const SEND_INTERVAL_MS = 20;
 const OUTSTANDING_MAX = 500;
+const CONCURRENCY = 16;
 const USAGE = `usage: driver produce TOPIC PREFIX | consume GROUP TOPIC | topics NAME
-       driver read TOPIC offset PARTITION OFFSET | read TOPIC time UNIX_MS`;
+       driver read TOPIC offset PARTITION OFFSET | read TOPIC time UNIX_MS
+       driver declare QUEUE TOPIC LOCK_MS | work QUEUE MAX_PROCESSING_MS | retire QUEUE`;
 
 const stop = new AbortController();
+const stopped = once(stop.signal, "abort");
 
 function stopWhenStdinEnds(): void {
   process.stdin.on("end", () => stop.abort()).resume();
@@ -69,7 +80,33 @@ async function manageTopic({ topics }: Client, name: string): Promise<void> {
   console.log("deleted");
 }
 
-function run(client: Client, [command, name = "", ...rest]: string[]): Promise<void> {
+async function handle(job: Delivery): Promise<void> {
+  const value = String(job.record.value);
+  console.log(`started ${value} ${job.deliveryCount}`);
+  if (value === "return") return;
+  if (value === "fail") throw new Error("out of tea");
+  if (value === "reject") return job.reject("not an order");
+  if (value === "delay") return job.release({ delayMs: 3_600_000 });
+  if (value === "hold") await stopped;
+  try {
+    await job.accept();
+    console.log(`accepted ${value}`);
+  } catch (error) {
+    if (!(error instanceof LockLostError)) throw error;
+    console.log(`lost ${value}`);
+  }
+}
+
+async function retireQueue({ queues }: Client, name: string): Promise<void> {
+  console.log(`redriven ${(await queues.redrive(name)).redriven}`);
+  const found = await queues.get(name);
+  console.log(`backlog ${String(found.backlog)}`);
+  if ((await queues.list()).some((queue) => queue.name === found.name)) console.log("listed");
+  await queues.delete(name);
+  console.log("deleted");
+}
+
+function run(client: Client, [command, name = "", ...rest]: string[]): Promise<unknown> {
   switch (command) {
     case "produce":
       return produce(client, name, rest[0] ?? "");
@@ -80,6 +117,19 @@ function run(client: Client, [command, name = "", ...rest]: string[]): Promise<v
       return print(client.read(name, readOptions(rest)));
     case "topics":
       return manageTopic(client, name);
+    case "declare":
+      return client.queues.declare(name, rest[0] ?? "", {
+        lockDurationMs: Number(rest[1]),
+        deliveryLimit: 2,
+        backoffMs: 0,
+      });
+    case "work":
+      stopWhenStdinEnds();
+      return client
+        .worker(name, { concurrency: CONCURRENCY, maxProcessingTimeMs: Number(rest[0]), signal: stop.signal })
+        .run(handle);
+    case "retire":
+      return retireQueue(client, name);
     default:
       throw new Error(USAGE);
   }

@@ -59,6 +59,10 @@ export class Connection {
   warn(kind: string, message: string): void {
     if (performance.now() - (this.#warnedAt.get(kind) ?? -Infinity) < WARNING_INTERVAL_MS) return;
     this.#warnedAt.set(kind, performance.now());
+    this.log(message);
+  }
+
+  log(message: string): void {
     this.#config.logger.warn(`headwater: ${message}`);
   }
 

@@ -38,6 +38,22 @@ export class HeadwaterError extends Error {
   }
 }
 
+/**
+ * A delivery had ended before its outcome arrived, so the record may be delivered again. Its lock has expired, the
+ * queue's coordinator has changed, or an earlier attempt of the call has taken effect.
+ */
+export class LockLostError extends HeadwaterError {
+  constructor(message: string, metadata?: Record<string, string>) {
+    super(message, { code: status.FAILED_PRECONDITION, reason: "RECORD_NOT_LOCKED", metadata });
+  }
+}
+
+export function isOutcomeUnknown({ code, reason, message }: HeadwaterError): boolean {
+  if (reason !== undefined) return code === status.UNKNOWN || code === status.DEADLINE_EXCEEDED;
+  // Only the text of grpc-js shows that a request was never sent.
+  return !/No connection established|Name resolution failed/.test(message);
+}
+
 export function hasReason(error: unknown, ...reasons: string[]): boolean {
   return error instanceof HeadwaterError && reasons.includes(error.reason ?? "");
 }
@@ -55,12 +71,13 @@ export function closed(subject: string): HeadwaterError {
 }
 
 /** Returns the value if it is absent, or fits both a timer and a 32-bit field. */
-export function integer<T extends number | undefined>(option: string, value: T, min: number): T {
-  if (value === undefined || (Number.isInteger(value) && min <= value && value <= INT32_MAX)) return value;
-  throw invalidOption(`${option} is ${value}; it must be an integer from ${min} to ${INT32_MAX}`);
+export function integer<T extends number | undefined>(option: string, value: T, min: number, max = INT32_MAX): T {
+  if (value === undefined || (Number.isInteger(value) && min <= value && value <= max)) return value;
+  throw invalidOption(`${option} is ${value}; it must be an integer from ${min} to ${max}`);
 }
 
 export function fromEntry({ message, retriable, ...details }: EntryError): HeadwaterError {
+  if (details.reason === "RECORD_NOT_LOCKED") return new LockLostError(message, details.metadata);
   // eslint-disable-next-line @typescript-eslint/no-unsafe-enum-assignment -- google.rpc.Code has the numbers of `status`.
   return new HeadwaterError(message, { ...details, retryAfterMs: retriable ? 0 : undefined });
 }

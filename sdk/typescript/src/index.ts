@@ -1,12 +1,16 @@
 export { Client } from "./client.js";
 export type { ClientOptions } from "./config.js";
 export type { Login } from "./credentials.js";
-export { HeadwaterError } from "./errors.js";
+export type { Delivery, ReleaseOptions } from "./delivery.js";
+export { HeadwaterError, LockLostError } from "./errors.js";
 export type { RecordMetadata } from "./gen/headwater/v1/producer_service.js";
+export type { Queue, QueuePartition, QueueSettings } from "./gen/headwater/v1/queue_service.js";
 export type { Topic, TopicConfig } from "./gen/headwater/v1/topic_service.js";
 export { CleanupPolicy, Compression, Durability, Isolation, TimestampType } from "./gen/headwater/v1/types.js";
 export type { GroupConsumer, GroupOptions } from "./group.js";
 export type { Producer, ProducerOptions } from "./producer.js";
+export type { Queues, RedriveOptions, RedriveResult } from "./queues.js";
 export type { ReadOptions } from "./reader.js";
 export type { ConsumerRecord, Data, Header, SendOptions, Start } from "./records.js";
 export type { TopicOptions, Topics } from "./topics.js";
+export type { Handler, Worker, WorkerOptions } from "./worker.js";

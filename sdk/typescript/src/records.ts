@@ -47,7 +47,11 @@ export function toWire(value: Data, { key, headers, timestamp = Date.now() }: Se
 }
 
 export function fromWire({ topic, partition, records }: PartitionData): ConsumerRecord[] {
-  return records.map((record) => ({
+  return records.map((record) => recordFromWire(topic, partition, record));
+}
+
+export function recordFromWire(topic: string, partition: number, record: WireRecord): ConsumerRecord {
+  return {
     topic,
     partition,
     offset: record.offset,
@@ -55,7 +59,7 @@ export function fromWire({ topic, partition, records }: PartitionData): Consumer
     value: record.value ?? null,
     headers: record.headers.map(({ name, value }) => ({ name, value: value ?? null })),
     timestamp: Number(record.timestampMs ?? -1n),
-  }));
+  };
 }
 
 /** The upper bound that `ProduceRecordsResponse.batch_bytes_max` gives for a record's share of a batch. */

@@ -1,6 +1,5 @@
-import { status } from "@grpc/grpc-js";
 import type { Connection } from "./connection.js";
-import { hasReason, type HeadwaterError, integer } from "./errors.js";
+import { hasReason, type HeadwaterError, integer, isOutcomeUnknown } from "./errors.js";
 import { Topic, type TopicConfig, TopicServiceService } from "./gen/headwater/v1/topic_service.js";
 
 export interface TopicOptions {
@@ -87,12 +86,6 @@ export class Topics {
     const request = { topic, updateMask, validateOnly: false };
     return (await this.#connection.call(TopicServiceService.updateTopic, request)).topic as Topic;
   }
-}
-
-function isOutcomeUnknown({ code, reason, message }: HeadwaterError): boolean {
-  if (reason !== undefined) return code === status.UNKNOWN || code === status.DEADLINE_EXCEEDED;
-  // Only the text of grpc-js shows that a request was never sent.
-  return !/No connection established|Name resolution failed/.test(message);
 }
 
 function matches(existing: Topic, requested: Topic): boolean {

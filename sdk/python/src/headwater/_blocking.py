@@ -2,11 +2,12 @@
 
 import asyncio
 import functools
+import inspect
 import math
 import os
 import threading
 from collections.abc import Callable, Coroutine, Iterator
-from concurrent.futures import Future
+from concurrent.futures import Future, ThreadPoolExecutor
 from datetime import datetime
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
@@ -14,12 +15,15 @@ from typing_extensions import Self, Unpack
 
 from headwater import aio
 from headwater._config import ClientOptions
+from headwater._errors import invalid_setting
 from headwater._producer import Entry
 from headwater._records import Data, Headers, Record, RecordMetadata, encode
 
 P = ParamSpec("P")
 T = TypeVar("T")
 U = TypeVar("U")
+
+_ASYNC_HANDLER = "the handler is asynchronous; run it with a client from headwater.aio"
 
 
 class _LoopThread(threading.Thread):
@@ -137,6 +141,75 @@ class GroupConsumer:
         self.close()
 
 
+class Delivery:
+    """A locked record. It takes one outcome, which returns once it is replicated, or raises `LockLostError`.
+
+    Attributes:
+        record: The job.
+        delivery_count: 1 for the first delivery.
+    """
+
+    def __init__(self, inner: aio.Delivery) -> None:
+        self._inner = inner
+        self.record = inner.record
+        self.delivery_count = inner.delivery_count
+
+    @property
+    def is_lock_lost(self) -> bool:
+        """Turns true when the lock ends before an outcome. A long handler should then give up."""
+        return self._inner.is_lock_lost
+
+    accept = _blocking(aio.Delivery.accept)
+    release = _blocking(aio.Delivery.release)
+    reject = _blocking(aio.Delivery.reject)
+
+
+class Worker:
+    """Runs a handler for a queue's records on a thread pool, and locks only as many as it can start.
+
+    Any thread or signal handler may call `stop`.
+    """
+
+    def __init__(self, inner: aio.Worker) -> None:
+        self._inner = inner
+
+    def run(self, handler: Callable[[Delivery], object]) -> None:
+        """Handles deliveries until `stop`, `close`, an interrupt or a failed pull, then waits for the running handlers.
+
+        A delivery without an outcome is accepted when its handler returns, and released when it raises.
+        A worker runs only once.
+        """
+        if inspect.iscoroutinefunction(handler):
+            raise invalid_setting(_ASYNC_HANDLER)
+        with ThreadPoolExecutor(self._inner._concurrency, "headwater-worker") as pool, self:
+            _run(self._inner._run_shielded(lambda it: asyncio.wrap_future(pool.submit(_handle, handler, it))))
+
+    def stop(self) -> None:
+        """Lets the running handlers finish, and returns all other deliveries to the queue. It does not wait."""
+        _loop_thread().loop.call_soon_threadsafe(self._inner.stop)
+
+    close = _blocking(aio.Worker.close)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+def _handle(handler: Callable[[Delivery], object], delivery: aio.Delivery) -> None:
+    try:
+        result = handler(Delivery(delivery))
+    except BaseException as error:
+        if isinstance(error, Exception) and not isinstance(error, StopIteration):
+            raise
+        # `SystemExit` would end the SDK's thread, and an asyncio future cannot hold `StopIteration`.
+        raise RuntimeError(f"the handler raised {error!r}") from error
+    if inspect.iscoroutine(result):
+        result.close()
+        raise invalid_setting(_ASYNC_HANDLER)
+
+
 def _iterate(reader: aio.Reader) -> Iterator[Record]:
     while _run(reader._refill()):
         while reader._unread:
@@ -157,6 +230,19 @@ class Topics:
     delete = _blocking(aio.Topics.delete)
 
 
+class Queues:
+    """Manages queues, which are named as `name` or `namespace/name`."""
+
+    def __init__(self, inner: aio.Queues) -> None:
+        self._inner = inner
+
+    declare = _blocking(aio.Queues.declare)
+    get = _blocking(aio.Queues.get)
+    list = _blocking(aio.Queues.list)
+    redrive = _blocking(aio.Queues.redrive)
+    delete = _blocking(aio.Queues.delete)
+
+
 class Client:
     """A thread-safe client of one cluster. It connects at its first call, and does not survive a fork.
 
@@ -169,11 +255,13 @@ class Client:
     def __init__(self, endpoint: str | None = None, **options: Unpack[ClientOptions]) -> None:
         self._inner = aio.Client(endpoint, **options)
         self.topics = Topics(self._inner.topics)
+        self.queues = Queues(self._inner.queues)
         with _loop_thread_lock:  # The cache alone would let two first clients start a thread each.
             _loop_thread()
 
     producer = _wrapping(aio.Client.producer, Producer)
     group = _wrapping(aio.Client.group, GroupConsumer)
+    worker = _wrapping(aio.Client.worker, Worker)
     read = _wrapping(aio.Client.read, _iterate)
     close = _blocking(aio.Client.close)
 

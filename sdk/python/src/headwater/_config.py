@@ -57,6 +57,11 @@ class Config:
     def qualify(self, topic: str) -> str:
         return f"{self.namespace}/{topic}" if self.namespace and "/" not in topic else topic
 
+    def split_group(self, group: str) -> tuple[str, str]:
+        """Returns the namespace and the name of a group or a queue."""
+        namespace, slash, name = group.partition("/")
+        return (namespace, name) if slash else (self.namespace, group)
+
 
 def resolve(endpoint: str | None, options: ClientOptions) -> Config:
     if unknown := options.keys() - ClientOptions.__annotations__.keys():

@@ -47,6 +47,14 @@ class Error(Exception):
         return f"{self.reason}: {self.message}"
 
 
+class LockLostError(Error):
+    """The delivery had ended before its outcome arrived, so the record may be delivered again.
+
+    Its lock has expired, the queue's coordinator has changed, or an earlier attempt of the call has taken effect.
+    The reason is `RECORD_NOT_LOCKED`.
+    """
+
+
 def invalid_setting(message: str) -> Error:
     return Error(StatusCode.INVALID_ARGUMENT, "INVALID_SETTING", message)
 
@@ -63,7 +71,8 @@ def require_positive(**settings: float) -> None:
 
 def from_entry(entry: types_pb2.Error) -> Error:
     code = _CODES.get(entry.code, StatusCode.UNKNOWN)
-    return Error(code, entry.reason, entry.message, entry.metadata, 0 if entry.retriable else None)
+    kind = LockLostError if entry.reason == "RECORD_NOT_LOCKED" else Error
+    return kind(code, entry.reason, entry.message, entry.metadata, 0 if entry.retriable else None)
 
 
 def from_status(failure: grpc.RpcError) -> Error:

@@ -57,7 +57,10 @@ def encode(value: Data, key: Data, headers: Headers, timestamp: datetime | None)
 
 
 def decode(data: PartitionData) -> list[Record]:
-    topic, partition = data.topic, data.partition
+    return decode_records(data.topic, data.partition, data.records)
+
+
+def decode_records(topic: str, partition: int, records: Iterable[types_pb2.Record]) -> list[Record]:
     return [
         Record(
             topic,
@@ -68,7 +71,7 @@ def decode(data: PartitionData) -> list[Record]:
             tuple(map(_decode_header, it.headers)) if it.headers else (),
             it.timestamp_ms,
         )
-        for it in data.records
+        for it in records
     ]
 
 

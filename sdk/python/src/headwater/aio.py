@@ -8,18 +8,21 @@ from collections.abc import Iterable
 from typing_extensions import Self, Unpack
 
 from headwater._config import ClientOptions, resolve
+from headwater._delivery import Delivery
 from headwater._errors import closed, require_positive
 from headwater._group import GroupConsumer
 from headwater._producer import Producer
+from headwater._queues import Queues
 from headwater._reader import Reader
 from headwater._records import Compression, Isolation, Start, enum_choices, enum_name, isolation_name, position
 from headwater._topics import Topics
 from headwater._transport import Transport
+from headwater._worker import ErrorCallback, Worker
 from headwater.v1 import types_pb2
 from headwater.v1.consumer_service_pb2 import PollRequest
 from headwater.v1.producer_service_pb2 import ProduceRecordsRequest
 
-__all__ = ["Client", "GroupConsumer", "Producer", "Reader", "Topics"]
+__all__ = ["Client", "Delivery", "GroupConsumer", "Producer", "Queues", "Reader", "Topics", "Worker"]
 
 
 class Client:
@@ -34,8 +37,10 @@ class Client:
     def __init__(self, endpoint: str | None = None, **options: Unpack[ClientOptions]) -> None:
         self._transport = Transport(resolve(endpoint, options))
         self._open: set[Producer | GroupConsumer] = set()
+        self._workers: set[Worker] = set()
         self._is_closed = False
         self.topics = Topics(self._transport)
+        self.queues = Queues(self._transport)
 
     def producer(
         self,
@@ -92,7 +97,7 @@ class Client:
         self._require_open()
         require_positive(max_records=max_records, max_bytes=max_bytes, processing_timeout=processing_timeout)
         config = self._transport.config
-        namespace, name = group.split("/", 1) if "/" in group else (config.namespace, group)
+        namespace, name = config.split_group(group)
         template = PollRequest(
             namespace=namespace,
             group=name,
@@ -107,6 +112,28 @@ class Client:
         consumer = GroupConsumer(self._transport, template, self._open.discard)
         self._open.add(consumer)
         return consumer
+
+    def worker(
+        self,
+        queue: str,
+        *,
+        concurrency: int = 1,
+        max_processing_time: float = 3600,
+        on_error: ErrorCallback | None = None,
+    ) -> Worker:
+        """Returns a worker, which `run` starts.
+
+        Args:
+            queue: A declared queue, as `name` or `namespace/name`.
+            concurrency: The limit for running handlers, and so for locked records.
+            max_processing_time: The seconds for which a delivery's lock is renewed.
+            on_error: Receives a record with its handler's exception or its outcome's failure, such as
+                `LockLostError`. It must not block. By default, they are logged.
+        """
+        self._require_open()
+        worker = Worker(self._transport, queue, concurrency, max_processing_time, on_error, self._workers.discard)
+        self._workers.add(worker)
+        return worker
 
     def read(
         self,
@@ -128,7 +155,15 @@ class Client:
         return Reader(self._transport, topic, start, partition, follow, isolation)
 
     async def close(self) -> None:
-        """Flushes the producers, and closes the consumers without committing unfinished batches."""
+        """Waits for the workers, flushes the producers, and closes the consumers. No unfinished batch is committed."""
+        try:
+            # Their handlers may still produce.
+            while self._workers:
+                await asyncio.gather(*(it.close() for it in self._workers))
+        except asyncio.CancelledError:
+            self._is_closed = True
+            self._transport.close()
+            raise
         self._is_closed = True
         # A producer's failure means lost records, so it takes precedence over a consumer's.
         children = sorted(self._open, key=lambda it: isinstance(it, GroupConsumer))

@@ -1,0 +1,149 @@
+package headwater
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	v1 "headwater.dev/sdk/gen/headwater/v1"
+)
+
+// Queue describes a queue, its settings and its backlog.
+type Queue = v1.Queue
+
+// QueueSettings holds all settings of a queue. A nil field keeps the value or the default.
+type QueueSettings = v1.QueueSettings
+
+// QueueOptions are the settings of [Client.DeclareQueue]. A zero field keeps the value or the default.
+type QueueOptions struct {
+	// LockDuration is the time after which the records of a crashed worker are released.
+	LockDuration time.Duration
+	// DeliveryLimit is the number of failed deliveries that make a record a dead letter.
+	DeliveryLimit int32
+	// Backoff is the delay after a first failed delivery. It doubles up to MaxBackoff.
+	Backoff    time.Duration
+	MaxBackoff time.Duration
+	// DeadLetterTopic is created if it is missing.
+	DeadLetterTopic string
+	// Settings holds any other setting, or a zero value. The fields above override it.
+	Settings *QueueSettings
+}
+
+// RedriveOptions are the settings of [Client.Redrive].
+type RedriveOptions struct {
+	// MaxRecords limits the records that are appended. Default: no limit.
+	MaxRecords int32
+	// DryRun only counts the records.
+	DryRun bool
+}
+
+// RedriveResult counts dead letters. One is skipped if its record or topic no longer exists.
+type RedriveResult struct {
+	Redriven int64
+	Skipped  int64
+}
+
+// DeclareQueue creates a queue, or adds topics and changes settings. The topics must exist. The name
+// may have the form namespace/name. The options may be nil.
+func (c *Client) DeclareQueue(ctx context.Context, name string, topics []string, options *QueueOptions) (*Queue, error) {
+	request := &v1.DeclareQueueRequest{Settings: valueOrZero(options).settings()}
+	request.Namespace, request.Queue = c.splitGroup(name)
+	for _, topic := range topics {
+		request.Topics = append(request.Topics, c.qualify(topic))
+	}
+	if topic := request.Settings.GetDeadLetterTopic(); topic != "" {
+		request.Settings.DeadLetterTopic = new(c.qualify(topic))
+	}
+	response, err := c.queues().DeclareQueue(ctx, request)
+	return response.GetQueue(), err
+}
+
+// GetQueue describes a queue and its partitions, or fails with GROUP_NOT_FOUND.
+func (c *Client) GetQueue(ctx context.Context, name string) (*Queue, error) {
+	namespace, queue := c.splitGroup(name)
+	response, err := c.queues().GetQueue(ctx, &v1.GetQueueRequest{Namespace: namespace, Queue: queue})
+	return response.GetQueue(), err
+}
+
+// ListQueues returns the queues of the client's namespace, or of all if it has none, without their partitions.
+func (c *Client) ListQueues(ctx context.Context) ([]*Queue, error) {
+	var queues []*Queue
+	for token := ""; ; {
+		page, err := c.queues().ListQueues(ctx, &v1.ListQueuesRequest{Namespace: c.namespace, PageToken: token})
+		if err != nil {
+			return nil, err
+		}
+		queues = append(queues, page.Queues...)
+		if token = page.NextPageToken; token == "" {
+			return queues, nil
+		}
+	}
+}
+
+// DeleteQueue deletes a queue's state and settings. Its topics and dead letters remain.
+func (c *Client) DeleteQueue(ctx context.Context, name string) error {
+	namespace, queue := c.splitGroup(name)
+	_, err := c.queues().DeleteQueue(ctx, &v1.DeleteQueueRequest{Namespace: namespace, Queue: queue})
+	if isRepeat(err) && Reason(err) == "GROUP_NOT_FOUND" {
+		return nil
+	}
+	return err
+}
+
+// Redrive appends the dead letters since the last redrive to their topics again, where other groups
+// see them too. A retried request may append records twice or beyond MaxRecords. After an error, the
+// result has the counts so far. The options may be nil.
+func (c *Client) Redrive(ctx context.Context, name string, options *RedriveOptions) (RedriveResult, error) {
+	settings := valueOrZero(options)
+	request := &v1.RedriveRequest{MaxRecords: settings.MaxRecords, DryRun: settings.DryRun}
+	request.Namespace, request.Queue = c.splitGroup(name)
+	var total RedriveResult
+	for {
+		page, err := c.queues().Redrive(ctx, request)
+		if err != nil {
+			return total, err
+		}
+		total.Redriven += page.Redriven
+		total.Skipped += page.Skipped
+		if settings.MaxRecords > 0 {
+			if request.MaxRecords -= int32(page.Redriven); request.MaxRecords <= 0 {
+				return total, nil
+			}
+		}
+		if request.PageToken = page.NextPageToken; request.PageToken == "" {
+			return total, nil
+		}
+	}
+}
+
+func (c *Client) queues() v1.QueueServiceClient {
+	return v1.NewQueueServiceClient(c.caller)
+}
+
+func (o QueueOptions) settings() *QueueSettings {
+	settings := &QueueSettings{}
+	proto.Merge(settings, o.Settings)
+	if o.LockDuration != 0 {
+		settings.LockDurationMs = new(milliseconds(o.LockDuration))
+	}
+	if o.DeliveryLimit != 0 {
+		settings.DeliveryLimit = &o.DeliveryLimit
+	}
+	if o.Backoff != 0 {
+		settings.BackoffMs = new(milliseconds(o.Backoff))
+	}
+	if o.MaxBackoff != 0 {
+		settings.MaxBackoffMs = new(milliseconds(o.MaxBackoff))
+	}
+	if o.DeadLetterTopic != "" {
+		settings.DeadLetterTopic = &o.DeadLetterTopic
+	}
+	return settings
+}
+
+// milliseconds saturates, so that the broker rejects a duration that is out of range.
+func milliseconds(duration time.Duration) int32 {
+	return int32(min(max(duration.Milliseconds(), -1), math.MaxInt32))
+}

@@ -1,0 +1,125 @@
+import { status } from "@grpc/grpc-js";
+import type { Acknowledger } from "./acknowledger.js";
+import type { Connection } from "./connection.js";
+import { HeadwaterError, integer, LockLostError, messageOf } from "./errors.js";
+import { DeliveryOutcome, type Delivery as WireDelivery } from "./gen/headwater/v1/queue_service.js";
+import { Record as WireRecord } from "./gen/headwater/v1/types.js";
+import { type ConsumerRecord, recordFromWire } from "./records.js";
+
+const DELAY_MAX_MS = 24 * 60 * 60 * 1000;
+/** The broker keeps this many bytes. */
+const REASON_LENGTH_MAX = 256;
+
+export interface ReleaseOptions {
+  /** The time until the next delivery, at most 24 hours. Default: the queue's backoff. */
+  delayMs?: number;
+  /** The message of the dead letter, if the record has reached the delivery limit. */
+  reason?: string;
+}
+
+/** A locked record. It takes one outcome, which resolves once it is replicated, or rejects with a `LockLostError`. */
+export interface Delivery {
+  readonly record: ConsumerRecord;
+  /** 1 for the first delivery. */
+  readonly deliveryCount: number;
+  /** Aborted with a `LockLostError` when the lock ends before an outcome. */
+  readonly signal: AbortSignal;
+  /** Marks the record as done. A handler needs this only to wait for the confirmation. */
+  accept(): Promise<void>;
+  /** Fails this delivery, which counts towards the delivery limit. */
+  release(options?: ReleaseOptions): Promise<void>;
+  /** Makes the record a dead letter, without further deliveries. */
+  reject(reason: string): Promise<void>;
+}
+
+/** The parts of a worker that its deliveries share. */
+export interface Holder {
+  connection: Connection;
+  outcomes: Acknowledger;
+  /** Separate, so that a renewal is not queued behind outcomes. */
+  renewals: Acknowledger;
+  maxProcessingTimeMs: number;
+}
+
+/** Renews its lock until it has an outcome. */
+export class HeldDelivery implements Delivery {
+  readonly record: ConsumerRecord;
+  readonly deliveryCount: number;
+  readonly #holder: Holder;
+  readonly #receipt: Buffer;
+  readonly #startedAt = performance.now();
+  readonly #lost = new AbortController();
+  #timers: NodeJS.Timeout[] = [];
+  #confirmation: Promise<void> | undefined;
+
+  constructor(holder: Holder, message: WireDelivery, lockDurationMs: number) {
+    const record = message.record ?? WireRecord.create();
+    this.record = recordFromWire(message.topic, record.partition, record);
+    this.deliveryCount = message.deliveryCount;
+    this.#holder = holder;
+    this.#receipt = message.receipt;
+    this.#startTimers(lockDurationMs);
+  }
+
+  get signal(): AbortSignal {
+    return this.#lost.signal;
+  }
+
+  accept(): Promise<void> {
+    return this.#acknowledge(DeliveryOutcome.ACCEPT);
+  }
+
+  release({ delayMs, reason }: ReleaseOptions = {}): Promise<void> {
+    return this.#acknowledge(DeliveryOutcome.RELEASE, reason, integer("delayMs", delayMs, 0, DELAY_MAX_MS));
+  }
+
+  reject(reason: string): Promise<void> {
+    return this.#acknowledge(DeliveryOutcome.REJECT, reason);
+  }
+
+  /** Sends the outcome if it is the first, and returns the confirmation of the first. */
+  end(outcome: DeliveryOutcome, reason = "", delayMs?: number): Promise<void> {
+    if (this.#confirmation) return this.#confirmation;
+    const entry = { receipt: this.#receipt, outcome, reason: messageOf(reason).slice(0, REASON_LENGTH_MAX), delayMs };
+    this.#timers.forEach(clearTimeout);
+    this.#confirmation = this.#holder.outcomes.send(entry).then(() => {});
+    // The worker reports a failure, so the handler may ignore the promise.
+    this.#confirmation.catch(() => {});
+    return this.#confirmation;
+  }
+
+  /** Misuse throws at once, so that it also fails a handler that ignores the promise. */
+  #acknowledge(outcome: DeliveryOutcome, reason?: string, delayMs?: number): Promise<void> {
+    if (!this.#confirmation) return this.end(outcome, reason, delayMs);
+    throw new HeadwaterError("the delivery already has an outcome", { code: status.CANCELLED, reason: "CLOSED" });
+  }
+
+  #startTimers(lockDurationMs: number): void {
+    this.#timers.forEach(clearTimeout);
+    this.#timers = [
+      setTimeout(() => void this.#renew(lockDurationMs), lockDurationMs / 3),
+      setTimeout(() => this.#lost.abort(new LockLostError("the delivery's lock has expired")), lockDurationMs),
+    ];
+  }
+
+  #isHeld(): boolean {
+    return !this.#confirmation && !this.signal.aborted;
+  }
+
+  async #renew(lockDurationMs: number): Promise<void> {
+    const { connection, renewals, maxProcessingTimeMs } = this.#holder;
+    if (performance.now() - this.#startedAt >= maxProcessingTimeMs) return;
+    try {
+      const renewedMs = await renewals.send({ receipt: this.#receipt, outcome: DeliveryOutcome.RENEW, reason: "" });
+      if (this.#isHeld()) this.#startTimers(renewedMs);
+    } catch (error) {
+      if (!this.#isHeld()) return;
+      if (error instanceof LockLostError) {
+        this.#lost.abort(error);
+      } else {
+        connection.warn("renew", `renewing a lock failed: ${messageOf(error)}`);
+        this.#timers.push(setTimeout(() => void this.#renew(lockDurationMs), lockDurationMs / 3));
+      }
+    }
+  }
+}

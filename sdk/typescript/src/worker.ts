@@ -1,0 +1,150 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { inspect } from "node:util";
+import { Acknowledger } from "./acknowledger.js";
+import type { Connection } from "./connection.js";
+import { type Delivery, HeldDelivery, type Holder } from "./delivery.js";
+import { integer, invalidOption, messageOf } from "./errors.js";
+import { DeliveryOutcome, type PullResponse, QueueServiceService } from "./gen/headwater/v1/queue_service.js";
+import { type QueueKey, queueKey } from "./queues.js";
+import type { ConsumerRecord } from "./records.js";
+
+const CONCURRENCY_MAX = 10_000;
+/** A cancelled pull could leave records locked. So a stopping worker waits for its last pull, which must be short. */
+const PULL_WAIT_MS = 1000;
+const LAST_PULL_TIMEOUT_MS = 3000;
+
+/** Unless it has chosen an outcome, returning accepts the record, and throwing releases it. A promise is awaited. */
+export type Handler = (delivery: Delivery) => unknown;
+
+export interface WorkerOptions {
+  /** The most running handlers, and so the most locked records. Default: 1. */
+  concurrency?: number;
+  /** The time for which a delivery's lock is renewed. Default: 3,600,000. */
+  maxProcessingTimeMs?: number;
+  /** Receives a handler's exception or an outcome's failure, such as a `LockLostError`. Default: logs it. */
+  onError?: (record: ConsumerRecord, error: unknown) => void;
+  /** Stops the worker like `close`. */
+  signal?: AbortSignal;
+}
+
+/** Runs a handler for a queue's records, and locks only as many as it can start. */
+export class Worker implements AsyncDisposable {
+  readonly #key: QueueKey;
+  readonly #holder: Holder;
+  readonly #concurrency: number;
+  readonly #onError: NonNullable<WorkerOptions["onError"]>;
+  readonly #onClose: () => void;
+  readonly #abandon = new AbortController();
+  #isStopped = false;
+  #running: Promise<void> | undefined;
+
+  constructor(connection: Connection, queue: string, options: WorkerOptions, onClose: () => void) {
+    this.#key = queueKey(connection, queue);
+    this.#holder = {
+      connection,
+      outcomes: new Acknowledger(connection, this.#key),
+      renewals: new Acknowledger(connection, this.#key),
+      maxProcessingTimeMs: integer("maxProcessingTimeMs", options.maxProcessingTimeMs ?? 3_600_000, 1),
+    };
+    this.#concurrency = integer("concurrency", options.concurrency ?? 1, 1, CONCURRENCY_MAX);
+    this.#onError = options.onError ?? ((record, error) => this.#log(record, error));
+    const stop = () => void this.close();
+    this.#isStopped = options.signal?.aborted ?? false;
+    options.signal?.addEventListener("abort", stop);
+    this.#onClose = () => {
+      options.signal?.removeEventListener("abort", stop);
+      onClose();
+    };
+  }
+
+  /** Handles deliveries until the worker is stopped or a pull fails, then waits for the running handlers. */
+  async run(handler: Handler): Promise<void> {
+    if (this.#running) throw invalidOption("a worker runs only once; create another, or raise its concurrency");
+    await (this.#running = this.#dispatch(handler).finally(this.#onClose));
+  }
+
+  /**
+   * Waits for the running handlers and their outcomes, and returns all other deliveries to the queue.
+   * A handler must not await it.
+   */
+  async close(): Promise<void> {
+    this.#isStopped = true;
+    const timer = setTimeout(() => this.#abandon.abort(), LAST_PULL_TIMEOUT_MS);
+    // `run` reports the failure.
+    await this.#running?.catch(() => {});
+    clearTimeout(timer);
+    this.#onClose();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #dispatch(handler: Handler): Promise<void> {
+    const held = new Set<Promise<void>>();
+    let onCapacity = () => {};
+    try {
+      while (!this.#isStopped) {
+        const { deliveries, lockDurationMs } = await this.#pull(this.#concurrency - held.size);
+        for (const delivery of deliveries.map((message) => new HeldDelivery(this.#holder, message, lockDurationMs))) {
+          const processing = this.#process(handler, delivery)
+            .catch((error: unknown) => this.#log(delivery.record, error))
+            .finally(() => {
+              held.delete(processing);
+              onCapacity();
+            });
+          held.add(processing);
+        }
+        // The other outcomes of the same request free their handlers before the next pull.
+        while (held.size >= this.#concurrency) {
+          await new Promise<void>((resolve) => (onCapacity = resolve));
+          await nextTurn();
+        }
+      }
+    } catch (error) {
+      if (!this.#abandon.signal.aborted) throw error;
+    } finally {
+      await Promise.all(held);
+      this.#holder.renewals.close();
+    }
+  }
+
+  async #pull(maxRecords: number): Promise<PullResponse> {
+    const { connection } = this.#holder;
+    const request = { ...this.#key, maxRecords, maxBytes: 0, maxWaitMs: PULL_WAIT_MS };
+    const options = { signal: this.#abandon.signal, waitMs: PULL_WAIT_MS };
+    const response = await connection.call(QueueServiceService.pull, request, options);
+    for (const { reason, message } of response.warnings) {
+      connection.warn(reason, `queue ${request.queue}: ${message} (${reason})`);
+    }
+    return response;
+  }
+
+  async #process(handler: Handler, delivery: HeldDelivery): Promise<void> {
+    const errors = new Set<unknown>();
+    let confirmation;
+    if (this.#isStopped) {
+      confirmation = delivery.end(DeliveryOutcome.RETURN);
+    } else {
+      try {
+        await handler(delivery);
+        confirmation = delivery.end(DeliveryOutcome.ACCEPT);
+      } catch (error) {
+        errors.add(error);
+        confirmation = delivery.end(DeliveryOutcome.RELEASE, describe(error));
+      }
+    }
+    await confirmation.catch((error: unknown) => errors.add(error));
+    for (const error of errors) this.#onError(delivery.record, error);
+  }
+
+  #log({ topic, partition, offset }: ConsumerRecord, error: unknown): void {
+    const job = `offset ${offset} of ${topic}, partition ${partition}`;
+    this.#holder.connection.log(`queue ${this.#key.queue}: ${job} failed: ${JSON.stringify(describe(error))}`);
+  }
+}
+
+/** A handler may throw any value, even one that `String` rejects. */
+function describe(error: unknown): string {
+  return error instanceof Error || typeof error === "string" ? messageOf(error) : inspect(error);
+}
