@@ -4,6 +4,7 @@ mod groups;
 mod mirrors;
 mod operations;
 mod partitions;
+mod queues;
 mod reporter;
 mod security;
 mod security_options;
@@ -22,6 +23,7 @@ pub use mirrors::{
     PromoteOptions, Promotion, TopicReadOnly,
 };
 pub use operations::ResumedCleanup;
+pub use queues::{Queue, QueuePartition, QueueSettings, Redrive, RedriveOptions};
 pub use security_options::{ClaimMapping, SecurityOptions};
 pub use settings::{BrokerSettings, EffectiveSetting, RetentionPreview};
 

@@ -12,6 +12,7 @@ use crate::consumer::ConsumerBuilder;
 use crate::error::Error;
 use crate::group::GroupBuilder;
 use crate::producer::{Producer, ProducerConfig};
+use crate::queue::WorkerBuilder;
 use crate::record::BatchAck;
 use crate::table::TableBuilder;
 use crate::transaction::{TransactionConfig, TransactionalProducer};
@@ -118,6 +119,12 @@ impl Client {
     /// `namespace/name`. Select topics, then call [`build`](GroupBuilder::build).
     pub fn group(&self, group: impl Into<String>) -> GroupBuilder {
         GroupBuilder::new(self.clone(), group.into())
+    }
+
+    /// Returns a builder for a [`Worker`](crate::Worker) of the existing queue `name` or
+    /// `namespace/name`.
+    pub fn worker(&self, queue: impl Into<String>) -> WorkerBuilder {
+        WorkerBuilder::new(self.clone(), queue.into())
     }
 
     /// Returns a builder for a [`Table`](crate::Table): the latest record of each key of `topic`.

@@ -192,6 +192,22 @@ pub enum Error {
         /// The producer name.
         name: String,
     },
+    /// A [`Job`](crate::Job) no longer holds the lock of its record, so its outcome is not confirmed.
+    /// The record may be delivered again.
+    #[error(
+        "{topic}/{partition}: the lock of offset {offset} is lost: {cause}; the record may be delivered again"
+    )]
+    #[non_exhaustive]
+    LockLost {
+        /// The topic name.
+        topic: String,
+        /// The partition number.
+        partition: u32,
+        /// The record's offset.
+        offset: u64,
+        /// The reason that the lock has ended.
+        cause: String,
+    },
     /// A record exceeds the topic's `message_bytes_max` or the producer's `buffer_bytes_max`.
     #[error("a record of {bytes} bytes is larger than the limit of {limit} bytes ({limit_name})")]
     RecordTooLarge {
@@ -233,7 +249,7 @@ pub enum Error {
         /// A description of the violation.
         message: String,
     },
-    /// The producer or consumer was closed.
+    /// The producer, consumer or worker was closed.
     #[error("closed")]
     Closed,
 }
@@ -308,6 +324,7 @@ impl Error {
             Error::DeliveryTimeout { .. } => "DELIVERY_TIMEOUT",
             Error::NotSent { .. } => "NOT_SENT",
             Error::Fenced { .. } => "FENCED",
+            Error::LockLost { .. } => "RECORD_NOT_LOCKED",
             Error::RecordTooLarge { .. } => "RECORD_TOO_LARGE",
             Error::NoSuchTopic { .. } => "TOPIC_NOT_FOUND",
             Error::NoSuchPartition { .. } => "PARTITION_NOT_FOUND",

@@ -102,9 +102,14 @@
 //! # }
 //! ```
 //!
+//! # Queues
+//!
+//! Any number of [`Worker`]s share the records of a queue, and acknowledge each [`Job`] on its own.
+//! A failed job is delivered again after a backoff, and finally becomes a dead letter.
+//!
 //! # Administration
 //!
-//! [`Admin`] manages topics, consumer groups, mirrors and brokers.
+//! [`Admin`] manages topics, consumer groups, queues, mirrors and brokers.
 //!
 //! ```no_run
 //! use headwater_client::types::TopicConfig;
@@ -143,6 +148,7 @@ mod error;
 mod group;
 mod limits;
 mod producer;
+mod queue;
 mod record;
 mod status;
 mod table;
@@ -153,8 +159,9 @@ mod wire;
 
 pub use admin::{
     Admin, BrokerSettings, ClaimMapping, EffectiveSetting, Mirror, MirrorConfig, MirrorState,
-    MirrorVerification, MirroredPartition, MirroredTopic, PromoteOptions, Promotion, ResetTo,
-    ResumedCleanup, RetentionPreview, SecurityOptions, TopicReadOnly,
+    MirrorVerification, MirroredPartition, MirroredTopic, PromoteOptions, Promotion, Queue,
+    QueuePartition, QueueSettings, Redrive, RedriveOptions, ResetTo, ResumedCleanup,
+    RetentionPreview, SecurityOptions, TopicReadOnly,
 };
 pub use client::Client;
 pub use config::{
@@ -169,6 +176,7 @@ pub use error::{BrokerError, Code, Error};
 pub use group::{GroupBuilder, GroupConsumer, GroupEvent, GroupPartition};
 pub use headwater_record::{Batch, BatchBuilder, Compression, Header, Record, RecordError};
 pub use producer::{Acks, BatchDelivery, Delivery, Producer, ProducerConfig};
+pub use queue::{Confirmation, Job, Worker, WorkerBuilder};
 pub use record::{BatchAck, ConsumerRecord, Position, ProducerRecord, RecordMetadata};
 pub use table::{Table, TableBuilder};
 pub use transaction::{CommitOutcome, Transaction, TransactionConfig, TransactionalProducer};

@@ -85,3 +85,30 @@ pub(crate) const HANDOVER_RETRIES_MAX: u32 = 30;
 /// Deadline of a mirror's verification or promotion, which can read whole partitions from both
 /// clusters. Keepalive pings detect a dead broker meanwhile.
 pub(crate) const MIRROR_SCAN_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Default prefetch of a queue's worker. It hides a round trip, and leaves a short backlog to others.
+pub(crate) const PREFETCH_DEFAULT: u32 = 4;
+
+/// The most credit that a broker allows on a stream.
+pub(crate) const PREFETCH_MAX: u32 = 10_000;
+
+/// A job that has not started within this time returns to the queue, where a worker may be idle.
+pub(crate) const PREFETCH_AGE_MAX: Duration = Duration::from_secs(10);
+
+/// Interval between checks of a worker's locks: a tenth of the shortest lock.
+pub(crate) const LOCK_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Maximum `Acknowledge` calls in flight per worker. Each waits for a replicated write.
+pub(crate) const ACKNOWLEDGE_CALLS_MAX: usize = 4;
+
+/// Keeps a request below 1 MiB, even if each acknowledgement has the longest reason.
+pub(crate) const ACKNOWLEDGEMENTS_PER_CALL_MAX: usize = 2_500;
+
+/// This many acknowledgements justify a call of their own while another is in flight.
+pub(crate) const ACKNOWLEDGEMENTS_PIPELINED_MIN: usize = 256;
+
+/// A broker truncates the reason of a release or a rejection to this length.
+pub(crate) const REASON_BYTES_MAX: usize = 256;
+
+/// Bounds the warnings of a worker whose application never takes them.
+pub(crate) const WORKER_WARNINGS_MAX: usize = 64;

@@ -7,7 +7,7 @@ use super::Admin;
 use crate::error::Error;
 use crate::record::Position;
 use crate::types::{GetGroupResponse, Group, GroupOffset, ResetOffset};
-use crate::wire::partition_number;
+use crate::wire::{partition_number, split_group_name};
 
 /// The target of [`Admin::reset_offsets`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,12 +17,6 @@ pub enum ResetTo {
     /// Moves each offset forward by this many records, or backward if negative. The result is
     /// clamped to the log's range.
     Shift(i64),
-}
-
-/// Splits `name` or `namespace/name` into namespace and name.
-fn split_group_name(group: &str) -> (String, String) {
-    let (namespace, name) = group.split_once('/').unwrap_or(("", group));
-    (namespace.to_owned(), name.to_owned())
 }
 
 /// Converts a selection of partitions by topic. An empty partition list selects the whole topic.

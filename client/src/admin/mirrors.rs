@@ -5,12 +5,11 @@ mod types;
 use headwater_proto::v1;
 
 pub use types::{Mirror, MirrorConfig, MirrorState, MirroredPartition, MirroredTopic};
-use types::{non_empty, unsigned};
 
 use super::{Admin, required};
 use crate::error::Error;
 use crate::limits;
-use crate::wire::partition_number;
+use crate::wire::{non_empty, partition_number, unsigned};
 
 /// The result of [`Admin::verify_mirror`].
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,3 +5,4 @@ mod compacted;
 mod consumer;
 mod fake;
 mod producer;
+mod queue;

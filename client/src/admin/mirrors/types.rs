@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use headwater_proto::v1;
 
+use crate::wire::{non_empty, unsigned};
+
 /// The configuration of a mirror. In a pattern, `*` matches any text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -184,12 +186,4 @@ impl MirroredTopic {
             needs_verification: topic.needs_verification,
         }
     }
-}
-
-pub(super) fn unsigned(number: i64) -> u64 {
-    number.try_into().unwrap_or_default()
-}
-
-pub(super) fn non_empty(text: String) -> Option<String> {
-    (!text.is_empty()).then_some(text)
 }

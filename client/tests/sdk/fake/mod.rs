@@ -4,6 +4,7 @@
 mod consume;
 mod partition;
 mod produce;
+mod queue;
 mod topics;
 
 use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
@@ -18,6 +19,7 @@ use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
 use headwater_proto::v1::producer_service_server::ProducerServiceServer;
+use headwater_proto::v1::queue_service_server::QueueServiceServer;
 use headwater_proto::v1::topic_service_server::TopicServiceServer;
 use headwater_wait::Wait;
 pub(crate) use partition::FakePartition;
@@ -88,6 +90,7 @@ pub(crate) struct State {
     pub(crate) subscriptions: Vec<v1::SubscribeRequest>,
     /// Maximum batches per subscription message.
     pub(crate) batches_per_message_max: usize,
+    pub(crate) queue: queue::FakeQueue,
 }
 
 pub(crate) struct Shared {
@@ -171,6 +174,7 @@ impl FakeBroker {
             join_faults: VecDeque::new(),
             subscriptions: Vec::new(),
             batches_per_message_max: 1,
+            queue: queue::FakeQueue::default(),
         };
         let shared = Arc::new(Shared {
             state: Mutex::new(state),
@@ -332,6 +336,7 @@ fn serve(
                     Arc::clone(&shared),
                     id,
                 )))
+                .add_service(QueueServiceServer::new(queue::Queues(Arc::clone(&shared))))
                 .serve_with_incoming(TcpListenerStream::new(listener));
             tokio::select! {
                 result = tokio::spawn(server) => panic!("the server ended: {result:?}"),

@@ -1,0 +1,139 @@
+//! The settings and the state of a queue.
+
+use std::time::Duration;
+
+use headwater_proto::v1;
+
+use crate::wire::{millis, non_empty, unsigned, wire_count, wire_millis};
+
+/// The settings of a queue. Those of a [`Queue`] have every field.
+///
+/// The defaults apply to a queue that [`Admin::declare_queue`](crate::Admin::declare_queue) creates.
+/// One that a Kafka client creates has Kafka's defaults.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueSettings {
+    /// The time for which a delivery or a renewal locks a record, from 1 s to 1 h. Default: 30 s.
+    pub lock_duration: Option<Duration>,
+    /// The number of deliveries after which a record has failed, from 2 to 100. Default: 5.
+    pub delivery_limit: Option<u32>,
+    /// The limit of locked, delayed and failed records per partition, from 100 to 10,000. Default: 2,000.
+    pub max_unfinished: Option<u32>,
+    /// The delay after the first failed delivery, which doubles with each further one. Default: 1 s.
+    pub backoff: Option<Duration>,
+    /// The delay stops doubling here. At most 24 h. Default: 5 min.
+    pub max_backoff: Option<Duration>,
+    /// The topic for failed records. If it is empty, they are discarded. Default: `<queue>.dlq`.
+    pub dead_letter_topic: Option<String>,
+    /// Whether a dead letter has the record's key, value and headers. Default: true.
+    pub copy_records: Option<bool>,
+    /// Whether the records of open and aborted transactions are withheld. Default: true.
+    pub read_committed: Option<bool>,
+    /// The start in a topic that is new to the queue: `earliest`, `latest`, or an ISO 8601 duration
+    /// as in `by_duration:PT1H`. Default: `earliest`.
+    pub start: Option<String>,
+}
+
+/// A queue with its settings and its backlog.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Queue {
+    /// The queue's namespace.
+    pub namespace: String,
+    /// The name, which no consumer group of the namespace has.
+    pub name: String,
+    /// The topics that the caller may describe, as `namespace/name`.
+    pub topics: Vec<String>,
+    /// The settings in effect.
+    pub settings: QueueSettings,
+    /// The number of Kafka clients. Other workers are not members.
+    pub members: u32,
+    /// The sum of the partitions' backlogs. `None` if one is unknown.
+    pub backlog: Option<u64>,
+    /// The partitions that have a start offset. Empty in a list of queues.
+    pub partitions: Vec<QueuePartition>,
+}
+
+/// A queue's state in one partition.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueuePartition {
+    /// The topic, as `namespace/name`.
+    pub topic: String,
+    /// The partition number.
+    pub partition: u32,
+    /// All records below this offset are done.
+    pub start_offset: u64,
+    /// The offsets that are not done, including the three kinds below. `None` if the leader does not respond.
+    pub backlog: Option<u64>,
+    /// The records that workers hold.
+    pub locked: u64,
+    /// The records that wait for their next delivery.
+    pub delayed: u64,
+    /// The failed records that wait for their dead letters.
+    pub pending_dead_letters: u64,
+    /// Set while dead letters cannot be written.
+    pub dead_letter_error: Option<String>,
+    /// The age of the oldest record that is not done, if it is known.
+    pub oldest_age: Option<Duration>,
+}
+
+impl QueueSettings {
+    pub(super) fn into_wire(self) -> v1::QueueSettings {
+        let isolation = match self.read_committed {
+            None => v1::Isolation::Unspecified,
+            Some(true) => v1::Isolation::Committed,
+            Some(false) => v1::Isolation::Uncommitted,
+        };
+        v1::QueueSettings {
+            lock_duration_ms: self.lock_duration.map(wire_millis),
+            delivery_limit: self.delivery_limit.map(wire_count),
+            max_unfinished: self.max_unfinished.map(wire_count),
+            backoff_ms: self.backoff.map(wire_millis),
+            max_backoff_ms: self.max_backoff.map(wire_millis),
+            dead_letter_topic: self.dead_letter_topic,
+            copy_records: self.copy_records,
+            isolation: isolation.into(),
+            start: self.start,
+        }
+    }
+
+    fn from_wire(settings: v1::QueueSettings) -> QueueSettings {
+        QueueSettings {
+            read_committed: Some(settings.isolation() != v1::Isolation::Uncommitted),
+            lock_duration: settings.lock_duration_ms.map(millis),
+            delivery_limit: settings.delivery_limit.map(i32::unsigned_abs),
+            max_unfinished: settings.max_unfinished.map(i32::unsigned_abs),
+            backoff: settings.backoff_ms.map(millis),
+            max_backoff: settings.max_backoff_ms.map(millis),
+            dead_letter_topic: settings.dead_letter_topic,
+            copy_records: settings.copy_records,
+            start: settings.start,
+        }
+    }
+}
+
+impl Queue {
+    pub(super) fn from_wire(queue: v1::Queue) -> Queue {
+        let partitions = queue.partitions.into_iter().map(|it| QueuePartition {
+            topic: it.topic,
+            partition: it.partition.unsigned_abs(),
+            start_offset: unsigned(it.start_offset),
+            backlog: it.backlog.map(unsigned),
+            locked: unsigned(it.locked),
+            delayed: unsigned(it.delayed),
+            pending_dead_letters: unsigned(it.pending_dead_letters),
+            dead_letter_error: non_empty(it.dead_letter_error),
+            oldest_age: it.oldest_age_ms.map(millis),
+        });
+        Queue {
+            namespace: queue.namespace,
+            name: queue.name,
+            topics: queue.topics,
+            settings: QueueSettings::from_wire(queue.settings.unwrap_or_default()),
+            members: queue.members.unsigned_abs(),
+            backlog: queue.backlog.map(unsigned),
+            partitions: partitions.collect(),
+        }
+    }
+}

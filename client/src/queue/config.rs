@@ -1,0 +1,87 @@
+//! Builder and options of a [`Worker`].
+
+use std::time::Duration;
+
+use super::Worker;
+use super::state::State;
+use super::task::Shared;
+use crate::admin::Admin;
+use crate::client::Client;
+use crate::error::Error;
+use crate::limits;
+
+/// A builder for a [`Worker`], created by [`Client::worker`].
+#[derive(Clone, Debug)]
+pub struct WorkerBuilder {
+    client: Client,
+    queue: String,
+    prefetch: u32,
+    processing_max: Duration,
+}
+
+impl WorkerBuilder {
+    pub(crate) fn new(client: Client, queue: String) -> WorkerBuilder {
+        WorkerBuilder {
+            client,
+            queue,
+            prefetch: limits::PREFETCH_DEFAULT,
+            processing_max: Duration::from_secs(60 * 60),
+        }
+    }
+
+    /// Sets the number of jobs that are locked and buffered ahead of [`Worker::next`], up to 10,000.
+    ///
+    /// Raise it for short jobs. With 0, a job is requested only while `next` waits. A prefetched job
+    /// returns to the queue after 10 seconds, or after a third of its lock if that is shorter. If the
+    /// process crashes, its delivery counts as failed.
+    ///
+    /// Default: 4.
+    pub fn prefetch(mut self, jobs: u32) -> WorkerBuilder {
+        self.prefetch = jobs;
+        self
+    }
+
+    /// Sets the time for which a job may be held. After it, the job is released, and its
+    /// acknowledgement fails with [`Error::LockLost`].
+    ///
+    /// Default: 1 h.
+    pub fn processing_max(mut self, time: Duration) -> WorkerBuilder {
+        self.processing_max = time;
+        self
+    }
+
+    /// Connects to the queue. The worker has its own connection, and locks no record before its
+    /// first call for a job.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an option is invalid, the queue does not exist or may not be read, or no broker is
+    /// reachable.
+    pub async fn build(self) -> Result<Worker, Error> {
+        if self.prefetch > limits::PREFETCH_MAX {
+            return Err(Error::invalid_config(format!(
+                "prefetch is {}, above the limit of {}; lower it",
+                self.prefetch,
+                limits::PREFETCH_MAX
+            )));
+        }
+        if self.processing_max.is_zero() {
+            return Err(Error::invalid_config(
+                "processing_max is 0; set it above the time of the longest job",
+            ));
+        }
+        let brokers = self
+            .client
+            .brokers()
+            .with_window(limits::STREAM_WINDOW_BYTES)?;
+        let state = State::new(self.prefetch, self.processing_max);
+        let shared = Shared::start(
+            Admin::new(brokers),
+            self.client.config(),
+            &self.queue,
+            state,
+        )
+        .await?;
+        Ok(Worker { shared })
+    }
+}

@@ -1,0 +1,124 @@
+//! The worker of a queue.
+//!
+//! `state` decides without I/O. One task runs `receive` and `acknowledge` until the worker is closed
+//! and its last job has ended, because the end of the stream would release their locks.
+
+mod acknowledge;
+mod config;
+mod job;
+mod receive;
+mod state;
+mod task;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use tokio::time::timeout;
+
+pub use config::WorkerBuilder;
+pub use job::{Confirmation, Job};
+
+use self::task::Shared;
+use crate::clock::BootTime;
+use crate::error::Error;
+
+/// Takes jobs from a queue, which any number of workers share. Created by
+/// [`Client::worker`](crate::Client::worker).
+///
+/// Delivery is at least once and in no order. A background task renews the locks of held jobs, so
+/// the runtime must not be blocked for long. To process jobs concurrently, move each to a task.
+///
+/// # Examples
+///
+/// ```no_run
+/// # async fn send(_: &headwater_client::ConsumerRecord) -> std::io::Result<()> { Ok(()) }
+/// # async fn example(client: headwater_client::Client) -> Result<(), headwater_client::Error> {
+/// let mut worker = client.worker("emails").build().await?;
+/// loop {
+///     let job = worker.next().await?;
+///     match send(job.record()).await {
+///         Ok(()) => job.accept(),
+///         Err(error) => job.release(error.to_string()),
+///     };
+/// }
+/// # }
+/// ```
+#[derive(Debug)]
+pub struct Worker {
+    shared: Arc<Shared>,
+}
+
+impl Worker {
+    /// Waits for a job. Cancelling the call loses none.
+    ///
+    /// # Errors
+    ///
+    /// An error is permanent, such as a deleted queue or a missing permission. After any other
+    /// failure the worker reconnects, through any broker.
+    pub async fn next(&mut self) -> Result<Job, Error> {
+        // A loop over prefetched jobs must not starve the task that renews their locks.
+        tokio::task::coop::consume_budget().await;
+        loop {
+            if let Some(job) = self.start_job(true) {
+                return Ok(job);
+            }
+            if let Some(error) = self.shared.state.lock().failure() {
+                return Err(error);
+            }
+            self.shared.wake_app.notified().await;
+        }
+    }
+
+    /// Returns a prefetched job without waiting.
+    pub fn try_next(&mut self) -> Option<Job> {
+        self.start_job(false)
+    }
+
+    fn start_job(&self, will_wait: bool) -> Option<Job> {
+        let mut state = self.shared.state.lock();
+        let started = state.start(BootTime::now());
+        let has_credit = state.grant_credit(will_wait && started.is_none());
+        drop(state);
+        if has_credit {
+            self.shared.wake_receiver.notify_one();
+        }
+        started.map(|started| Job::new(started, Arc::clone(&self.shared)))
+    }
+
+    /// Returns the latest distinct problems that the worker has survived since the last call, such
+    /// as an unreadable partition or a broken connection. They are also logged.
+    pub fn take_warnings(&mut self) -> Vec<Error> {
+        self.shared.state.lock().take_warnings()
+    }
+
+    /// Returns the prefetched jobs to the queue without counting their deliveries, and waits for the
+    /// responses to all acknowledgements so far. Jobs that are still held stay valid.
+    ///
+    /// Dropping the worker does the same in the background.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::Timeout`] after the request timeout. Only its [`Confirmation`] reports the
+    /// result of an acknowledgement.
+    pub async fn close(self) -> Result<(), Error> {
+        let shared = Arc::clone(&self.shared);
+        drop(self);
+        let flushed = async {
+            while !shared.state.lock().is_flushed() {
+                shared.wake_app.notified().await;
+            }
+        };
+        let transport = shared.admin.transport();
+        timeout(transport.request_timeout(), flushed)
+            .await
+            .map_err(|_| transport.timeout_error())
+    }
+}
+
+impl Drop for Worker {
+    fn drop(&mut self) {
+        self.shared.update(|state| state.close());
+        self.shared.wake_receiver.notify_one();
+    }
+}

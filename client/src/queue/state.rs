@@ -1,0 +1,324 @@
+//! A worker's deliveries. Each is prefetched, then held by the application, then acknowledged.
+
+mod calls;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use bytes::Bytes;
+use headwater_proto::v1::{self, DeliveryOutcome};
+use tokio::sync::oneshot;
+
+use crate::clock::BootTime;
+use crate::error::Error;
+use crate::limits;
+use crate::record::ConsumerRecord;
+
+const OVERDUE: &str = "the job exceeded the worker's processing_max";
+
+#[derive(Debug, Default)]
+pub(super) struct State {
+    prefetch: u32,
+    processing_max: Duration,
+    prefetched: VecDeque<Prefetched>,
+    held: BTreeMap<JobId, Held>,
+    /// Jobs that the application still has, with the reason that their locks are lost.
+    lost: BTreeMap<JobId, &'static str>,
+    last_id: u64,
+    unsent: VecDeque<Pending>,
+    calls_in_flight: usize,
+    /// Deliveries that may still arrive. With `prefetched`, at most `prefetch`, or 1 if that is 0.
+    credit: u32,
+    /// The part of `credit` that the broker has not been sent.
+    credit_unsent: u32,
+    /// Whether a stream is open and not drained.
+    is_receiving: bool,
+    is_closed: bool,
+    failure: Option<Error>,
+    warnings: VecDeque<Error>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct JobId(u64);
+
+#[derive(Debug)]
+pub(super) struct Prefetched {
+    pub(super) record: ConsumerRecord,
+    pub(super) delivery_count: u32,
+    pub(super) lock: Lock,
+}
+
+#[derive(Debug)]
+pub(super) struct Started {
+    pub(super) id: JobId,
+    pub(super) record: ConsumerRecord,
+    pub(super) delivery_count: u32,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Lock {
+    pub(super) receipt: Bytes,
+    /// The arrival of the delivery, or of the last renewal's response. The broker's lock began earlier.
+    pub(super) confirmed_at: BootTime,
+    pub(super) duration: Duration,
+}
+
+#[derive(Debug)]
+struct Held {
+    lock: Lock,
+    /// `None` during a renewal, and after the broker has rejected one.
+    renew_at: Option<BootTime>,
+    release_at: BootTime,
+}
+
+/// An acknowledgement that has no result yet.
+#[derive(Debug)]
+pub(super) struct Pending {
+    pub(super) message: v1::Acknowledgement,
+    expires_at: BootTime,
+    purpose: Purpose,
+    is_retry: bool,
+}
+
+#[derive(Debug)]
+enum Purpose {
+    Renew(JobId),
+    Finish(Option<Reply>),
+}
+
+pub(super) type Reply = oneshot::Sender<Result<(), Unconfirmed>>;
+
+#[derive(Debug)]
+pub(super) enum Unconfirmed {
+    LockLost(String),
+    Rejected(Box<Error>),
+}
+
+impl State {
+    pub(super) fn new(prefetch: u32, processing_max: Duration) -> State {
+        State {
+            prefetch,
+            processing_max,
+            ..State::default()
+        }
+    }
+
+    /// Hands the oldest prefetched delivery to the application.
+    pub(super) fn start(&mut self, now: BootTime) -> Option<Started> {
+        self.return_stale(now);
+        let Prefetched {
+            record,
+            delivery_count,
+            lock,
+        } = self.prefetched.pop_front()?;
+        self.last_id += 1;
+        let id = JobId(self.last_id);
+        let held = Held {
+            renew_at: Some(lock.renew_at()),
+            release_at: now.after(self.processing_max),
+            lock,
+        };
+        self.held.insert(id, held);
+        Some(Started {
+            id,
+            record,
+            delivery_count,
+        })
+    }
+
+    /// Refills the prefetch once half of it is used. Only a call for a job grants credit, so a stuck
+    /// application stops taking records. Returns whether credit was added.
+    pub(super) fn grant_credit(&mut self, is_waiting: bool) -> bool {
+        let target = self.prefetch.max(is_waiting.into());
+        let missing = target.saturating_sub(self.credit + self.prefetched.len() as u32);
+        let is_due = missing > 0 && missing >= target / 2;
+        if is_due {
+            self.credit += missing;
+            self.credit_unsent += missing;
+        }
+        is_due
+    }
+
+    pub(super) fn take_credit(&mut self) -> u32 {
+        std::mem::take(&mut self.credit_unsent)
+    }
+
+    pub(super) fn is_locked(&self, id: JobId, now: BootTime) -> bool {
+        self.held
+            .get(&id)
+            .is_some_and(|it| now < it.lock.expires_at())
+    }
+
+    pub(super) fn finish(&mut self, id: JobId, outcome: v1::Acknowledgement, reply: Option<Reply>) {
+        if let Some(held) = self.held.remove(&id) {
+            self.unsent
+                .push_back(held.lock.pending(outcome, Purpose::Finish(reply)));
+        } else if let (Some(cause), Some(reply)) = (self.lost.remove(&id), reply) {
+            drop(reply.send(Err(Unconfirmed::LockLost(cause.to_owned()))));
+        }
+    }
+
+    pub(super) fn on_stream_open(&mut self) {
+        self.is_receiving = true;
+    }
+
+    pub(super) fn on_deliveries(
+        &mut self,
+        deliveries: Vec<Prefetched>,
+        is_drained: bool,
+    ) -> Result<(), Error> {
+        if deliveries.len() > self.credit as usize {
+            return Err(Error::protocol("the deliveries exceed the worker's credit"));
+        }
+        self.credit -= deliveries.len() as u32;
+        self.prefetched.extend(deliveries);
+        if self.is_closed {
+            self.is_receiving &= !is_drained;
+            self.return_prefetched();
+        }
+        Ok(())
+    }
+
+    /// The stream's locks are released, unless its broker has ended it or died. A renewal finds out.
+    pub(super) fn on_stream_end(&mut self, now: BootTime) {
+        (self.is_receiving, self.credit, self.credit_unsent) = (false, 0, 0);
+        self.return_prefetched();
+        for held in self.held.values_mut() {
+            held.renew_at = held.renew_at.and(Some(now));
+        }
+    }
+
+    /// Returns, renews and releases the deliveries that are due.
+    pub(super) fn check_locks(&mut self, now: BootTime) {
+        self.return_stale(now);
+        self.held.retain(|id, held| {
+            let mut send = |outcome, reason, purpose| {
+                let message = acknowledgement(outcome, reason);
+                self.unsent
+                    .push_back(held.lock.clone().pending(message, purpose));
+            };
+            let cause = if now >= held.lock.expires_at() {
+                "it expired before a renewal succeeded"
+            } else if now >= held.release_at {
+                send(DeliveryOutcome::Release, OVERDUE, Purpose::Finish(None));
+                OVERDUE
+            } else {
+                if held.renew_at.take_if(|at| now >= *at).is_some() {
+                    send(DeliveryOutcome::Renew, "", Purpose::Renew(*id));
+                }
+                return true;
+            };
+            self.lost.insert(*id, cause);
+            false
+        });
+    }
+
+    fn return_stale(&mut self, now: BootTime) {
+        let stale = self
+            .prefetched
+            .iter()
+            .take_while(|it| now >= it.lock.return_at());
+        let count = stale.count();
+        if count > 0 {
+            self.return_oldest(count);
+        }
+    }
+
+    fn return_prefetched(&mut self) {
+        self.return_oldest(self.prefetched.len());
+    }
+
+    fn return_oldest(&mut self, count: usize) {
+        self.unsent.extend(self.prefetched.drain(..count).map(|it| {
+            let message = acknowledgement(DeliveryOutcome::Return, "");
+            it.lock.pending(message, Purpose::Finish(None))
+        }));
+    }
+
+    pub(super) fn warn(&mut self, error: Error) {
+        let text = error.to_string();
+        if self.warnings.iter().all(|it| it.to_string() != text) {
+            tracing::warn!(%error, "the queue's worker continues after an error");
+            if self.warnings.len() == limits::WORKER_WARNINGS_MAX {
+                self.warnings.pop_front();
+            }
+            self.warnings.push_back(error);
+        }
+    }
+
+    pub(super) fn take_warnings(&mut self) -> Vec<Error> {
+        std::mem::take(&mut self.warnings).into()
+    }
+
+    pub(super) fn fail(&mut self, error: Error) {
+        self.failure = Some(error);
+    }
+
+    pub(super) fn failure(&self) -> Option<Error> {
+        self.failure.clone()
+    }
+
+    pub(super) fn close(&mut self) {
+        self.is_closed = true;
+        self.return_prefetched();
+    }
+
+    /// Drops every reply, so that no caller waits for a task that has ended.
+    pub(super) fn abort(&mut self) {
+        *self = State {
+            failure: Some(Error::Closed),
+            ..State::default()
+        };
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        self.is_closed
+    }
+
+    /// Whether no delivery can arrive, and every acknowledgement has its result.
+    pub(super) fn is_flushed(&self) -> bool {
+        !self.is_receiving && self.unsent.is_empty() && self.calls_in_flight == 0
+    }
+
+    /// Whether the passing of time requires no action.
+    pub(super) fn is_idle(&self) -> bool {
+        self.prefetched.is_empty() && self.held.is_empty() && self.unsent.is_empty()
+    }
+}
+
+impl Lock {
+    fn expires_at(&self) -> BootTime {
+        self.confirmed_at.after(self.duration)
+    }
+
+    /// Leaves two thirds of the lock for retries.
+    fn renew_at(&self) -> BootTime {
+        self.confirmed_at.after(self.duration / 3)
+    }
+
+    fn return_at(&self) -> BootTime {
+        self.renew_at()
+            .min(self.confirmed_at.after(limits::PREFETCH_AGE_MAX))
+    }
+
+    fn pending(self, message: v1::Acknowledgement, purpose: Purpose) -> Pending {
+        Pending {
+            expires_at: self.expires_at(),
+            message: v1::Acknowledgement {
+                receipt: self.receipt,
+                ..message
+            },
+            purpose,
+            is_retry: false,
+        }
+    }
+}
+
+/// Returns an acknowledgement that lacks its receipt.
+pub(super) fn acknowledgement(outcome: DeliveryOutcome, reason: &str) -> v1::Acknowledgement {
+    v1::Acknowledgement {
+        outcome: outcome.into(),
+        reason: reason[..reason.floor_char_boundary(limits::REASON_BYTES_MAX)].to_owned(),
+        ..v1::Acknowledgement::default()
+    }
+}
