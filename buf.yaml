@@ -16,6 +16,7 @@ lint:
     COMMENTS:
       - proto/headwater/internal/v1/forward_append.proto
       - proto/headwater/internal/v1/forward_group.proto
+      - proto/headwater/internal/v1/forward_queue.proto
       - proto/headwater/internal/v1/transaction.proto
 breaking:
   use:

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::Stream;
 use futures::stream::Empty;
-use headwater_broker_service::facade::{FetchEntry, FetchRequest};
+use headwater_broker_service::facade::{FetchEntry, FetchRequest, FetchedPartition};
 use headwater_broker_service::peer::forward::WAIT_ONLY_HEADER;
 use headwater_broker_service::runtime::auth::{Action, Principal};
 use headwater_broker_service::runtime::error::BrokerError;
@@ -72,18 +72,21 @@ impl ConsumerService for Service {
         self.broker
             .throttle(&principal, QuotaKind::ConsumeBytes, 0)
             .await;
-        let (fetched, memory) = self.broker.fetch_for(&principal, fetch).await;
+        let (mut fetched, mut memory) = self.broker.fetch_for(&principal, fetch).await;
         self.broker
             .check_session(&principal)
             .map_err(BrokerError::from)?;
         if is_wait_only {
-            return Ok(Response::new(v1::FetchResponse::default()));
+            for partition in fetched.iter_mut().filter(|it| it.result.is_ok()) {
+                *partition = FetchedPartition::empty(partition.next_offset, partition.bounds);
+            }
+            memory.release();
         }
         let partitions = fetched
             .into_iter()
             .zip(names)
             .map(|(fetched, name)| {
-                if let Err(error) = &fetched.result {
+                if !is_wait_only && let Err(error) = &fetched.result {
                     self.broker.observe_error(error);
                 }
                 partition_data(name, fetched)

@@ -30,6 +30,7 @@ mod nearest;
 mod operate;
 mod positions;
 mod produce;
+mod queue;
 mod quota;
 mod reassign;
 mod replicas;
@@ -66,6 +67,7 @@ pub use headwater_mirror::PromoteRequest;
 pub use login::Credential;
 pub use nearest::nearest_follower;
 pub use produce::{CompleteRequest, ProduceRequest, ProduceResult, RecordsRequest, StoredRecords};
+pub use queue::{QueueFetch, QueueFetched, QueuePlan, QueueRecords, QueueSession, QueueView, RedriveRequest, Redriven};
 pub use reports::{QuorumView, Reports};
 pub use resources::ManagedResources;
 pub use route::key_of;
@@ -192,6 +194,8 @@ struct SharedState {
     topic_growth: topic_rates::TopicGrowth,
     resources: parking_lot::Mutex<Arc<ManagedResources>>,
     console_links: console_links::ConsoleLinks,
+    redrive_locks: queue::RedriveLocks,
+    queue_dispatchers: queue::Dispatchers,
     next_stream_id: AtomicU64,
     next_partition: AtomicU64,
 }

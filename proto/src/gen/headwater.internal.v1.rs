@@ -2555,6 +2555,274 @@ impl PipelinePosition {
         }
     }
 }
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueueOffsets {
+    #[prost(uint64, tag = "1")]
+    pub start: u64,
+    /// Exclusive.
+    #[prost(uint64, tag = "2")]
+    pub end: u64,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueueStartOffset {
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    #[prost(uint64, tag = "2")]
+    pub offset: u64,
+}
+/// The place of a partition's next read.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueuePosition {
+    #[prost(oneof = "queue_position::Kind", tags = "1, 2, 3, 4, 5")]
+    pub kind: ::core::option::Option<queue_position::Kind>,
+}
+/// Nested message and enum types in `QueuePosition`.
+pub mod queue_position {
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct At {
+        #[prost(uint64, tag = "1")]
+        pub offset: u64,
+        /// Absent after a reset.
+        #[prost(uint32, optional, tag = "2")]
+        pub leader_epoch: ::core::option::Option<u32>,
+    }
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        /// The partition is not in the queue.
+        #[prost(message, tag = "1")]
+        Unknown(super::Empty),
+        #[prost(message, tag = "2")]
+        NoOffset(super::Empty),
+        #[prost(message, tag = "3")]
+        NewPartition(super::Empty),
+        #[prost(message, tag = "4")]
+        Full(super::Empty),
+        #[prost(message, tag = "5")]
+        At(At),
+    }
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueueKnownPosition {
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    #[prost(message, optional, tag = "2")]
+    pub position: ::core::option::Option<QueuePosition>,
+}
+/// Limits a partition's state to the offsets that the leader's log still has.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct QueueAlign {
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    #[prost(uint32, optional, tag = "2")]
+    pub previous_epoch: ::core::option::Option<u32>,
+    #[prost(uint32, tag = "3")]
+    pub leader_epoch: u32,
+    #[prost(uint64, tag = "4")]
+    pub log_start: u64,
+    /// The end of `previous_epoch` in the leader's log.
+    #[prost(uint64, tag = "5")]
+    pub end: u64,
+    #[prost(message, repeated, tag = "6")]
+    pub epochs: ::prost::alloc::vec::Vec<EpochStart>,
+}
+/// One of the last epochs of a leader's log. A list has the oldest first.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EpochStart {
+    #[prost(uint32, tag = "1")]
+    pub epoch: u32,
+    #[prost(uint64, tag = "2")]
+    pub start_offset: u64,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueueHolder {
+    #[prost(string, tag = "1")]
+    pub owner: ::prost::alloc::string::String,
+    #[prost(uint64, tag = "2")]
+    pub session: u64,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct QueueRead {
+    #[prost(uint32, tag = "1")]
+    pub leader_epoch: u32,
+    #[prost(message, optional, tag = "2")]
+    pub offsets: ::core::option::Option<QueueOffsets>,
+    /// The parts of `offsets` that may have records.
+    #[prost(message, repeated, tag = "3")]
+    pub batches: ::prost::alloc::vec::Vec<QueueOffsets>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct QueueAcquire {
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    #[prost(message, optional, tag = "2")]
+    pub holder: ::core::option::Option<QueueHolder>,
+    #[prost(message, optional, tag = "3")]
+    pub read: ::core::option::Option<QueueRead>,
+    #[prost(uint32, tag = "4")]
+    pub records_max: u32,
+    #[prost(bool, tag = "5")]
+    pub completes_batch: bool,
+}
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueueAcquiredRange {
+    #[prost(message, optional, tag = "1")]
+    pub offsets: ::core::option::Option<QueueOffsets>,
+    #[prost(uint32, tag = "2")]
+    pub delivery_count: u32,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueueAcknowledgedRange {
+    #[prost(message, optional, tag = "1")]
+    pub offsets: ::core::option::Option<QueueOffsets>,
+    #[prost(enumeration = "QueueOutcome", tag = "2")]
+    pub outcome: i32,
+    #[prost(uint32, optional, tag = "3")]
+    pub delay_ms: ::core::option::Option<u32>,
+    #[prost(string, tag = "4")]
+    pub reason: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct QueueAcknowledgement {
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    #[prost(string, tag = "2")]
+    pub owner: ::prost::alloc::string::String,
+    #[prost(message, repeated, tag = "3")]
+    pub ranges: ::prost::alloc::vec::Vec<QueueAcknowledgedRange>,
+}
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct QueueResponse {
+    #[prost(oneof = "queue_response::Kind", tags = "1, 2, 3")]
+    pub kind: ::core::option::Option<queue_response::Kind>,
+}
+/// Nested message and enum types in `QueueResponse`.
+pub mod queue_response {
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Topics {
+        #[prost(bytes = "bytes", repeated, tag = "1")]
+        pub topic_ids: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Positions {
+        #[prost(message, repeated, tag = "1")]
+        pub positions: ::prost::alloc::vec::Vec<super::QueuePosition>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Acquired {
+        #[prost(message, repeated, tag = "1")]
+        pub ranges: ::prost::alloc::vec::Vec<super::QueueAcquiredRange>,
+        #[prost(uint32, tag = "2")]
+        pub lock_duration_ms: u32,
+        #[prost(message, optional, tag = "3")]
+        pub next: ::core::option::Option<super::QueuePosition>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Topics(Topics),
+        #[prost(message, tag = "2")]
+        Positions(Positions),
+        #[prost(message, tag = "3")]
+        Acquired(Acquired),
+    }
+}
+/// A partition's records by state.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueueStatus {
+    #[prost(uint64, tag = "1")]
+    pub start: u64,
+    #[prost(uint64, tag = "2")]
+    pub end: u64,
+    #[prost(uint64, tag = "3")]
+    pub available: u64,
+    #[prost(uint64, tag = "4")]
+    pub delayed: u64,
+    #[prost(uint64, tag = "5")]
+    pub acquired: u64,
+    #[prost(uint64, tag = "6")]
+    pub archiving: u64,
+    #[prost(uint64, tag = "7")]
+    pub redeliveries: u64,
+    #[prost(uint64, tag = "8")]
+    pub dead_letters: u64,
+    #[prost(uint64, tag = "9")]
+    pub discarded: u64,
+    #[prost(uint64, tag = "10")]
+    pub removed: u64,
+    #[prost(string, optional, tag = "11")]
+    pub dead_letter_error: ::core::option::Option<::prost::alloc::string::String>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueuePartitionStatus {
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    #[prost(message, optional, tag = "2")]
+    pub status: ::core::option::Option<QueueStatus>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueueError {
+    /// Each string is the group.
+    #[prost(oneof = "queue_error::Kind", tags = "1, 2, 3, 4, 5, 6")]
+    pub kind: ::core::option::Option<queue_error::Kind>,
+}
+/// Nested message and enum types in `QueueError`.
+pub mod queue_error {
+    /// Each string is the group.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(string, tag = "1")]
+        NotFound(::prost::alloc::string::String),
+        #[prost(string, tag = "2")]
+        IsQueue(::prost::alloc::string::String),
+        #[prost(string, tag = "3")]
+        IsConsumerGroup(::prost::alloc::string::String),
+        /// The offset.
+        #[prost(uint64, tag = "4")]
+        NotLocked(u64),
+        #[prost(message, tag = "5")]
+        InvalidRanges(super::Empty),
+        #[prost(message, tag = "6")]
+        RenewalDisabled(super::Empty),
+    }
+}
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum QueueOutcome {
+    Unspecified = 0,
+    Accept = 1,
+    Release = 2,
+    Reject = 3,
+    Renew = 4,
+    Return = 5,
+}
+impl QueueOutcome {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "QUEUE_OUTCOME_UNSPECIFIED",
+            Self::Accept => "QUEUE_OUTCOME_ACCEPT",
+            Self::Release => "QUEUE_OUTCOME_RELEASE",
+            Self::Reject => "QUEUE_OUTCOME_REJECT",
+            Self::Renew => "QUEUE_OUTCOME_RENEW",
+            Self::Return => "QUEUE_OUTCOME_RETURN",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "QUEUE_OUTCOME_UNSPECIFIED" => Some(Self::Unspecified),
+            "QUEUE_OUTCOME_ACCEPT" => Some(Self::Accept),
+            "QUEUE_OUTCOME_RELEASE" => Some(Self::Release),
+            "QUEUE_OUTCOME_REJECT" => Some(Self::Reject),
+            "QUEUE_OUTCOME_RENEW" => Some(Self::Renew),
+            "QUEUE_OUTCOME_RETURN" => Some(Self::Return),
+            _ => None,
+        }
+    }
+}
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct CoordinatorRequest {
     #[prost(oneof = "coordinator_request::Kind", tags = "1, 2, 3")]
@@ -2608,7 +2876,7 @@ pub mod coordinator_result {
 pub struct GroupRequest {
     #[prost(
         oneof = "group_request::Kind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13"
     )]
     pub kind: ::core::option::Option<group_request::Kind>,
 }
@@ -2659,6 +2927,75 @@ pub mod group_request {
         CommitInTransaction(super::CommitInTransaction),
         #[prost(message, tag = "12")]
         CommitMirrored(super::CommitMirrored),
+        #[prost(message, tag = "13")]
+        Queue(super::QueueRequest),
+    }
+}
+/// Feature level 13.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct QueueRequest {
+    #[prost(oneof = "queue_request::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11")]
+    pub kind: ::core::option::Option<queue_request::Kind>,
+}
+/// Nested message and enum types in `QueueRequest`.
+pub mod queue_request {
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+    pub struct Subscribe {
+        #[prost(bytes = "bytes", repeated, tag = "1")]
+        pub topic_ids: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Reset {
+        #[prost(message, repeated, tag = "1")]
+        pub offsets: ::prost::alloc::vec::Vec<super::QueueStartOffset>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Watch {
+        #[prost(message, repeated, tag = "1")]
+        pub known: ::prost::alloc::vec::Vec<super::QueueKnownPosition>,
+        #[prost(uint32, tag = "2")]
+        pub wait_ms: u32,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Start {
+        #[prost(message, optional, tag = "1")]
+        pub partition: ::core::option::Option<super::ReplicaKey>,
+        #[prost(uint64, tag = "2")]
+        pub offset: u64,
+        #[prost(uint32, tag = "3")]
+        pub leader_epoch: u32,
+        #[prost(message, repeated, tag = "4")]
+        pub epochs: ::prost::alloc::vec::Vec<super::EpochStart>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Message)]
+    pub struct Acknowledge {
+        #[prost(message, repeated, tag = "1")]
+        pub entries: ::prost::alloc::vec::Vec<super::QueueAcknowledgement>,
+    }
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Kind {
+        #[prost(message, tag = "1")]
+        Heartbeat(super::KafkaHeartbeat),
+        #[prost(message, tag = "2")]
+        Subscribe(Subscribe),
+        #[prost(message, tag = "3")]
+        Reset(Reset),
+        #[prost(message, tag = "4")]
+        Topics(super::Empty),
+        #[prost(message, tag = "5")]
+        Positions(super::PartitionList),
+        #[prost(message, tag = "6")]
+        Watch(Watch),
+        #[prost(message, tag = "7")]
+        Start(Start),
+        #[prost(message, tag = "8")]
+        Align(super::QueueAlign),
+        #[prost(message, tag = "9")]
+        Acquire(super::QueueAcquire),
+        #[prost(message, tag = "10")]
+        Acknowledge(Acknowledge),
+        #[prost(uint64, tag = "11")]
+        CloseSession(u64),
     }
 }
 /// One group's part of a mirror's checkpoint. Feature level 13.
@@ -2725,7 +3062,7 @@ pub mod transaction_member {
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GroupResponse {
-    #[prost(oneof = "group_response::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10")]
+    #[prost(oneof = "group_response::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11")]
     pub kind: ::core::option::Option<group_response::Kind>,
 }
 /// Nested message and enum types in `GroupResponse`.
@@ -2778,6 +3115,8 @@ pub mod group_response {
         Consumer(super::KafkaHeartbeatResponse),
         #[prost(message, tag = "10")]
         Transaction(super::TransactionResponse),
+        #[prost(message, tag = "11")]
+        Queue(super::QueueResponse),
     }
 }
 /// One result for each partition or member of the request, in its order.
@@ -3136,7 +3475,7 @@ pub struct ClassicSynced {
     pub protocol: ::prost::alloc::string::String,
     #[prost(bytes = "bytes", tag = "3")]
     pub assignment: ::prost::bytes::Bytes,
-    /// Present instead of `assignment` in a shared group.
+    /// Present instead of `assignment` in a mixed group.
     #[prost(message, optional, tag = "4")]
     pub partitions: ::core::option::Option<PartitionList>,
 }
@@ -3171,6 +3510,8 @@ pub struct GroupDescription {
     pub members: ::prost::alloc::vec::Vec<MemberDescription>,
     #[prost(message, repeated, tag = "3")]
     pub offsets: ::prost::alloc::vec::Vec<PartitionOffset>,
+    #[prost(message, repeated, tag = "4")]
+    pub queue: ::prost::alloc::vec::Vec<QueuePartitionStatus>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GroupSummary {
@@ -3239,7 +3580,7 @@ pub struct ClassicMemberData {
 pub struct GroupError {
     #[prost(
         oneof = "group_error::Kind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32"
     )]
     pub kind: ::core::option::Option<group_error::Kind>,
 }
@@ -3435,6 +3776,8 @@ pub mod group_error {
         Transaction(super::TransactionError),
         #[prost(message, tag = "31")]
         OffsetSuperseded(super::Empty),
+        #[prost(message, tag = "32")]
+        Queue(super::QueueError),
     }
 }
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -3504,7 +3847,9 @@ pub enum GroupType {
     Unspecified = 0,
     Consumer = 1,
     Classic = 2,
+    /// A group with members of both protocols.
     Shared = 3,
+    Queue = 4,
 }
 impl GroupType {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -3517,6 +3862,7 @@ impl GroupType {
             Self::Consumer => "GROUP_TYPE_CONSUMER",
             Self::Classic => "GROUP_TYPE_CLASSIC",
             Self::Shared => "GROUP_TYPE_SHARED",
+            Self::Queue => "GROUP_TYPE_QUEUE",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -3526,6 +3872,7 @@ impl GroupType {
             "GROUP_TYPE_CONSUMER" => Some(Self::Consumer),
             "GROUP_TYPE_CLASSIC" => Some(Self::Classic),
             "GROUP_TYPE_SHARED" => Some(Self::Shared),
+            "GROUP_TYPE_QUEUE" => Some(Self::Queue),
             _ => None,
         }
     }
@@ -3658,6 +4005,29 @@ pub struct WriteMarkerResponse {
     /// The coordinator stores it.
     #[prost(message, optional, tag = "2")]
     pub receipt: ::core::option::Option<MarkerReceipt>,
+}
+/// Names a partition's earlier leader epoch.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FindEpochEndRequest {
+    /// The partition.
+    #[prost(message, optional, tag = "1")]
+    pub partition: ::core::option::Option<ReplicaKey>,
+    /// The epoch whose end is requested.
+    #[prost(uint32, tag = "2")]
+    pub epoch: u32,
+    /// The epoch in which the broker must lead the partition.
+    #[prost(uint32, tag = "3")]
+    pub leader_epoch: u32,
+}
+/// The end of the epoch in the leader's log.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FindEpochEndResponse {
+    /// Absent if the broker does not lead the partition in `leader_epoch`.
+    #[prost(uint64, optional, tag = "1")]
+    pub end_offset: ::core::option::Option<u64>,
+    /// The last epochs of the leader's log.
+    #[prost(message, repeated, tag = "2")]
+    pub epochs: ::prost::alloc::vec::Vec<EpochStart>,
 }
 /// Generated client implementations.
 pub mod forward_service_client {
@@ -3807,6 +4177,17 @@ pub mod forward_service_client {
             let path = "/headwater.internal.v1.ForwardService/WriteMarker";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
+        /// Returns the end of a leader epoch in a partition that this broker leads. Feature level 13.
+        pub async fn find_epoch_end(
+            &mut self,
+            request: impl tonic::IntoRequest<super::FindEpochEndRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FindEpochEndResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.internal.v1.ForwardService/FindEpochEnd";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
     }
 }
 /// Generated server implementations.
@@ -3849,6 +4230,14 @@ pub mod forward_service_server {
             request: tonic::Request<super::WriteMarkerRequest>,
         ) -> std::result::Result<
             tonic::Response<super::WriteMarkerResponse>,
+            tonic::Status,
+        >;
+        /// Returns the end of a leader epoch in a partition that this broker leads. Feature level 13.
+        async fn find_epoch_end(
+            &self,
+            request: tonic::Request<super::FindEpochEndRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FindEpochEndResponse>,
             tonic::Status,
         >;
     }
@@ -4002,6 +4391,17 @@ pub mod forward_service_server {
                     };
                     crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
                         <T as ForwardService>::write_marker(inner, request)
+                    })
+                }
+                "/headwater.internal.v1.ForwardService/FindEpochEnd" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as ForwardService>::find_epoch_end(inner, request)
                     })
                 }
                 _ => {

@@ -1,16 +1,16 @@
-//! Executes the calls that local replicas and coordinators make for transactions.
+//! Executes the calls that local replicas and coordinators make for transactions and dead letters.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use headwater_core::group;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::replica::{Append, Input, Outcome};
 use headwater_core::transaction::limits::CALL_TIMEOUT_MS;
 use headwater_core::transaction::{
     Call, CallResult, CallTarget, Decision, Receipt, Request, Response, TransactionError,
 };
+use headwater_core::{group, groups_topic};
 use headwater_log::PartitionKey;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
@@ -19,7 +19,7 @@ use tokio::time::timeout;
 use super::Broker;
 use crate::peer::forward::CoordinatorRequest;
 use crate::runtime::auth::Principal;
-use crate::storage::calls::{CallOrigin, CallQueue};
+use crate::storage::calls::{CallOrigin, CallQueue, QueuedCall};
 use crate::storage::partition::message::Message;
 use crate::storage::partition::reply::{ReplyRoute, ReplyTo};
 
@@ -35,9 +35,18 @@ impl Broker {
             tokio::pin!(stopped);
             loop {
                 tokio::select! {
-                    (call, origin) = queue.next() => {
-                        calls.spawn(self.clone().execute_call(principal.clone(), call, origin));
-                    }
+                    call = queue.next() => match call {
+                        QueuedCall::Transaction(call, origin) => {
+                            calls.spawn(self.clone().execute_call(principal.clone(), call, origin));
+                        }
+                        QueuedCall::DeadLetters(call, results) => {
+                            let written = self.clone().write_dead_letters(call);
+                            calls.spawn(async move {
+                                let result = Box::new(written.await);
+                                drop(results.send(groups_topic::Input::DeadLettersWritten(result)));
+                            });
+                        }
+                    },
                     Some(_) = calls.join_next() => {}
                     () = &mut stopped => return,
                 }
@@ -64,7 +73,9 @@ impl Broker {
                 let input = Input::CallCompleted(Box::new(result));
                 self.registry.shard_of(key).send(Message::Input(key, input));
             }
-            CallOrigin::Coordinator(sender) => drop(sender.send(result)),
+            CallOrigin::Coordinator(sender) => {
+                drop(sender.send(groups_topic::Input::CallCompleted(Box::new(result))));
+            }
         }
     }
 

@@ -26,7 +26,7 @@ use self::progress::FetchProgress;
 use super::{Broker, Route};
 use crate::runtime::error::BrokerError;
 use crate::runtime::findings::Finding;
-use crate::runtime::limits::FETCH_GAP_READS_MAX;
+use crate::runtime::limits::{FETCH_GAP_READS_MAX, RESPONSE_BYTES_DEFAULT};
 use crate::runtime::memory::{ResponseMemory, Tenant};
 use crate::runtime::net::CloseHandle;
 use crate::storage::partition::fetch::{FetchEntry, FetchedPartition, Payload, ReadFormat};
@@ -167,6 +167,38 @@ impl Broker {
     pub async fn fetch(
         &self,
         tenant: &Tenant,
+        request: FetchRequest,
+    ) -> (Vec<FetchedPartition>, ResponseMemory) {
+        let reader = request.reader.clone();
+        let (fetched, mut memory) = self.read_partitions(tenant, request).await;
+        memory.await_reader(&reader);
+        (fetched, memory)
+    }
+
+    /// Reads for the broker itself, without waiting for records. A batch above the entry's limit is
+    /// still decoded up to the size of an ordinary response.
+    pub(super) async fn read_partition(
+        &self,
+        tenant: &Tenant,
+        entry: FetchEntry,
+        format: ReadFormat,
+    ) -> (FetchedPartition, ResponseMemory) {
+        let request = FetchRequest {
+            bytes_min: 0,
+            bytes_max: entry.bytes_max.max(RESPONSE_BYTES_DEFAULT),
+            entries: vec![Ok(entry)],
+            wait: Duration::ZERO,
+            format,
+            reader: CloseHandle::default(),
+            upcoming: Vec::new(),
+        };
+        let (mut fetched, memory) = Box::pin(self.read_partitions(tenant, request)).await;
+        (fetched.pop().expect("each entry has a result"), memory)
+    }
+
+    async fn read_partitions(
+        &self,
+        tenant: &Tenant,
         mut request: FetchRequest,
     ) -> (Vec<FetchedPartition>, ResponseMemory) {
         request.bytes_max = request.bytes_max.min(self.settings.limits.fetch_bytes_max);
@@ -176,19 +208,16 @@ impl Broker {
                 .responses
                 .take(tenant, bytes_max, batch_bytes_max)
         };
-        let reader = request.reader.clone();
         let mut routes = request
             .entries
             .iter()
             .flatten()
             .map(|entry| &entry.partition);
-        let (fetched, mut memory) = if routes.any(|route| matches!(route, Route::Remote(_))) {
+        if routes.any(|route| matches!(route, Route::Remote(_))) {
             Box::pin(self.fetch_from_leaders(request, &reserve)).await
         } else {
             self.fetch_local(request.into_local(), &reserve).await
-        };
-        memory.await_reader(&reader);
-        (fetched, memory)
+        }
     }
 
     /// Fetches from partitions that this broker leads, or serves as a follower.

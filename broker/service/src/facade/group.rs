@@ -13,7 +13,7 @@ mod view;
 pub use classic::ClassicJoin;
 use futures::future::BoxFuture;
 use headwater_core::coordinator;
-use headwater_core::group::{self, GroupSummary, Lookup, MemberId, Request, Response};
+use headwater_core::group::{self, GroupSummary, Lookup, MemberId, Request, Response, queue};
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::limits::{GROUP_NAME_BYTES_MAX, GROUPS_TOPIC_PARTITIONS};
 use headwater_core::metadata::{Command, CreateGroupsTopic, GROUPS_LEVEL};
@@ -26,7 +26,7 @@ use uuid::Uuid;
 pub use view::{GroupView, Lag, PartitionView};
 
 use super::Broker;
-use crate::group::AssignmentWatch;
+use crate::group::{AssignmentWatch, is_redrive_progress};
 use crate::peer::forward::CoordinatorRequest;
 use crate::runtime::auth::{Action, Principal, Resource, ResourceKind};
 use crate::runtime::error::BrokerError;
@@ -67,6 +67,7 @@ impl Broker {
         request: Request,
     ) -> Result<Response, BrokerError> {
         let action = match &request {
+            Request::Queue(queue::Request::Topics) => Action::Describe,
             Request::Join(_)
             | Request::Heartbeat(_)
             | Request::Leave(_)
@@ -74,7 +75,8 @@ impl Broker {
             | Request::CommitInTransaction(_)
             | Request::CommitMirrored(_)
             | Request::Classic(_)
-            | Request::Consumer(_) => Action::Read,
+            | Request::Consumer(_)
+            | Request::Queue(_) => Action::Read,
             Request::FetchOffsets { .. } | Request::Describe => Action::Describe,
             Request::DeleteOffsets(_) | Request::Delete => Action::Delete,
         };
@@ -85,9 +87,20 @@ impl Broker {
             Lookup::NeedsUpgrade(rejected) => return Err(rejected.into()),
         };
         self.prepare_route(route).await?;
+        let may_change_queue = matches!(
+            request,
+            Request::Queue(queue::Request::Subscribe(_) | queue::Request::Reset(_))
+                | Request::DeleteOffsets(_)
+                | Request::Delete
+        );
         let query = CoordinatorRequest::Group(group.clone(), request);
-        self.query_coordinator(principal, route.partition, query)
-            .await
+        let response = self
+            .query_coordinator(principal, route.partition, query)
+            .await;
+        if may_change_queue {
+            self.forget_queue(group);
+        }
+        response
     }
 
     /// Creates the groups topic if it is missing and another broker could become a coordinator.
@@ -182,7 +195,7 @@ impl Broker {
                 visible.extend(
                     groups
                         .into_iter()
-                        .filter(|group| self.may_describe(principal, Resource::Group(&group.key))),
+                        .filter(|group| self.is_listed(principal, group)),
                 );
                 if is_last || visible.len() >= max {
                     visible.truncate(max);
@@ -190,6 +203,10 @@ impl Broker {
                 }
             }
         })
+    }
+
+    pub(super) fn is_listed(&self, principal: &Principal, group: &GroupSummary) -> bool {
+        !is_redrive_progress(group) && self.may_describe(principal, Resource::Group(&group.key))
     }
 
     /// Like `list_groups`, but includes groups that are not visible to the principal.

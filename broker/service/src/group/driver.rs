@@ -15,7 +15,6 @@ use headwater_core::health::Finding;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::replica::Append;
 use headwater_core::step::{StepContext, Ticket};
-use headwater_core::transaction::CallResult;
 use headwater_record::Offset;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::spawn_blocking;
@@ -48,8 +47,8 @@ pub(super) struct DriverTask {
     next_ticket: u64,
     outcome_sender: mpsc::UnboundedSender<StreamReply>,
     outcomes: mpsc::UnboundedReceiver<StreamReply>,
-    call_result_sender: mpsc::UnboundedSender<CallResult>,
-    call_results: mpsc::UnboundedReceiver<CallResult>,
+    call_result_sender: mpsc::UnboundedSender<Input>,
+    call_results: mpsc::UnboundedReceiver<Input>,
 }
 
 impl DriverTask {
@@ -108,8 +107,7 @@ impl DriverTask {
                 }
                 Some(result) = self.call_results.recv() => {
                     let more = std::iter::from_fn(|| self.call_results.try_recv().ok());
-                    let input = |result| DriverInput::Coordinator(Input::CallCompleted(Box::new(result)));
-                    self.inputs.extend(std::iter::once(result).chain(more).map(input));
+                    self.inputs.extend(std::iter::once(result).chain(more).map(DriverInput::Coordinator));
                 }
                 Ok(()) = topology.changed() => if self.driver.is_active() {
                     let input = Input::Topology(self.topology());
@@ -169,6 +167,11 @@ impl DriverTask {
                 DriverOutput::Call(call) => {
                     let origin = CallOrigin::Coordinator(self.call_result_sender.clone());
                     self.parts.calls.send(call, origin);
+                }
+                DriverOutput::DeadLetters(call) => {
+                    self.parts
+                        .calls
+                        .send_dead_letters(call, self.call_result_sender.clone());
                 }
                 DriverOutput::AdvanceLogStart(start) => advance_log_start(replica(), start),
                 DriverOutput::ReleaseReserve => {

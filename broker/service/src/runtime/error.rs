@@ -281,6 +281,12 @@ impl From<TransactionError> for BrokerError {
     }
 }
 
+impl From<group::queue::QueueError> for BrokerError {
+    fn from(error: group::queue::QueueError) -> BrokerError {
+        group::Rejection::from(error).into()
+    }
+}
+
 impl From<group::Rejection> for BrokerError {
     fn from(rejection: group::Rejection) -> BrokerError {
         BrokerError::Group(Box::new(rejection))
@@ -300,6 +306,25 @@ impl BrokerError {
                 _ => None,
             },
             _ => None,
+        }
+    }
+
+    /// Returns an error with the same reason, message and details, for another request.
+    pub(crate) fn duplicate(&self) -> BrokerError {
+        let details = match self {
+            BrokerError::Group(rejection) => return BrokerError::Group(rejection.clone()),
+            BrokerError::Remote { details, .. } => details.clone(),
+            _ => self
+                .details()
+                .into_iter()
+                .map(|(name, value)| (name.to_owned(), value))
+                .collect(),
+        };
+        BrokerError::Remote {
+            reason: self.reason(),
+            message: self.message(),
+            details,
+            lost_range: self.lost_range().cloned(),
         }
     }
 

@@ -60,6 +60,23 @@ pub const GROUP_REBALANCES_PER_WINDOW_MAX: u64 = 30;
 /// Maximum number of reported group findings.
 pub const GROUP_FINDINGS_MAX: usize = 100;
 
+/// Time for which a finding reports that a queue's unfinished records were removed from the log.
+pub const QUEUE_REMOVAL_REPORT: Duration = Duration::from_secs(3_600);
+/// Maximum number of queues on one page. Each backlog takes a lookup in every partition.
+pub const QUEUE_LIST_PAGE_SIZE_MAX: usize = 100;
+/// Maximum deliveries of a `Pull` or an `Acknowledge`, and maximum credit of a `Receive` stream.
+pub const DELIVERIES_MAX: usize = 10_000;
+/// With their topics and receipts, these stay below the 4 MiB that clients accept by default.
+pub const RECEIVE_DELIVERIES_PER_MESSAGE_MAX: usize = 1_000;
+/// Covers the headers that a dead letter adds: two names, a reason and three numbers.
+pub const DEAD_LETTER_HEADERS_BYTES: u32 = 4 << 10;
+/// Maximum number of records that one call of `Redrive` appends.
+pub const REDRIVE_RECORDS_MAX: u64 = 10_000;
+/// A call of `Redrive` starts no append after this long, so that it ends before its client's timeout.
+pub const REDRIVE_TIME_MAX: Duration = Duration::from_secs(2);
+/// Size of the dead letters that a redrive reads at once, and may repeat if it is interrupted.
+pub const REDRIVE_READ_BYTES: usize = 256 << 10;
+
 /// HTTP/2 window of one stream on the internal listener. A stalled stream holds this much of its
 /// connection's window.
 pub const INTERNAL_STREAM_WINDOW_BYTES: u32 = 1 << 20;
@@ -615,3 +632,32 @@ pub(crate) const PENDING_OFFSETS_POLL: Duration = Duration::from_millis(20);
 
 /// Maximum number of transactional ids that one coordinator lists at a time.
 pub const TRANSACTIONS_PAGE_MAX: usize = 1_000;
+
+/// Interval at which a broker requests the topics of a queue that is in use, and validates its waiting fetches.
+pub(crate) const QUEUE_REFRESH_INTERVAL: Duration = Duration::from_secs(1);
+/// A broker forgets a queue's position in a partition that no fetch has named for this long.
+pub(crate) const QUEUE_IDLE_TIME: Duration = Duration::from_secs(10);
+/// Minimum interval between the watches of a queue at the end of its logs, where each record outdates
+/// the watch. A redelivery can be late by this much.
+pub(crate) const QUEUE_WATCH_INTERVAL: Duration = Duration::from_millis(200);
+/// Maximum number of one queue's waiting calls to its coordinator, and to each leader.
+pub(crate) const QUEUE_WATCHES_MAX: usize = 8;
+/// At that limit, a partition waits this long for a call to end, before one call replaces all.
+pub(crate) const QUEUE_WATCH_MERGE_DELAY: Duration = Duration::from_millis(50);
+/// Bounds of a read of new records, which the following fetches share.
+pub(crate) const QUEUE_READ_BYTES_MIN: usize = 64 << 10;
+pub(crate) const QUEUE_READ_BYTES_MAX: usize = 1 << 20;
+/// Size of a read for a redelivery, whose neighbours are probably done.
+pub(crate) const QUEUE_REREAD_BYTES: usize = 16 << 10;
+/// The first refresh after this time drops the rest of a read.
+pub(crate) const QUEUE_BUFFER_TIME: Duration = Duration::from_millis(500);
+/// An acquisition names this many more records than it needs, because other brokers acquire too.
+pub(crate) const QUEUE_OFFER_EXTRA_RECORDS: u64 = 512;
+/// Maximum number of concurrent reads for one queue, and of concurrent offset lookups.
+pub(crate) const QUEUE_JOBS_MAX: usize = 16;
+/// After this long, a read no longer keeps the next partition waiting.
+pub(crate) const QUEUE_SLOW_READ: Duration = Duration::from_millis(50);
+/// A fetch with a shorter wait still waits this long for the reads of records that exist.
+pub(crate) const QUEUE_READ_WAIT: Duration = Duration::from_secs(1);
+/// Maximum time for which a fetch that has records waits for further reads.
+pub(crate) const QUEUE_FILL_TIME: Duration = Duration::from_millis(5);

@@ -1,19 +1,27 @@
-//! The queue for the calls that replicas and coordinators make for transactions.
+//! The queue for the calls that replicas and coordinators make for transactions and dead letters.
 
-use headwater_core::transaction::{Call, CallResult};
+use headwater_core::group::queue::DeadLetterCall;
+use headwater_core::groups_topic::Input;
+use headwater_core::transaction::Call;
 use headwater_log::PartitionKey;
 use tokio::sync::{Mutex, mpsc};
 
 /// The destination of a call's result.
 pub enum CallOrigin {
     Partition(PartitionKey),
-    Coordinator(mpsc::UnboundedSender<CallResult>),
+    Coordinator(mpsc::UnboundedSender<Input>),
 }
 
-/// The channel is unbounded, but each call stands for a waiting batch or a stored participant.
+pub(crate) enum QueuedCall {
+    Transaction(Call, CallOrigin),
+    DeadLetters(DeadLetterCall, mpsc::UnboundedSender<Input>),
+}
+
+/// The channel is unbounded, but each call stands for a waiting batch, a stored participant or a
+/// partition of a queue.
 pub struct CallQueue {
-    sender: mpsc::UnboundedSender<(Call, CallOrigin)>,
-    receiver: Mutex<mpsc::UnboundedReceiver<(Call, CallOrigin)>>,
+    sender: mpsc::UnboundedSender<QueuedCall>,
+    receiver: Mutex<mpsc::UnboundedReceiver<QueuedCall>>,
 }
 
 impl Default for CallQueue {
@@ -26,10 +34,18 @@ impl Default for CallQueue {
 
 impl CallQueue {
     pub fn send(&self, call: Call, origin: CallOrigin) {
-        drop(self.sender.send((call, origin)));
+        drop(self.sender.send(QueuedCall::Transaction(call, origin)));
     }
 
-    pub(crate) async fn next(&self) -> (Call, CallOrigin) {
+    pub(crate) fn send_dead_letters(
+        &self,
+        call: DeadLetterCall,
+        results: mpsc::UnboundedSender<Input>,
+    ) {
+        drop(self.sender.send(QueuedCall::DeadLetters(call, results)));
+    }
+
+    pub(crate) async fn next(&self) -> QueuedCall {
         let next = self.receiver.lock().await.recv().await;
         next.expect("the queue holds a sender")
     }

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use headwater_core::group::{CommitCondition, GroupOffsets, Request, Response, RestoredOffsets};
+use headwater_core::group::{GroupOffsets, Response, RestoredOffsets};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::Image;

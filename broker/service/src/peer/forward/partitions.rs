@@ -1,9 +1,12 @@
-//! Forwards clients' requests to other brokers through the public services.
+//! Forwards clients' requests to the partitions' leaders, mostly through the public services.
 
 use std::time::Duration;
 
+use headwater_core::group::queue::RecentEpochs;
 use headwater_core::ids::BrokerId;
 use headwater_core::reason::Reason;
+use headwater_proto::internal::v1::FindEpochEndRequest;
+use headwater_proto::internal::v1::forward_service_client::ForwardServiceClient;
 use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_client::ConsumerServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
@@ -12,6 +15,7 @@ use tonic::metadata::MetadataValue;
 use tonic::{Request, Status};
 
 use super::Forwarding;
+use super::wire::Proto as _;
 use crate::peer::rpc::convert;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::FORWARD_TIMEOUT;
@@ -21,7 +25,7 @@ use crate::storage::partition::fetch::{
 use crate::storage::partition::read::{Bounds, Isolation, Position, ResolvedPosition};
 use crate::storage::partition::route::RemotePartition;
 
-/// Asks for an empty response to a fetch. Brokers before version 0.2.0 ignore it.
+/// Requests a fetch response without records. Brokers before version 0.2.0 ignore it.
 pub const WAIT_ONLY_HEADER: &str = "headwater-wait-only";
 
 fn fetch_request(entries: &[&FetchEntry], params: &FetchParams) -> Request<v1::FetchRequest> {
@@ -75,18 +79,45 @@ impl Forwarding {
             .collect()
     }
 
-    /// Returns when [`Self::fetch`] would, but needs no memory for records.
+    /// Returns when [`Self::fetch`] would, but needs no memory for records. A partition with an
+    /// error has no bounds.
     pub(crate) async fn wait_for_records(
         &self,
         leader: BrokerId,
         entries: &[&FetchEntry],
         params: &FetchParams,
-    ) {
+    ) -> Vec<Option<Bounds>> {
         let mut request = fetch_request(entries, params);
         request
             .metadata_mut()
             .insert(WAIT_ONLY_HEADER, MetadataValue::from_static("true"));
-        self.call_fetch(leader, request).await;
+        let mut fetched = self.call_fetch(leader, request).await.into_iter();
+        let bounds = |entry: &&FetchEntry| {
+            let data = fetched.next().filter(|it| it.error.is_none())?;
+            fetched_partition(data, entry).bounds
+        };
+        entries.iter().map(bounds).collect()
+    }
+
+    /// Returns the end offset of `epoch` and the last epochs, if the leader responds and is in `leader_epoch`.
+    pub(crate) async fn epoch_end(
+        &self,
+        partition: &RemotePartition,
+        epoch: LeaderEpoch,
+        leader_epoch: LeaderEpoch,
+    ) -> Option<(Offset, RecentEpochs)> {
+        let request = FindEpochEndRequest {
+            partition: partition.key.into_proto(),
+            epoch: epoch.0,
+            leader_epoch: leader_epoch.0,
+        };
+        let mut service = ForwardServiceClient::new(self.channel(partition.leader).ok()?);
+        let response = service
+            .find_epoch_end(with_timeout(Duration::ZERO, request))
+            .await;
+        let response = response.ok()?.into_inner();
+        let end = Offset::from_proto(response.end_offset?).ok()?;
+        Some((end, RecentEpochs::from_proto(response.epochs).ok()?))
     }
 
     /// Returns no partitions if the call fails.

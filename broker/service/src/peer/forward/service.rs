@@ -13,7 +13,7 @@ use headwater_core::transaction::{Decision, Receipt, TransactionError};
 use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
 use headwater_proto::internal::v1;
-use headwater_record::Batch;
+use headwater_record::{Batch, LeaderEpoch};
 use tokio::sync::{mpsc, watch};
 use tokio_util::task::AbortOnDropHandle;
 use tonic::body::Body;
@@ -33,6 +33,7 @@ use crate::storage::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
 
 const ASK_COORDINATOR: &str = "/headwater.internal.v1.ForwardService/AskCoordinator";
 const WRITE_MARKER: &str = "/headwater.internal.v1.ForwardService/WriteMarker";
+const FIND_EPOCH_END: &str = "/headwater.internal.v1.ForwardService/FindEpochEnd";
 
 /// Executes forwarded requests on this broker. It never forwards them again.
 #[tonic::async_trait]
@@ -97,6 +98,12 @@ impl RawService for ForwardServer {
             }
             WRITE_MARKER => {
                 let message = self.serve_marker(request.into_body()).await;
+                into_http_response(
+                    message.map(|response| Response::new(streams::iter([Ok(response)]))),
+                )
+            }
+            FIND_EPOCH_END => {
+                let message = self.serve_epoch_end(request.into_body()).await;
                 into_http_response(
                     message.map(|response| Response::new(streams::iter([Ok(response)]))),
                 )
@@ -185,6 +192,24 @@ impl ForwardServer {
         Ok(v1::WriteMarkerResponse {
             is_committed: result.is_ok(),
             receipt: result.ok().flatten().into_proto(),
+        })
+    }
+
+    async fn serve_epoch_end(&self, body: Body) -> Result<v1::FindEpochEndResponse, Status> {
+        let mut requests = Receiving::new(body, FORWARD_GROUP_REQUEST_BYTES_MAX);
+        let request: v1::FindEpochEndRequest = requests.message().await?.unwrap_or_default();
+        let key = PartitionKey::from_proto(request.partition).map_err(malformed)?;
+        let (epoch, leader_epoch) = (
+            LeaderEpoch(request.epoch),
+            LeaderEpoch(request.leader_epoch),
+        );
+        let partition = self.broker.partition_by_key(key);
+        let (end, epochs) = partition
+            .and_then(|it| it.epoch_end_in(epoch, leader_epoch))
+            .unzip();
+        Ok(v1::FindEpochEndResponse {
+            end_offset: end.into_proto(),
+            epochs: epochs.unwrap_or_default().into_proto(),
         })
     }
 

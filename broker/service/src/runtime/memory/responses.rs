@@ -4,6 +4,8 @@
 //! what is free, reads, and then covers the true size. If it cannot, it drops the records, waits for
 //! that size, and reads again.
 
+use std::sync::Arc;
+
 use super::pool::{Pool, Reservation, Tenant};
 use crate::runtime::limits::{
     COLD_BUDGET_DIVISOR, FETCH_SESSION_BUDGET_DIVISOR, FETCH_STARVED_BYTES, LIST_BUDGET_DIVISOR,
@@ -33,6 +35,8 @@ pub struct ResponseMemory {
     awaited: Option<Reservation>,
     /// The memory that was added after the read.
     added: Vec<Reservation>,
+    /// The memory of reads that also serve other responses.
+    shared: Vec<Arc<ResponseMemory>>,
 }
 
 /// Memory that a fetch session holds.
@@ -94,6 +98,11 @@ impl ResponseBudget {
             _ => self.hot.try_take(tenant, missing).or_else(small),
         };
         added.map(|it| held.added.push(it)).is_some()
+    }
+
+    /// Adds memory that is in use already, even above the limit.
+    pub fn charge(&self, held: &mut ResponseMemory, bytes: usize) {
+        held.added.push(self.hot.charge(&held.tenant, bytes));
     }
 
     /// Releases `held`, and waits for `bytes` in its place.
@@ -189,7 +198,13 @@ impl ResponseMemory {
         }
     }
 
+    /// Keeps a read's memory reserved while this response has slices of its bytes.
+    pub fn share(&mut self, read: Arc<ResponseMemory>) {
+        self.shared.push(read);
+    }
+
     pub fn release(&mut self) {
+        self.shared.clear();
         (self.hot, self.cold, self.awaited, self.added) = Default::default();
     }
 

@@ -5,6 +5,7 @@ use std::cmp::Ordering;
 use std::ops::Range;
 use std::sync::Arc;
 
+use headwater_core::group::queue::{RecentEpochs, recent_epochs};
 use headwater_log::{LogError, PartitionKey, ReadSlice};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -189,6 +190,21 @@ impl PartitionRef {
                     .or(Some((requested, view.epochs_start()))),
             },
         )
+    }
+
+    /// Returns the end offset of `requested` and the last epochs, if this broker leads in `leader_epoch`.
+    pub fn epoch_end_in(
+        &self,
+        requested: LeaderEpoch,
+        leader_epoch: LeaderEpoch,
+    ) -> Option<(Offset, RecentEpochs)> {
+        self.check_epoch(Some(leader_epoch)).ok()?;
+        let (_, end) = self.epoch_end(requested).ok()??;
+        let epochs = recent_epochs(&self.published().ok()?.view, leader_epoch);
+        // The epoch may have changed in between.
+        self.check_epoch(Some(leader_epoch))
+            .is_ok()
+            .then_some((end, epochs))
     }
 
     /// Resolves a position. Blocks for a timestamp, which needs a disk read. For

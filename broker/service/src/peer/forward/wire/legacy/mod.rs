@@ -9,7 +9,7 @@ use std::num::{NonZeroI64, NonZeroU64};
 use bytes::Bytes;
 use headwater_core::group::classic::GenerationId;
 use headwater_core::group::consumer::MemberEpoch;
-use headwater_core::group::{GroupEpoch, InstanceId, MemberId, Subscription, TopicPattern};
+use headwater_core::group::{GroupEpoch, InstanceId, MemberId, Subscription, TopicPattern, queue};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::names::{GroupKey, TopicName};
 use headwater_core::replica::OrderStream;
@@ -183,6 +183,10 @@ embedded! {
     transaction::TransactionRef => TransactionRef,
     headwater_core::group::CommitInTransaction => CommitInTransaction,
     headwater_core::group::CommitMirrored => CommitMirrored,
+    queue::PartitionStatus => QueueStatus,
+    queue::QueueError => QueueError,
+    queue::Request => QueueRequest,
+    queue::Response => QueueResponse,
 }
 
 #[derive(Serialize, Deserialize)]

@@ -9,7 +9,7 @@ use headwater_core::group::consumer::{self, MemberEpoch};
 use headwater_core::group::{
     self, Assignment, Assignor, ClassicPayloads, ClassicProtocol, Client, CommitCondition,
     CommittedOffset, GroupDescription, GroupEpoch, GroupKind, GroupState, GroupSummary, InstanceId,
-    MemberDescription, MemberId, Progress, Subscription, TopicPattern,
+    MemberDescription, MemberId, Progress, Subscription, TopicPattern, queue,
 };
 use headwater_core::ids::PartitionIdx;
 use headwater_core::names::{GroupKey, TopicName};
@@ -149,6 +149,7 @@ tagged!(group::Request {
     "DeleteOffsets" => DeleteOffsets(value: Vec<PartitionKey>),
     "Classic" => Classic(value: classic::Request),
     "Consumer" => Consumer(value: Box<consumer::Heartbeat>),
+    "Queue" => Queue(value: queue::Request),
     "Describe" => Describe,
     "Delete" => Delete,
 });
@@ -198,12 +199,13 @@ tagged!(group::Response {
     "Groups" => Groups(value: Vec<GroupDescription>),
     "Classic" => Classic(value: classic::Response),
     "Consumer" => Consumer(value: consumer::HeartbeatResponse),
+    "Queue" => Queue(value: queue::Response),
 });
 
 tagged!(Progress { "Pending" => Pending,
     "Committed" => Committed(value: CommittedOffset), "Nowhere" => NoOffset, "Added" => NewPartition });
 
-tagged!(GroupKind { "Consumer" => Consumer, "Classic" => Classic, "Shared" => Shared });
+tagged!(GroupKind { "Consumer" => Consumer, "Classic" => Classic, "Shared" => Mixed, "Queue" => Queue });
 
 object!(CommittedOffset {
     "offset" => offset: Offset,
@@ -354,6 +356,8 @@ object!(GroupDescription {
     "summary" => summary: GroupSummary,
     "members" => members: Vec<MemberDescription>,
     "offsets" => offsets: Vec<(PartitionKey, CommittedOffset)>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    "queue" => queue: Vec<(PartitionKey, queue::PartitionStatus)>,
 });
 
 object!(MemberDescription {
@@ -376,6 +380,7 @@ object!(ClassicPayloads { "metadata" => metadata: Bytes, "assignment" => assignm
 
 tagged!(group::Rejection {
     "Transaction" => Transaction(value: TransactionError),
+    "Queue" => Queue(value: queue::QueueError),
     "NotCoordinator" => NotCoordinator,
     "StorageFull" => StorageFull,
     "UnknownMember" => UnknownMember { "group" => group: GroupKey, "member" => member: MemberId },

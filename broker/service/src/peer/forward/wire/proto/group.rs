@@ -32,6 +32,7 @@ oneof!(group::Request => GroupRequest in group_request {
     DeleteOffsets(partitions) => DeleteOffsets(partitions),
     Classic(request) => Classic(request),
     Consumer(heartbeat) => Consumer(heartbeat),
+    Queue(request) => Queue(request),
     Describe => Describe(Empty {}),
     Delete => Delete(Empty {}),
 });
@@ -49,6 +50,7 @@ oneof!(group::Response => GroupResponse in group_response {
     Groups(groups) => Groups(Groups { groups }),
     Classic(response) => Classic(response),
     Consumer(response) => Consumer(response),
+    Queue(response) => Queue(response),
     Transaction(response) => Transaction(response),
 });
 
@@ -211,7 +213,7 @@ oneof!(classic::LeavingMember => ClassicLeave in classic_leave {
     Instance(instance_id) => InstanceId(instance_id),
 });
 
-enumeration!(group::GroupKind => GroupType { Consumer => Consumer, Classic => Classic, Shared => Shared });
+enumeration!(group::GroupKind => GroupType { Consumer => Consumer, Classic => Classic, Mixed => Shared, Queue => Queue });
 
 enumeration!(group::GroupState => GroupState {
     Empty => Empty,
@@ -221,7 +223,12 @@ enumeration!(group::GroupState => GroupState {
     Completing => CompletingRebalance,
 });
 
-message!(group::GroupDescription => GroupDescription { summary => summary, members => members, offsets => offsets });
+message!(group::GroupDescription => GroupDescription {
+    summary => summary,
+    members => members,
+    offsets => offsets,
+    queue => queue,
+});
 
 message!(group::GroupSummary => GroupSummary {
     key => group,
@@ -292,4 +299,5 @@ oneof!(Rejection => GroupError in group_error {
         => UnreleasedInstance(FencedInstance { instance_id, current_member_id }),
     TooManyTopics { count } => TooManyTopics(TooManyTopics { count }),
     Transaction(error) => Transaction(error),
+    Queue(error) => Queue(error),
 });

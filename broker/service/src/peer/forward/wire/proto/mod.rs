@@ -9,7 +9,7 @@ use bytes::Bytes;
 use headwater_core::group::classic::GenerationId;
 use headwater_core::group::consumer::MemberEpoch;
 use headwater_core::group::{GroupEpoch, InstanceId, MemberId, Subscription, TopicPattern};
-use headwater_core::ids::{PartitionIdx, Revision};
+use headwater_core::ids::{PartitionIdx, Revision, TopicId};
 use headwater_core::names::{GroupKey, TopicName, TransactionalId};
 use headwater_core::replica::OrderStream;
 use headwater_core::transaction::Serial;
@@ -146,6 +146,7 @@ macro_rules! enumeration {
 mod append;
 mod group;
 mod mirror;
+mod queue;
 mod transaction;
 
 /// `Type => Proto: encode, decode;`
@@ -182,6 +183,7 @@ scalars! {
     // A group keeps these bytes, and a slice would keep the whole request in memory.
     Bytes => Bytes: |it| it, |it| Ok(Bytes::copy_from_slice(&it));
     Uuid => Bytes: |it| Bytes::copy_from_slice(it.as_bytes()), |it| checked("topic id", Uuid::from_slice(&it));
+    TopicId => Bytes: |it| it.0.into_proto(), |it| Uuid::from_proto(it).map(TopicId);
     Offset => u64: Offset::get, |it| checked("offset", i64::try_from(it)).map(|_| Offset::new(it));
     LeaderEpoch => u32: |it| it.0, |it| Ok(LeaderEpoch(it));
     PartitionIdx => u32: |it| it.0, |it| Ok(PartitionIdx(it));

@@ -1,5 +1,6 @@
 //! Both encodings carry every variant and field.
 
+mod queue;
 mod samples;
 
 use std::fmt::Debug;

@@ -300,7 +300,7 @@ pub(super) fn group_results() -> Vec<Result<group::Response, group::Rejection>> 
         .collect()
 }
 
-fn consumer_group(state: GroupState) -> GroupDescription {
+pub(super) fn consumer_group(state: GroupState) -> GroupDescription {
     GroupDescription {
         summary: GroupSummary {
             key: key(),
@@ -314,11 +314,13 @@ fn consumer_group(state: GroupState) -> GroupDescription {
         },
         members: Vec::new(),
         offsets: Vec::new(),
+        queue: Vec::new(),
     }
 }
 
 fn classic_group() -> GroupDescription {
     GroupDescription {
+        queue: Vec::new(),
         summary: GroupSummary {
             kind: GroupKind::Classic,
             empty_since_ms: None,
@@ -428,11 +430,11 @@ fn group_errors() -> Vec<group::Rejection> {
 const METADATA: &[u8] = &[0, 1, 255];
 const ASSIGNMENT: &[u8] = &[128, 2];
 
-fn key() -> GroupKey {
+pub(super) fn key() -> GroupKey {
     GroupKey::new("shop", "a/\"é\"").unwrap()
 }
 
-fn member(id: &str) -> MemberId {
+pub(super) fn member(id: &str) -> MemberId {
     MemberId::new(id).unwrap()
 }
 
@@ -440,16 +442,16 @@ fn instance() -> InstanceId {
     InstanceId::new("static").unwrap()
 }
 
-fn topic() -> TopicName {
+pub(super) fn topic() -> TopicName {
     TopicName::parse("orders", "shop").unwrap()
 }
 
-fn partition(index: u32) -> PartitionKey {
+pub(super) fn partition(index: u32) -> PartitionKey {
     let topic = Uuid::from_u128(0xabc);
     PartitionKey { topic, index }
 }
 
-fn client() -> Client {
+pub(super) fn client() -> Client {
     Client {
         id: "client".into(),
         address: "192.0.2.1".into(),

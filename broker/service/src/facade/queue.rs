@@ -1,0 +1,86 @@
+//! Queues, which Kafka calls share groups. `docs/internals/design/queues.md` has the design.
+
+mod acknowledge;
+mod admin;
+mod dead_letters;
+mod fetch;
+mod redrive;
+
+pub use acknowledge::QueueSession;
+pub use admin::{QueuePlan, QueueView};
+pub(super) use redrive::RedriveLocks;
+pub use redrive::{RedriveRequest, Redriven};
+pub(super) use fetch::Dispatchers;
+pub use fetch::{QueueFetch, QueueFetched, QueueRecords};
+use headwater_core::group::{self, Rejection, queue};
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::QueueSettings;
+use headwater_core::names::GroupKey;
+use headwater_log::PartitionKey;
+use headwater_record::{LeaderEpoch, Offset};
+use tokio::time::sleep;
+
+use super::{Broker, Route};
+use crate::runtime::auth::Principal;
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::QUEUE_REFRESH_INTERVAL;
+
+impl Broker {
+    pub fn queue_settings(&self, group: &GroupKey) -> QueueSettings {
+        self.image().group_settings(group).queue()
+    }
+
+    /// Sends an authorised request to the coordinator. It never redirects, because Kafka clients send
+    /// their fetches and acknowledgements to the partition's leader.
+    pub(in crate::facade) async fn call_queue(
+        &self,
+        group: &GroupKey,
+        request: queue::Request,
+    ) -> Result<group::Response, BrokerError> {
+        // Another broker may just have created the cluster's first group.
+        if self.image().groups_topic().is_none() {
+            Box::pin(self.confirm_image()).await?;
+        }
+        let coordinator = self.coordinator_of(group);
+        // A broker that hangs does not fail its calls.
+        let replaced = async {
+            loop {
+                sleep(QUEUE_REFRESH_INTERVAL).await;
+                if coordinator.is_some() && self.coordinator_of(group) != coordinator {
+                    break;
+                }
+            }
+        };
+        let principal = Principal::local();
+        let call = Box::pin(self.group_request(&principal, group, group::Request::Queue(request)));
+        tokio::select! {
+            biased;
+            response = call => response,
+            () = replaced => Err(Rejection::NotCoordinator.into()),
+        }
+    }
+
+    async fn request_queue_topics(&self, group: &GroupKey) -> Result<Vec<TopicId>, BrokerError> {
+        match self.call_queue(group, queue::Request::Topics).await? {
+            group::Response::Queue(queue::Response::Topics(topics)) => Ok(topics),
+            _ => Err(Rejection::NotCoordinator.into()),
+        }
+    }
+
+    /// Returns the end of `epoch` and the last epochs, from the leader of `leader_epoch`.
+    async fn epoch_end(&self, route: &Route, epoch: LeaderEpoch, leader_epoch: LeaderEpoch) -> Result<(Offset, queue::RecentEpochs), BrokerError> {
+        let end = match route {
+            Route::Local(partition) => partition.epoch_end_in(epoch, leader_epoch),
+            Route::Remote(remote) => self.forwarding().epoch_end(remote, epoch, leader_epoch).await,
+        };
+        end.ok_or_else(|| BrokerError::PartitionOffline { topic: route.topic().to_string(), partition: route.key().index })
+    }
+
+    /// Returns the route to a local or remote leader, for the broker's own reads.
+    fn route_to_leader(&self, partition: PartitionKey) -> Result<Route, BrokerError> {
+        let image = self.image();
+        let topic = image.topic_by_id(TopicId(partition.topic));
+        let topic = topic.ok_or(Rejection::UnknownPartition { partition })?;
+        self.route(topic, partition.index as i32, false)
+    }
+}

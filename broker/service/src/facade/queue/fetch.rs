@@ -1,0 +1,174 @@
+//! Fetches from queues, for both protocols.
+//!
+//! A queue that is in use has one dispatcher task on the broker. It keeps a cursor for each
+//! partition, waits for the logs and the coordinator on behalf of all fetches, and serves them in
+//! the order of their arrival. A new record therefore wakes one fetch.
+
+mod acquired;
+mod buffer;
+mod cursor;
+mod dispatcher;
+mod leader;
+mod messages;
+mod pending;
+mod watches;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use headwater_core::group::Rejection;
+use headwater_core::ids::TopicId;
+use headwater_core::names::GroupKey;
+use headwater_core::security::QuotaKind;
+use parking_lot::Mutex;
+use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+use self::dispatcher::{Dispatcher, Message};
+pub use self::messages::{QueueFetch, QueueFetched, QueueRecords};
+use self::pending::PendingFetch;
+use crate::facade::Broker;
+use crate::facade::failover::FailoverWait;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{FETCH_QUOTA_SECONDS, FORWARD_TIMEOUT, THROTTLE_STEP};
+
+/// The mailboxes are unbounded, but each message stands for a client's request.
+#[derive(Default)]
+pub(in crate::facade) struct Dispatchers(Mutex<BTreeMap<GroupKey, UnboundedSender<Message>>>);
+
+impl Broker {
+    /// Locks and returns available records, or waits for some. Dropping the future makes the records
+    /// that it has locked available again.
+    pub async fn fetch_queue(
+        self: &Arc<Self>,
+        principal: &Principal,
+        mut request: QueueFetch,
+    ) -> Result<QueueFetched, BrokerError> {
+        self.authorize(principal, Action::Read, Resource::Group(&request.group))?;
+        request.wait = request.wait.min(self.limits().fetch_wait_max);
+        let (group, mut draining) = (request.group.clone(), self.draining());
+        let fetched = if request.records_max == 0 {
+            Box::pin(self.check_queue_fetch(principal, &request)).await?;
+            None
+        } else {
+            tokio::select! {
+                biased;
+                _ = draining.wait_for(|draining| *draining) => None,
+                fetched = self.dispatch_fetch(principal, request) => fetched?,
+            }
+        };
+        Ok(fetched.unwrap_or_else(|| QueueFetched {
+            lock_duration_ms: self.queue_settings(&group).lock_duration_ms,
+            ..QueueFetched::default()
+        }))
+    }
+
+    /// Makes this broker's next fetch see a change of the queue's topics or start offsets. Other
+    /// brokers see it at their next refresh.
+    pub(in crate::facade) fn forget_queue(&self, group: &GroupKey) {
+        self.notify_dispatcher(group, Message::QueueChanged);
+    }
+
+    /// Makes this broker's next fetch start with the records that have become available again.
+    pub(super) fn forget_positions(&self, group: &GroupKey) {
+        self.notify_dispatcher(group, Message::Released);
+    }
+
+    fn notify_dispatcher(&self, group: &GroupKey, message: Message) {
+        if let Some(mailbox) = self.shared.queue_dispatchers.0.lock().get(group) {
+            drop(mailbox.send(message));
+        }
+    }
+
+    async fn check_queue_fetch(
+        &self,
+        principal: &Principal,
+        request: &QueueFetch,
+    ) -> Result<(), BrokerError> {
+        let wait = FailoverWait::new(self, Some(request.wait));
+        let topics = loop {
+            match self.request_queue_topics(&request.group).await {
+                Err(BrokerError::Group(it))
+                    if *it == Rejection::NotCoordinator && wait.backoff().await => {}
+                topics => break topics?,
+            }
+        };
+        match request.partitions {
+            Some(_) => Ok(()),
+            None => self.authorize_reads(principal, &topics),
+        }
+    }
+
+    fn authorize_reads(
+        &self,
+        principal: &Principal,
+        topics: &[TopicId],
+    ) -> Result<(), BrokerError> {
+        let image = self.image();
+        let mut topics = topics.iter().filter_map(|id| image.topic_by_id(*id));
+        topics.try_for_each(|it| self.authorize(principal, Action::Read, Resource::Topic(&it.name)))
+    }
+
+    /// Returns `None` if the principal's quota allows no fetch within the wait.
+    async fn dispatch_fetch(
+        self: &Arc<Self>,
+        principal: &Principal,
+        mut request: QueueFetch,
+    ) -> Result<Option<QueueFetched>, BrokerError> {
+        let (deadline, kind) = (Instant::now() + request.wait, QuotaKind::ConsumeBytes);
+        request.bytes_max = request.bytes_max.min(self.limits().fetch_bytes_max);
+        while let Some(rate) = self.quota(principal, kind) {
+            let bytes_max = usize::try_from(rate.saturating_mul(FETCH_QUOTA_SECONDS));
+            request.bytes_max = request.bytes_max.min(bytes_max.unwrap_or(usize::MAX));
+            let (debt, now) = (self.charge(principal, kind, 0), Instant::now());
+            if debt.is_zero() {
+                break;
+            }
+            if now >= deadline {
+                return Ok(None);
+            }
+            sleep_until(deadline.min(now + debt.min(THROTTLE_STEP))).await;
+        }
+        let (fetch, response) = PendingFetch::new(self, principal, request, deadline);
+        self.submit_fetch(fetch);
+        let Ok(Ok(acquired)) = timeout_at(deadline + FORWARD_TIMEOUT, response).await else {
+            return Err(Rejection::NotCoordinator.into());
+        };
+        let acquired = acquired?;
+        self.charge(principal, kind, acquired.bytes);
+        Ok(Some(acquired.deliver()))
+    }
+
+    fn submit_fetch(self: &Arc<Self>, fetch: Box<PendingFetch>) {
+        let mut mailboxes = self.shared.queue_dispatchers.0.lock();
+        let group = &fetch.request.group;
+        if let Some(mailbox) = mailboxes.get(group).filter(|it| !it.is_closed()) {
+            return drop(mailbox.send(Message::Fetch(fetch)));
+        }
+        let (group, (mailbox, messages)) = (group.clone(), mpsc::unbounded_channel());
+        drop(mailbox.send(Message::Fetch(fetch)));
+        mailboxes.insert(group.clone(), mailbox);
+        drop(mailboxes);
+        self.metadata
+            .spawn_until_stopped(self.clone().run_dispatcher(group, messages));
+    }
+
+    async fn run_dispatcher(
+        self: Arc<Self>,
+        group: GroupKey,
+        mut messages: UnboundedReceiver<Message>,
+    ) {
+        loop {
+            Dispatcher::new(self.clone(), group.clone())
+                .run(&mut messages)
+                .await;
+            // Senders hold the lock, so no message is lost.
+            let mut mailboxes = self.shared.queue_dispatchers.0.lock();
+            if messages.is_empty() {
+                mailboxes.remove(&group);
+                return;
+            }
+        }
+    }
+}

@@ -1,0 +1,278 @@
+//! The result of one read. Several fetches acquire from it, so that a batch is read and decoded once.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use headwater_core::group::queue::{AcquiredRange, Read};
+use headwater_record::{Header, LeaderEpoch, Offset, StoredRecord};
+
+use crate::runtime::limits::QUEUE_OFFER_EXTRA_RECORDS;
+use crate::runtime::memory::ResponseMemory;
+use crate::storage::partition::fetch::{Payload, ReadFormat};
+
+/// The size of a record in a response, beyond its key, value and headers.
+const DELIVERY_OVERHEAD_BYTES: usize = 64;
+
+pub(super) struct Buffer {
+    pub(super) topic: Arc<str>,
+    pub(super) format: ReadFormat,
+    pub(super) leader_epoch: LeaderEpoch,
+    pub(super) contents: Contents,
+    /// Shared with the responses, whose bytes are slices of the payload.
+    pub(super) memory: Arc<ResponseMemory>,
+}
+
+/// A payload with its index.
+pub(super) struct Contents {
+    pub(super) offsets: Range<Offset>,
+    payload: Payload,
+    entries: Vec<Entry>,
+}
+
+/// A decoded record, or a stored batch other than a marker or a filler.
+struct Entry {
+    offsets: Range<Offset>,
+    /// For a record, only the length has a meaning.
+    bytes: Range<usize>,
+}
+
+/// The remaining capacity of a fetch.
+#[derive(Clone, Copy)]
+pub(super) struct Capacity {
+    pub(super) records: u32,
+    pub(super) bytes: usize,
+    pub(super) completes_batch: bool,
+    /// An empty response accepts one entry of any size.
+    pub(super) is_empty: bool,
+}
+
+/// One partition's data in a response.
+#[derive(Default)]
+pub(super) struct Selection {
+    batches: Vec<Bytes>,
+    records: Vec<StoredRecord>,
+    /// The end of the last batch or record.
+    end: Offset,
+}
+
+impl Contents {
+    pub(super) fn new(offsets: Range<Offset>, payload: Payload) -> Contents {
+        let mut end = 0;
+        let mut entry = |offsets, size: usize| {
+            end += size;
+            Entry {
+                offsets,
+                bytes: end - size..end,
+            }
+        };
+        let entries = match &payload {
+            Payload::Batches(batches) => headwater_record::headers(batches)
+                .filter_map(|it| {
+                    let entry = entry(it.base_offset..it.end_offset(), it.size_bytes);
+                    (!it.is_control()).then_some(entry)
+                })
+                .collect(),
+            Payload::Records(records) => records
+                .iter()
+                .map(|it| entry(it.offset..it.offset.plus(1), delivery_bytes(it)))
+                .collect(),
+        };
+        Contents {
+            offsets,
+            payload,
+            entries,
+        }
+    }
+
+    /// Returns the memory that the read has not reserved.
+    pub(super) fn overhead_bytes(&self) -> usize {
+        let record_bytes = |it: &StoredRecord| size_of_val(it) + size_of_val(&*it.record.headers);
+        size_of_val(&*self.entries)
+            + match &self.payload {
+                Payload::Batches(_) => 0,
+                Payload::Records(records) => records.iter().map(record_bytes).sum(),
+            }
+    }
+
+    pub(super) fn mean_record_bytes(&self) -> Option<usize> {
+        let (first, last) = self.entries.first().zip(self.entries.last())?;
+        last.bytes
+            .end
+            .checked_div(last.offsets.end.since(first.offsets.start) as usize)
+    }
+
+    /// Describes the offsets from `from` on that a fetch could take. They exceed its record limit,
+    /// because some may be locked or done. Returns `None` if the first entry does not fit.
+    pub(super) fn offer(
+        &self,
+        leader_epoch: LeaderEpoch,
+        from: Offset,
+        capacity: Capacity,
+    ) -> Option<Read> {
+        let records_max = 2 * u64::from(capacity.records) + QUEUE_OFFER_EXTRA_RECORDS;
+        let (mut batches, mut end) = (Vec::<Range<Offset>>::new(), self.offsets.end);
+        let (mut records, mut bytes) = (0, 0);
+        for entry in &self.entries[self.overlapping(from..end)] {
+            let offsets = entry.offsets.start.max(from)..entry.offsets.end.min(end);
+            bytes += entry.bytes.len();
+            let fits = bytes <= capacity.bytes || (capacity.is_empty && records == 0);
+            if !fits || records >= records_max {
+                end = offsets.start;
+                break;
+            }
+            records += offsets.end.since(offsets.start);
+            match batches.last_mut() {
+                Some(last) if last.end == offsets.start && !capacity.completes_batch => {
+                    last.end = offsets.end
+                }
+                _ => batches.push(offsets),
+            }
+        }
+        (from < end).then_some(Read {
+            leader_epoch,
+            offsets: from..end,
+            batches,
+        })
+    }
+
+    /// Adds the entries that overlap `ranges` and follow the selected ones. Returns their size.
+    pub(super) fn select(&self, ranges: &[AcquiredRange], selection: &mut Selection) -> usize {
+        let mut size = 0;
+        for AcquiredRange { offsets, .. } in ranges {
+            let indexes = self.overlapping(offsets.start.max(selection.end)..offsets.end);
+            let entries = &self.entries[indexes.clone()];
+            // An acquired range has no marker or filler, so its entries are adjacent.
+            let Some((first, last)) = entries.first().zip(entries.last()) else {
+                continue;
+            };
+            let bytes = first.bytes.start..last.bytes.end;
+            size += bytes.len();
+            selection.end = last.offsets.end;
+            match &self.payload {
+                Payload::Batches(batches) => selection.batches.push(batches.slice(bytes)),
+                Payload::Records(records) => selection.records.extend_from_slice(&records[indexes]),
+            }
+        }
+        size
+    }
+
+    fn overlapping(&self, offsets: Range<Offset>) -> Range<usize> {
+        let first = self
+            .entries
+            .partition_point(|it| it.offsets.end <= offsets.start);
+        let end = self
+            .entries
+            .partition_point(|it| it.offsets.start < offsets.end);
+        first..end.max(first)
+    }
+}
+
+impl Selection {
+    pub(super) fn into_payload(self) -> Payload {
+        match &*self.batches {
+            [] => Payload::Records(self.records),
+            [batches] => Payload::Batches(batches.clone()),
+            parts => Payload::Batches(parts.concat().into()),
+        }
+    }
+}
+
+fn delivery_bytes(StoredRecord { record, .. }: &StoredRecord) -> usize {
+    let len = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
+    let headers = record
+        .headers
+        .iter()
+        .map(|it| size_of::<Header>() + it.name.len() + len(&it.value));
+    DELIVERY_OVERHEAD_BYTES + len(&record.key) + len(&record.value) + headers.sum::<usize>()
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_record::{Batch, BatchBuilder, Compression, Record};
+
+    use super::*;
+
+    const EPOCH: LeaderEpoch = LeaderEpoch(0);
+    const UNLIMITED: Capacity = Capacity {
+        records: 100,
+        bytes: usize::MAX,
+        completes_batch: true,
+        is_empty: true,
+    };
+
+    fn offsets(range: Range<u64>) -> Range<Offset> {
+        Offset::new(range.start)..Offset::new(range.end)
+    }
+
+    /// Batches of ten records at 0, 10 and 30, and fillers at 20 and 40.
+    fn stored() -> Contents {
+        let batch = |base| {
+            let mut builder = BatchBuilder::new(Compression::None);
+            (0..10).for_each(|_| builder.push(&Record::default()).unwrap());
+            builder.build().unwrap().stamped(Offset::new(base), EPOCH)
+        };
+        let filler = |range| Batch::filler(offsets(range), EPOCH, None);
+        let batches = [
+            batch(0),
+            batch(10),
+            filler(20..30),
+            batch(30),
+            filler(40..50),
+        ];
+        let bytes = batches.map(|it| it.bytes().clone()).concat();
+        Contents::new(offsets(0..50), Payload::Batches(bytes.into()))
+    }
+
+    #[test]
+    fn an_offer_covers_fillers_without_listing_them() {
+        let offer = |from, capacity| stored().offer(EPOCH, Offset::new(from), capacity).unwrap();
+        assert_eq!(offer(5, UNLIMITED).offsets, offsets(5..50));
+        assert_eq!(
+            offer(5, UNLIMITED).batches,
+            [5..10, 10..20, 30..40].map(offsets)
+        );
+        let strict = Capacity {
+            completes_batch: false,
+            ..UNLIMITED
+        };
+        assert_eq!(offer(5, strict).batches, [5..20, 30..40].map(offsets));
+        assert_eq!(offer(40, strict).batches, []);
+    }
+
+    #[test]
+    fn only_an_empty_fetch_is_offered_a_batch_above_its_byte_limit() {
+        let offer = |is_empty| {
+            stored().offer(
+                EPOCH,
+                Offset::new(15),
+                Capacity {
+                    bytes: 1,
+                    is_empty,
+                    ..UNLIMITED
+                },
+            )
+        };
+        assert_eq!(offer(true).unwrap().offsets, offsets(15..30));
+        assert_eq!(offer(false), None);
+    }
+
+    #[test]
+    fn a_selection_has_each_overlapping_batch_once() {
+        let (mut selection, mut size) = (Selection::default(), 0);
+        for ranges in [[1..2, 4..5], [7..10, 35..36]] {
+            let ranges = ranges.map(|it| AcquiredRange {
+                offsets: offsets(it),
+                delivery_count: 1,
+            });
+            size += stored().select(&ranges, &mut selection);
+        }
+        let Payload::Batches(bytes) = selection.into_payload() else {
+            panic!("stored batches are not decoded");
+        };
+        let bases: Vec<_> = headwater_record::headers(&bytes)
+            .map(|it| it.base_offset.get())
+            .collect();
+        assert_eq!((bases, bytes.len()), (vec![0, 30], size));
+    }
+}

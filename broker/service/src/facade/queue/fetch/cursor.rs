@@ -1,0 +1,210 @@
+//! A broker's knowledge of one partition of a queue. It may be outdated, which only acquires less.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use headwater_core::group::queue::{FetchStep, Position};
+use headwater_core::reason::Reason;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+use tokio::time::Instant;
+
+use super::buffer::{Buffer, Capacity};
+use super::leader::{Leader, Preparation, Update};
+use crate::facade::Broker;
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{
+    LEADER_POLL_INTERVAL, QUEUE_BUFFER_TIME, QUEUE_READ_BYTES_MAX, QUEUE_READ_BYTES_MIN,
+    QUEUE_REFRESH_INTERVAL, QUEUE_REREAD_BYTES,
+};
+use crate::runtime::memory::Reservation;
+use crate::storage::partition::read::{Bounds, Isolation};
+
+pub(super) type Cursors = BTreeMap<PartitionKey, Cursor>;
+
+pub(super) struct Cursor {
+    pub(super) state: State,
+    pub(super) position: Position,
+    /// Whether the position must be requested before the next read.
+    pub(super) is_stale: bool,
+    /// The last report of a remote leader.
+    pub(super) bounds: Option<Bounds>,
+    /// Reported to fetches until the partition recovers.
+    pub(super) error: Option<BrokerError>,
+    /// The start of the last read or acquisition. The partition with the oldest is served first.
+    pub(super) served_at: Instant,
+    pub(super) used_at: Instant,
+    /// The highest position so far. Lower ones are redeliveries.
+    delivered_end: Offset,
+    record_bytes: usize,
+    /// With their expiry. There are at most two, so that a redelivery does not displace new records.
+    buffers: Vec<(Arc<Buffer>, Instant)>,
+    _memory: Reservation,
+}
+
+pub(super) enum State {
+    Unchecked,
+    /// The log has records at this offset.
+    Readable(Leader, Offset),
+    /// A partition has one job at a time.
+    Busy(Job, Instant),
+    /// Waits for the log to grow beyond this offset, or for a redelivery.
+    AtEnd(Leader, Offset),
+    /// Waits for the coordinator, usually because too many records are unfinished.
+    Blocked,
+    /// Waits until then after an error.
+    Backoff(Instant),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Job {
+    Prepare,
+    Read,
+    /// A call to the coordinator alone.
+    Call,
+}
+
+impl Cursor {
+    pub(super) fn new(now: Instant, memory: Reservation) -> Cursor {
+        Cursor {
+            state: State::Unchecked,
+            position: Position::Unknown,
+            is_stale: true,
+            bounds: None,
+            error: None,
+            served_at: now,
+            used_at: now,
+            delivered_end: Offset::ZERO,
+            record_bytes: 0,
+            buffers: Vec::new(),
+            _memory: memory,
+        }
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        matches!(self.state, State::AtEnd(..) | State::Blocked)
+    }
+
+    /// A job or a backoff is followed by a check anyway.
+    pub(super) fn recheck(&mut self) {
+        if !matches!(self.state, State::Busy(..) | State::Backoff(_)) {
+            self.state = State::Unchecked;
+        }
+    }
+
+    pub(super) fn forget_position(&mut self) {
+        self.is_stale = true;
+        self.recheck();
+    }
+
+    /// Compares the position with the log. It changes the state, or returns a step to run first.
+    pub(super) fn check(
+        &mut self,
+        broker: &Broker,
+        key: PartitionKey,
+        isolation: Isolation,
+    ) -> Result<Option<(Leader, Preparation)>, BrokerError> {
+        let leader = Leader {
+            epoch: broker
+                .image()
+                .partition(key)
+                .map(|it| it.leader_epoch)
+                .unwrap_or_default(),
+            route: broker.route_to_leader(key)?.with_isolation(isolation),
+        };
+        let bounds = leader.route.bounds().or(self.bounds);
+        let Some(bounds) =
+            bounds.filter(|it| (it.leader_epoch, it.isolation) == (leader.epoch, isolation))
+        else {
+            return Ok(Some((leader, Preparation::FindBounds)));
+        };
+        self.state = match self.position.next_step(leader.epoch, bounds.log_start) {
+            FetchStep::Start { is_log_start } => {
+                return Ok(Some((leader, Preparation::Start { is_log_start })));
+            }
+            FetchStep::Align { previous } => {
+                return Ok(Some((leader, Preparation::Align { previous })));
+            }
+            FetchStep::RefreshLeader => return Err(leader.offline_error()),
+            FetchStep::Wait => State::Blocked,
+            FetchStep::Read(from) if from < bounds.read_end() => {
+                self.delivered_end = self.delivered_end.max(from);
+                State::Readable(leader, from)
+            }
+            FetchStep::Read(_) => {
+                self.drop_buffers();
+                State::AtEnd(leader, bounds.read_end())
+            }
+        };
+        if self.is_idle() {
+            self.error = None;
+        }
+        Ok(None)
+    }
+
+    /// Returns the buffer that has the next offset of a readable partition.
+    pub(super) fn buffer(&self) -> Option<(&Arc<Buffer>, Offset)> {
+        let State::Readable(leader, from) = &self.state else {
+            return None;
+        };
+        let mut buffers = self.buffers.iter().rev().map(|it| &it.0);
+        let buffer = buffers
+            .find(|it| it.leader_epoch == leader.epoch && it.contents.offsets.contains(from))?;
+        let is_deleted = leader.route.bounds().is_some_and(|it| *from < it.log_start);
+        (!is_deleted).then_some((buffer, *from))
+    }
+
+    pub(super) fn read_bytes(&self, from: Offset, capacity: Capacity) -> usize {
+        if from < self.delivered_end {
+            return QUEUE_REREAD_BYTES;
+        }
+        let estimate = self.record_bytes.saturating_mul(capacity.records as usize);
+        estimate
+            .min(capacity.bytes)
+            .clamp(QUEUE_READ_BYTES_MIN, QUEUE_READ_BYTES_MAX)
+    }
+
+    /// Ends a job.
+    pub(super) fn apply(&mut self, update: Update, now: Instant) {
+        self.state = State::Unchecked;
+        self.bounds = update.bounds.or(self.bounds);
+        self.position = update.position.unwrap_or(self.position);
+        if let Position::At {
+            leader_epoch: None, ..
+        } = self.position
+        {
+            self.delivered_end = Offset::ZERO;
+        }
+        if let Some(buffer) = update.buffer {
+            self.error = None;
+            self.record_bytes = buffer
+                .contents
+                .mean_record_bytes()
+                .unwrap_or(self.record_bytes);
+            let end = self.delivered_end.max(buffer.contents.offsets.end);
+            self.buffers.retain(|it| it.0.contents.offsets.end > end);
+            self.buffers.truncate(1);
+            self.buffers
+                .push((Arc::new(buffer), now + QUEUE_BUFFER_TIME));
+        }
+    }
+
+    pub(super) fn fail(&mut self, error: BrokerError, now: Instant) {
+        let backoff = match error.reason() {
+            Reason::PartitionOffline | Reason::NotLeader => LEADER_POLL_INTERVAL,
+            _ => QUEUE_REFRESH_INTERVAL,
+        };
+        self.state = State::Backoff(now + backoff);
+        // An operator may move the start offset past damaged records.
+        (self.error, self.is_stale, self.bounds) = (Some(error), true, None);
+        self.drop_buffers();
+    }
+
+    pub(super) fn drop_buffers(&mut self) {
+        self.buffers.clear();
+    }
+
+    pub(super) fn expire_buffers(&mut self, now: Instant) {
+        self.buffers.retain(|it| now < it.1);
+    }
+}

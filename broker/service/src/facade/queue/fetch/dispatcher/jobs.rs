@@ -1,0 +1,233 @@
+//! Chooses the partitions to prepare, read and acquire from, and applies the results.
+//!
+//! A read belongs to no fetch. If it is slow, the fetch takes another partition's records, and a
+//! later one takes these.
+
+use headwater_core::group::queue::{Position, Request};
+use headwater_core::reason::Reason;
+use headwater_log::PartitionKey;
+use tokio::time::Instant;
+
+use super::super::cursor::{Job, State};
+use super::super::leader::{Update, request_positions};
+use super::super::pending::PendingFetch;
+use super::Dispatcher;
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{QUEUE_JOBS_MAX, QUEUE_SLOW_READ};
+use crate::storage::partition::read::Isolation;
+
+pub(super) enum Completion {
+    Positions(Vec<PartitionKey>, Result<Vec<Position>, BrokerError>),
+    Step(PartitionKey, Result<Update, BrokerError>),
+    Acquisition {
+        key: PartitionKey,
+        fetch: Box<PendingFetch>,
+        next: Result<Option<Position>, BrokerError>,
+        keeps_buffer: bool,
+    },
+}
+
+impl Dispatcher {
+    pub(super) fn start_jobs(&mut self) {
+        self.check_cursors();
+        let readable = self
+            .cursors
+            .iter()
+            .filter(|it| matches!(it.1.state, State::Readable(..)));
+        let mut readable: Vec<_> = readable
+            .map(|(key, cursor)| (cursor.served_at, *key))
+            .collect();
+        readable.sort_unstable();
+        readable.retain(|it| self.start_acquisition(it.1).is_none());
+        if readable.is_empty() {
+            return;
+        }
+        let demand = self
+            .waiting
+            .iter()
+            .filter(|it| it.is_open())
+            .take(QUEUE_JOBS_MAX)
+            .count();
+        let mut reads = self.count_jobs(Job::Read);
+        for (_, key) in readable {
+            if reads >= demand {
+                self.wake_at = self.wake_at.min(self.now + QUEUE_SLOW_READ);
+                break;
+            }
+            reads += usize::from(self.start_read(key).is_some());
+        }
+    }
+
+    /// Slow jobs do not count, so that they cannot stop the other partitions.
+    fn count_jobs(&self, job: Job) -> usize {
+        let counts = |state: &State| matches!(state, State::Busy(it, since) if *it == job && self.now < *since + QUEUE_SLOW_READ);
+        self.cursors.values().filter(|it| counts(&it.state)).count()
+    }
+
+    fn check_cursors(&mut self) {
+        let isolation = if self.settings.reads_committed {
+            Isolation::Committed
+        } else {
+            Isolation::Uncommitted
+        };
+        let (mut stale, mut preparations) = (Vec::new(), self.count_jobs(Job::Prepare));
+        for (&key, cursor) in &mut self.cursors {
+            if matches!(cursor.state, State::Backoff(until) if until <= self.now) {
+                cursor.state = State::Unchecked;
+            }
+            if matches!(cursor.state, State::Unchecked)
+                && self
+                    .waiting
+                    .iter()
+                    .any(|it| it.is_open() && it.includes(key))
+            {
+                if std::mem::take(&mut cursor.is_stale) {
+                    cursor.state = State::Busy(Job::Call, self.now);
+                    stale.push(key);
+                    continue;
+                }
+                match cursor.check(&self.broker, key, isolation) {
+                    Ok(None) => {}
+                    Ok(Some(_)) if preparations >= QUEUE_JOBS_MAX => {
+                        self.wake_at = self.wake_at.min(self.now + QUEUE_SLOW_READ)
+                    }
+                    Ok(Some((leader, step))) => {
+                        preparations += 1;
+                        cursor.state = State::Busy(Job::Prepare, self.now);
+                        let (broker, group) = (self.broker.clone(), self.group.clone());
+                        self.jobs.push(Box::pin(async move {
+                            Completion::Step(key, leader.prepare(&broker, &group, step).await)
+                        }));
+                    }
+                    Err(error) => cursor.fail(error, self.now),
+                }
+            }
+            if let State::Backoff(until) = cursor.state {
+                self.wake_at = self.wake_at.min(until);
+            }
+        }
+        if !stale.is_empty() {
+            let (broker, group) = (self.broker.clone(), self.group.clone());
+            self.jobs.push(Box::pin(async move {
+                let positions = request_positions(
+                    &broker,
+                    &group,
+                    Request::Positions(stale.clone()),
+                    stale.len(),
+                )
+                .await;
+                Completion::Positions(stale, positions)
+            }));
+        }
+    }
+
+    /// Returns `None` if the partition has no buffer that a fetch accepts.
+    fn start_acquisition(&mut self, key: PartitionKey) -> Option<()> {
+        let cursor = self.cursors.get_mut(&key)?;
+        let (buffer, from) = cursor.buffer()?;
+        let index = self.waiting.iter().position(|it| {
+            it.request.format == buffer.format && it.accepts(key, buffer.leader_epoch, from)
+        })?;
+        let (mut fetch, buffer) = (self.waiting.remove(index)?, buffer.clone());
+        (cursor.state, cursor.served_at) = (State::Busy(Job::Call, self.now), self.now);
+        let delivery_limit = self.settings.delivery_limit;
+        self.jobs.push(Box::pin(async move {
+            let next = fetch.acquire(key, &buffer, from, delivery_limit).await;
+            let (budget, own) = (
+                &fetch.acquired.broker.memory.responses,
+                &fetch.acquired.response.memory,
+            );
+            let keeps_buffer = budget.may_hold_idle(&buffer.memory)
+                && (own.bytes() == 0 || budget.may_hold_idle(own));
+            Completion::Acquisition {
+                key,
+                fetch,
+                next,
+                keeps_buffer,
+            }
+        }));
+        Some(())
+    }
+
+    /// Reads for the oldest fetch that accepts the partition. Returns `None` if there is none.
+    fn start_read(&mut self, key: PartitionKey) -> Option<()> {
+        let cursor = self.cursors.get_mut(&key)?;
+        let State::Readable(ref leader, from) = cursor.state else {
+            return None;
+        };
+        let fetch = self
+            .waiting
+            .iter()
+            .find(|it| it.accepts(key, leader.epoch, from))?;
+        let (bytes_max, format) = (
+            cursor.read_bytes(from, fetch.capacity()),
+            fetch.request.format,
+        );
+        let (broker, leader, tenant) = (
+            self.broker.clone(),
+            leader.clone(),
+            fetch.principal.tenant().clone(),
+        );
+        (cursor.state, cursor.served_at) = (State::Busy(Job::Read, self.now), self.now);
+        self.jobs.push(Box::pin(async move {
+            Completion::Step(
+                key,
+                leader.read(&broker, &tenant, from, bytes_max, format).await,
+            )
+        }));
+        Some(())
+    }
+
+    pub(super) fn on_completion(&mut self, completion: Completion) {
+        self.now = Instant::now();
+        let moved_to = |position| Update {
+            position,
+            ..Update::default()
+        };
+        match completion {
+            Completion::Positions(keys, Ok(positions)) => {
+                for (key, position) in keys.into_iter().zip(positions) {
+                    self.end_job(key, Ok(moved_to(Some(position))));
+                }
+            }
+            Completion::Positions(keys, Err(error)) => {
+                for key in keys {
+                    self.end_job(key, Err(error.duplicate()));
+                }
+            }
+            Completion::Step(key, result) => self.end_job(key, result),
+            Completion::Acquisition {
+                key,
+                fetch,
+                next,
+                keeps_buffer,
+            } => {
+                self.end_job(key, next.map(moved_to));
+                if !keeps_buffer && let Some(cursor) = self.cursors.get_mut(&key) {
+                    cursor.drop_buffers();
+                }
+                self.waiting.push_front(fetch);
+            }
+        }
+    }
+
+    fn end_job(&mut self, key: PartitionKey, result: Result<Update, BrokerError>) {
+        use Reason::{GroupNotFound, GroupTypeMismatch, NotCoordinator};
+        let Some(cursor) = self.cursors.get_mut(&key) else {
+            return;
+        };
+        match result {
+            Ok(update) => cursor.apply(update, self.now),
+            Err(error)
+                if matches!(
+                    error.reason(),
+                    NotCoordinator | GroupNotFound | GroupTypeMismatch
+                ) =>
+            {
+                cursor.state = State::Unchecked;
+                self.on_coordinator_error();
+            }
+            Err(error) => cursor.fail(error, self.now),
+        }
+    }
+}

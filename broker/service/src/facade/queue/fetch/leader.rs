@@ -1,0 +1,195 @@
+//! The steps of a fetch that need the partition's local or remote leader.
+
+use std::sync::Arc;
+
+use headwater_core::group::queue::{self, Align, Request};
+use headwater_core::group::{Rejection, Response};
+use headwater_core::metadata::ResetPolicy;
+use headwater_core::names::GroupKey;
+use headwater_core::reason::Reason;
+use headwater_record::{LeaderEpoch, Offset};
+
+use super::buffer::{Buffer, Contents};
+use crate::facade::{Broker, FetchEntry, ReadFormat, Route};
+use crate::runtime::error::BrokerError;
+use crate::runtime::memory::Tenant;
+use crate::storage::partition::read::{Bounds, Position};
+
+/// A partition's leader in this broker's image.
+#[derive(Clone)]
+pub(super) struct Leader {
+    pub(super) route: Route,
+    pub(super) epoch: LeaderEpoch,
+}
+
+/// A step that must precede the next read.
+#[derive(Clone, Copy)]
+pub(super) enum Preparation {
+    FindBounds,
+    Start { is_log_start: bool },
+    Align { previous: Option<LeaderEpoch> },
+}
+
+/// The result of a step.
+#[derive(Default)]
+pub(super) struct Update {
+    pub(super) bounds: Option<Bounds>,
+    pub(super) position: Option<queue::Position>,
+    pub(super) buffer: Option<Buffer>,
+}
+
+impl Leader {
+    pub(super) fn entry(&self, from: Offset, bytes_max: usize) -> FetchEntry {
+        FetchEntry {
+            partition: self.route.clone(),
+            position: Position::Offset(from.to_i64()),
+            leader_epoch: Some(self.epoch),
+            bytes_max,
+        }
+    }
+
+    pub(super) fn offline_error(&self) -> BrokerError {
+        BrokerError::PartitionOffline {
+            topic: self.route.topic().to_string(),
+            partition: self.route.key().index,
+        }
+    }
+
+    pub(super) async fn prepare(
+        &self,
+        broker: &Broker,
+        group: &GroupKey,
+        step: Preparation,
+    ) -> Result<Update, BrokerError> {
+        let position = match step {
+            Preparation::FindBounds | Preparation::Start { is_log_start: true } => {
+                Position::Earliest
+            }
+            Preparation::Start { .. } => reset_position(broker, group).await?,
+            // A leader that may be deposed does not report its end.
+            Preparation::Align { .. } => Position::Latest,
+        };
+        let (offset, bounds) = self.resolve(broker, position).await?;
+        let (partition, leader_epoch) = (self.route.key(), self.epoch);
+        let mut update = Update {
+            bounds: Some(bounds),
+            ..Update::default()
+        };
+        let request = match step {
+            Preparation::FindBounds => return Ok(update),
+            Preparation::Start { .. } => Request::Start {
+                partition,
+                offset,
+                leader_epoch,
+                epochs: broker
+                    .epoch_end(&self.route, leader_epoch, leader_epoch)
+                    .await?
+                    .1,
+            },
+            Preparation::Align { previous } => {
+                let epoch = previous.unwrap_or(leader_epoch);
+                let (end, epochs) = broker.epoch_end(&self.route, epoch, leader_epoch).await?;
+                let end = previous.map_or(bounds.high_watermark, |_| end);
+                Request::Align(Align {
+                    partition,
+                    previous,
+                    leader_epoch,
+                    log_start: bounds.log_start,
+                    end,
+                    epochs,
+                })
+            }
+        };
+        update.position = request_positions(broker, group, request, 1).await?.pop();
+        Ok(update)
+    }
+
+    /// Returns only the bounds if the log now starts after `from`.
+    pub(super) async fn read(
+        &self,
+        broker: &Broker,
+        tenant: &Tenant,
+        from: Offset,
+        bytes_max: usize,
+        format: ReadFormat,
+    ) -> Result<Update, BrokerError> {
+        let (fetched, mut memory) = broker
+            .read_partition(tenant, self.entry(from, bytes_max), format)
+            .await;
+        let payload = match fetched.result {
+            Ok(_) if fetched.next_offset <= from => {
+                return Err(BrokerError::MemoryFull { what: "responses" });
+            }
+            Ok(payload) => payload,
+            Err(error) => match error.reason() {
+                Reason::OffsetOutOfRange
+                | Reason::FencedLeaderEpoch
+                | Reason::UnknownLeaderEpoch => {
+                    let (log_start, bounds) = self.resolve(broker, Position::Earliest).await?;
+                    let update = Update {
+                        bounds: Some(bounds),
+                        ..Update::default()
+                    };
+                    return (from < log_start)
+                        .then_some(update)
+                        .ok_or_else(|| self.offline_error());
+                }
+                _ => return Err(error),
+            },
+        };
+        let contents = Contents::new(from..fetched.next_offset, payload);
+        broker
+            .memory
+            .responses
+            .charge(&mut memory, contents.overhead_bytes());
+        Ok(Update {
+            bounds: fetched.bounds,
+            position: None,
+            buffer: Some(Buffer {
+                topic: self.route.topic().clone(),
+                format,
+                leader_epoch: self.epoch,
+                contents,
+                memory: Arc::new(memory),
+            }),
+        })
+    }
+
+    /// Fails in another leader epoch, whose offsets may belong to other records.
+    async fn resolve(
+        &self,
+        broker: &Broker,
+        position: Position,
+    ) -> Result<(Offset, Bounds), BrokerError> {
+        let resolved = Box::pin(broker.resolve_at(&self.route, position)).await?;
+        if resolved.bounds.leader_epoch != self.epoch {
+            return Err(self.offline_error());
+        }
+        Ok((resolved.offset, resolved.bounds))
+    }
+}
+
+/// Sends a request whose response has `count` positions.
+pub(super) async fn request_positions(
+    broker: &Broker,
+    group: &GroupKey,
+    request: Request,
+    count: usize,
+) -> Result<Vec<queue::Position>, BrokerError> {
+    match broker.call_queue(group, request).await? {
+        Response::Queue(queue::Response::Positions(it)) if it.len() == count => Ok(it),
+        _ => Err(Rejection::NotCoordinator.into()),
+    }
+}
+
+async fn reset_position(broker: &Broker, group: &GroupKey) -> Result<Position, BrokerError> {
+    // An outdated policy would skip records for good.
+    broker.confirm_image().await?;
+    Ok(match broker.queue_settings(group).reset_policy {
+        ResetPolicy::Earliest => Position::Earliest,
+        ResetPolicy::Latest => Position::Latest,
+        ResetPolicy::ByDuration(age_ms) => {
+            Position::Timestamp(broker.now().wall_ms.saturating_sub_unsigned(age_ms).max(0))
+        }
+    })
+}

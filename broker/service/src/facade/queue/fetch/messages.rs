@@ -1,0 +1,52 @@
+//! The request and the response of a fetch from a queue.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use headwater_core::group::queue::{AcquiredRange, Holder};
+use headwater_core::names::GroupKey;
+use headwater_log::PartitionKey;
+
+use crate::runtime::error::BrokerError;
+use crate::runtime::memory::ResponseMemory;
+use crate::runtime::net::CloseHandle;
+use crate::storage::partition::fetch::{Payload, ReadFormat};
+
+pub struct QueueFetch {
+    pub group: GroupKey,
+    pub holder: Holder,
+    /// One that is denied, missing or has another leader than a direct client expects ends the wait.
+    /// `None` selects all topics of the queue, and the caller must be allowed to read each.
+    pub partitions: Option<Vec<PartitionKey>>,
+    pub format: ReadFormat,
+    /// With 0, the fetch only checks the queue and the permissions.
+    pub records_max: u32,
+    /// Whether `records_max` may be exceeded up to the end of a stored batch.
+    pub completes_batch: bool,
+    /// The first batch or record is returned even if it is larger.
+    pub bytes_max: usize,
+    pub wait: Duration,
+    /// Closed if the unread response holds memory that other requests are waiting for.
+    pub reader: CloseHandle,
+}
+
+#[derive(Default)]
+pub struct QueueFetched {
+    /// Each has records, and no partition occurs twice.
+    pub partitions: Vec<QueueRecords>,
+    /// The other partitions that cannot be read now.
+    pub errors: Vec<(PartitionKey, BrokerError)>,
+    pub lock_duration_ms: u32,
+    pub memory: ResponseMemory,
+}
+
+/// The locked records of one partition.
+pub struct QueueRecords {
+    pub partition: PartitionKey,
+    /// `namespace/name`.
+    pub topic: Arc<str>,
+    /// In ascending order.
+    pub ranges: Vec<AcquiredRange>,
+    /// The batches that overlap the ranges, or exactly their records.
+    pub payload: Payload,
+}

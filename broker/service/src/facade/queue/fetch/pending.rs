@@ -1,0 +1,206 @@
+//! A fetch in the dispatcher.
+
+use std::sync::Arc;
+
+use headwater_core::group::queue::{Acquire, Position, Request, Response};
+use headwater_core::group::{self, Rejection};
+use headwater_core::ids::TopicId;
+use headwater_log::PartitionKey;
+use headwater_record::{LeaderEpoch, Offset};
+use tokio::sync::oneshot;
+use tokio::time::Instant;
+
+use super::acquired::Acquired;
+use super::buffer::{Buffer, Capacity};
+use super::messages::QueueFetch;
+use crate::facade::{Broker, key_of};
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{QUEUE_FILL_TIME, QUEUE_READ_WAIT, QUEUE_SLOW_READ};
+
+type Reply = Result<Acquired, BrokerError>;
+
+pub(super) struct PendingFetch {
+    /// Its partitions are sorted.
+    pub(super) request: QueueFetch,
+    pub(super) principal: Principal,
+    pub(super) acquired: Acquired,
+    /// From then on, the fetch waits only for reads and acquisitions, not for new records.
+    pub(super) deadline: Instant,
+    /// From then on, it waits for nothing.
+    pub(super) final_deadline: Instant,
+    /// Set if the wait is too short for the watches to report records that exist already.
+    pub(super) needs_recheck: bool,
+    /// Set once it takes no further records.
+    is_complete: bool,
+    error: Option<BrokerError>,
+    reply: oneshot::Sender<Reply>,
+}
+
+impl PendingFetch {
+    pub(super) fn new(
+        broker: &Arc<Broker>,
+        principal: &Principal,
+        mut request: QueueFetch,
+        deadline: Instant,
+    ) -> (Box<PendingFetch>, oneshot::Receiver<Reply>) {
+        if let Some(partitions) = &mut request.partitions {
+            partitions.sort_unstable();
+            partitions.dedup();
+        }
+        let (reply, response) = oneshot::channel();
+        let fetch = PendingFetch {
+            acquired: Acquired::new(broker, principal.tenant(), &request),
+            principal: principal.clone(),
+            deadline,
+            final_deadline: deadline.max(Instant::now() + QUEUE_READ_WAIT),
+            needs_recheck: request.wait < QUEUE_SLOW_READ,
+            is_complete: false,
+            error: None,
+            reply,
+            request,
+        };
+        (Box::new(fetch), response)
+    }
+
+    pub(super) fn is_open(&self) -> bool {
+        !self.is_complete && !self.reply.is_closed()
+    }
+
+    pub(super) fn includes(&self, key: PartitionKey) -> bool {
+        let partitions = self.request.partitions.as_ref();
+        partitions.is_none_or(|it| it.binary_search(&key).is_ok())
+    }
+
+    pub(super) fn accepts(&self, key: PartitionKey, epoch: LeaderEpoch, from: Offset) -> bool {
+        self.is_open() && self.includes(key) && self.acquired.may_continue(key, epoch, from)
+    }
+
+    pub(super) fn capacity(&self) -> Capacity {
+        let (request, acquired) = (&self.request, &self.acquired);
+        Capacity {
+            records: u64::from(request.records_max).saturating_sub(acquired.records) as u32,
+            bytes: request.bytes_max.saturating_sub(acquired.bytes),
+            completes_batch: request.completes_batch,
+            is_empty: acquired.records == 0,
+        }
+    }
+
+    /// Checks the permissions and the leaders, which can change during the wait.
+    pub(super) fn validate(&mut self, topics: &[TopicId], now: Instant) {
+        let (broker, principal) = (&self.acquired.broker, &self.principal);
+        let Some(partitions) = &mut self.request.partitions else {
+            if let Err(denied) = broker.authorize_reads(principal, topics) {
+                self.fail(denied);
+            }
+            return;
+        };
+        let (image, mut allowed_topic) = (broker.image(), None);
+        let mut check = |partition: PartitionKey| -> Result<(), BrokerError> {
+            let topic = image.topic_by_id(TopicId(partition.topic));
+            let topic = topic.ok_or(Rejection::UnknownPartition { partition })?;
+            if allowed_topic != Some(topic.id) {
+                broker.authorize(principal, Action::Read, Resource::Topic(&topic.name))?;
+                allowed_topic = Some(topic.id);
+            }
+            if principal.is_direct() {
+                broker
+                    .route_for(principal, topic, partition.index as i32)
+                    .map(drop)
+            } else {
+                key_of(topic, partition.index as i32).map(drop)
+            }
+        };
+        let errors = &mut self.acquired.response.errors;
+        partitions.retain(|key| {
+            check(*key)
+                .map_err(|error| errors.push((*key, error)))
+                .is_ok()
+        });
+        if !errors.is_empty() {
+            self.deadline = self.deadline.min(now);
+        }
+    }
+
+    /// Locks records of the buffer. Returns the next position, unless the fetch could take none.
+    pub(super) async fn acquire(
+        &mut self,
+        partition: PartitionKey,
+        buffer: &Buffer,
+        from: Offset,
+        delivery_limit: u32,
+    ) -> Result<Option<Position>, BrokerError> {
+        self.reauthorize(partition);
+        let capacity = self.capacity();
+        let read = buffer.contents.offer(buffer.leader_epoch, from, capacity);
+        let Some(read) = read.filter(|_| self.is_open()) else {
+            self.is_complete = true;
+            return Ok(None);
+        };
+        let offered_end = read.offsets.end;
+        let request = Request::Acquire(Box::new(Acquire {
+            partition,
+            holder: self.request.holder.clone(),
+            read,
+            records_max: capacity.records,
+            completes_batch: capacity.completes_batch,
+        }));
+        let response = self
+            .acquired
+            .broker
+            .call_queue(&self.request.group, request)
+            .await?;
+        let group::Response::Queue(Response::Acquired {
+            ranges,
+            lock_duration_ms,
+            next,
+        }) = response
+        else {
+            return Err(Rejection::NotCoordinator.into());
+        };
+        if let Some(last) = ranges.last() {
+            // Such a record may crash its worker, so the coordinator has separated it from the next.
+            let is_suspect = last.delivery_count > delivery_limit.div_ceil(2);
+            self.acquired.add(partition, buffer, offered_end, ranges);
+            self.acquired.response.lock_duration_ms = lock_duration_ms;
+            let (now, remaining) = (Instant::now(), self.capacity());
+            (self.deadline, self.needs_recheck) = (now, false);
+            self.final_deadline = self.final_deadline.min(now + QUEUE_FILL_TIME);
+            self.is_complete = is_suspect || remaining.records == 0 || remaining.bytes == 0;
+        }
+        self.is_complete |= Instant::now() >= self.final_deadline;
+        Ok(Some(next))
+    }
+
+    /// Completes the fetch if a permission was revoked during its wait.
+    fn reauthorize(&mut self, partition: PartitionKey) {
+        let (broker, principal) = (&self.acquired.broker, &self.principal);
+        let group = Resource::Group(&self.request.group);
+        let session = broker.check_session(principal).map_err(BrokerError::from);
+        if let Err(denied) = session.and_then(|()| broker.authorize(principal, Action::Read, group))
+        {
+            return self.fail(denied);
+        }
+        match broker.reauthorize(principal, Action::Read, partition) {
+            Ok(()) => {}
+            Err(denied) if self.request.partitions.is_none() => self.fail(denied),
+            Err(denied) => {
+                self.acquired.response.errors.push((partition, denied));
+                self.is_complete = true;
+            }
+        }
+    }
+
+    pub(super) fn fail(&mut self, error: BrokerError) {
+        self.error.get_or_insert(error);
+        self.is_complete = true;
+    }
+
+    pub(super) fn respond(mut self) {
+        self.acquired
+            .response
+            .memory
+            .await_reader(&self.request.reader);
+        drop(self.reply.send(self.error.map_or(Ok(self.acquired), Err)));
+    }
+}
