@@ -57,6 +57,8 @@ pub mod port;
 mod produce;
 mod produce_records;
 mod proxy;
+mod queue_fetch;
+mod queue_service;
 mod repair;
 mod restore;
 #[path = "../s3_server/mod.rs"]

@@ -8,6 +8,7 @@ mod loss;
 mod outage;
 mod positions;
 mod progress;
+mod queues;
 mod reading;
 mod replay;
 mod restart;

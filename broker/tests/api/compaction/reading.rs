@@ -9,6 +9,7 @@ use headwater_wait::{Wait, observe};
 use tokio_stream::StreamExt as _;
 
 use crate::groups::{Member, open};
+use crate::queue_fetch::delivered_offsets;
 use crate::transactions::{ABORT, Till, Uncommitted};
 use crate::*;
 
@@ -288,6 +289,20 @@ async fn a_compacted_tier_is_served_in_every_form() {
     check_positions(&mut harness).await;
     check_lag(&harness).await;
     check_progress(&mut harness, true).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_queue_delivers_the_live_records_and_passes_the_gaps() {
+    let mut harness = Harness::start_with(&QUICK).await;
+    create_compacted(&mut harness).await;
+    harness.declare_q().await;
+    for live in LIVE.chunks(3) {
+        let deliveries = harness
+            .process("q", live.len(), v1::DeliveryOutcome::Accept)
+            .await;
+        assert_eq!(delivered_offsets(&deliveries), live);
+    }
+    harness.await_only_gaps().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

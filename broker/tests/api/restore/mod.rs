@@ -6,6 +6,7 @@ mod groups;
 mod harness;
 mod hold;
 mod point_in_time;
+mod queues;
 mod source;
 mod unfinished;
 

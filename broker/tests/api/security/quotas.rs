@@ -121,6 +121,64 @@ async fn a_consume_quota_delays_every_way_to_read() {
 }
 
 #[tokio::test]
+async fn a_consume_quota_delays_the_workers_of_a_queue() {
+    let (mut cluster, login) = start(QuotaKind::ConsumeBytes, RATE).await;
+    let settings = message!(QueueSettings {
+        start: "latest".to_owned()
+    });
+    cluster.brokers[0]
+        .declare("q", &["t"], settings)
+        .await
+        .unwrap();
+    cluster.brokers[0]
+        .produce("t", 0, &[&*"x".repeat(RATE); 3])
+        .await;
+    let mut queues = v1::queue_service_client::QueueServiceClient::new(cluster.grpc(0).await);
+    let started = Instant::now();
+    for _ in 0..3 {
+        let request = message!(PullRequest {
+            queue: "q",
+            max_records: 3,
+            max_wait_ms: 30_000
+        });
+        let response = queues.pull(login.request(request)).await.unwrap();
+        assert_eq!(response.get_ref().deliveries.len(), 1);
+    }
+    assert_delayed(started);
+}
+
+#[tokio::test]
+async fn dead_letters_wait_for_the_storage_quota_of_their_namespace() {
+    let (mut cluster, _) = start(QuotaKind::ConsumeBytes, RATE).await;
+    cluster.brokers[0].declare_q().await;
+    let limit = |bytes| [quota("namespace:default", QuotaKind::StorageBytes, bytes)];
+    cluster.change(limit(1)).await;
+    let request = message!(ProduceRequest {
+        topic: "t",
+        records: [record("x")]
+    });
+    crate::tier::WAIT
+        .until("the quota is used up", async || {
+            cluster.brokers[0]
+                .producer
+                .produce(request.clone())
+                .await
+                .is_err()
+        })
+        .await;
+    cluster.brokers[0]
+        .process("q", 1, v1::DeliveryOutcome::Reject)
+        .await;
+    cluster.brokers[0].await_dead_letter_error("quota").await;
+    cluster.change(limit(1 << 30)).await;
+    crate::tier::WAIT
+        .until("the dead letter is written", async || {
+            cluster.brokers[0].values("q.dlq", 0).await.len() == 1
+        })
+        .await;
+}
+
+#[tokio::test]
 async fn a_kafka_request_that_waits_beyond_its_session_is_served() {
     let mut cluster = TestCluster::authenticated(1, &[("security.session_max", "5s")]).await;
     cluster.create("t").await;

@@ -1,0 +1,104 @@
+//! The append of dead letters.
+
+use super::*;
+use crate::queue_service::dead_letters_in;
+
+impl Harness {
+    pub(crate) async fn await_dead_letter_error(&self, text: &str) {
+        WAIT.until("the dead letters are blocked", async || {
+            observe(self.queue("q").await, |it| {
+                it.partitions[0].dead_letter_error.contains(text)
+            })
+        })
+        .await;
+    }
+}
+
+fn source_offset(letter: &v1::Record) -> i64 {
+    let header = letter
+        .headers
+        .iter()
+        .find(|it| it.name == "__dlq.errors.offset");
+    str::from_utf8(header.unwrap().value.as_ref().unwrap())
+        .unwrap()
+        .parse()
+        .unwrap()
+}
+
+#[tokio::test]
+async fn a_failed_record_waits_for_a_usable_dead_letter_topic() {
+    let mut harness = Harness::start().await;
+    harness.create_q(1).await;
+    harness.produce("t", 0, &["a", "b", "c"]).await;
+    harness
+        .topics
+        .delete_topic(message!(DeleteTopicRequest { name: "q.dlq" }))
+        .await
+        .unwrap();
+    harness.process("q", 2, Reject).await;
+    harness
+        .await_dead_letter_error("does not exist; create it")
+        .await;
+    harness.process("q", 1, Accept).await;
+
+    harness.create("q.dlq", 1).await;
+    harness
+        .await_dead_letter_error("set errors.deadletterqueue.group.enable=true")
+        .await;
+    let mut harness = harness.restart(&[]).await;
+    assert_eq!(
+        harness.queue("q").await.partitions[0].pending_dead_letters,
+        2
+    );
+
+    harness
+        .declare("q", &[], dead_letters_in("failed"))
+        .await
+        .unwrap();
+    harness.await_backlog("q", 0).await;
+    assert_eq!(harness.values("failed", 0).await, ["a", "b"]);
+    assert_eq!(harness.values("q.dlq", 0).await, [""; 0]);
+}
+
+#[tokio::test]
+async fn only_a_deleted_or_oversized_record_loses_its_payload() {
+    let mut harness = Harness::start().await;
+    harness.create_q(1).await;
+    let config = message!(TopicConfig {
+        message_bytes_max: 2_000
+    });
+    harness.create_with("small", 1, config).await.unwrap();
+    harness
+        .declare("q", &[], dead_letters_in("small"))
+        .await
+        .unwrap();
+    let random: String = (0..300).map(|_| uuid::Uuid::new_v4().to_string()).collect();
+    let compressible = "x".repeat(10_000);
+    let values = [
+        "deleted",
+        "kept",
+        &random,
+        &compressible,
+        &random[..1_500],
+        &random[..1_500],
+    ];
+    for value in values {
+        harness.produce("t", 0, &[value]).await;
+    }
+    let deliveries = harness.pull("q", values.len()).await;
+    harness.delete_t_before(1).await;
+    harness.finish(&deliveries, Reject).await;
+    harness.await_backlog("q", 0).await;
+
+    let letters = harness.fetch("small", 0, earliest()).await.unwrap().records;
+    let letters = letters
+        .iter()
+        .map(|it| (source_offset(it), it.value.as_deref()));
+    let expected = (0..).zip(values).map(|(offset, value)| {
+        (
+            offset,
+            (![0, 2].contains(&offset)).then_some(value.as_bytes()),
+        )
+    });
+    assert_eq!(Vec::from_iter(letters), Vec::from_iter(expected));
+}
