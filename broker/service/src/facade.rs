@@ -67,7 +67,10 @@ pub use headwater_mirror::PromoteRequest;
 pub use login::Credential;
 pub use nearest::nearest_follower;
 pub use produce::{CompleteRequest, ProduceRequest, ProduceResult, RecordsRequest, StoredRecords};
-pub use queue::{QueueFetch, QueueFetched, QueuePlan, QueueRecords, QueueSession, QueueView, RedriveRequest, Redriven};
+pub use queue::{
+    QueueFetch, QueueFetched, QueuePlan, QueueRecords, QueueSession, QueueView, RedriveRequest,
+    Redriven,
+};
 pub use reports::{QuorumView, Reports};
 pub use resources::ManagedResources;
 pub use route::key_of;

@@ -8,8 +8,6 @@ mod redrive;
 
 pub use acknowledge::QueueSession;
 pub use admin::{QueuePlan, QueueView};
-pub(super) use redrive::RedriveLocks;
-pub use redrive::{RedriveRequest, Redriven};
 pub(super) use fetch::Dispatchers;
 pub use fetch::{QueueFetch, QueueFetched, QueueRecords};
 use headwater_core::group::{self, Rejection, queue};
@@ -18,6 +16,8 @@ use headwater_core::metadata::QueueSettings;
 use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
+pub(super) use redrive::RedriveLocks;
+pub use redrive::{RedriveRequest, Redriven};
 use tokio::time::sleep;
 
 use super::{Broker, Route};
@@ -68,12 +68,24 @@ impl Broker {
     }
 
     /// Returns the end of `epoch` and the last epochs, from the leader of `leader_epoch`.
-    async fn epoch_end(&self, route: &Route, epoch: LeaderEpoch, leader_epoch: LeaderEpoch) -> Result<(Offset, queue::RecentEpochs), BrokerError> {
+    async fn epoch_end(
+        &self,
+        route: &Route,
+        epoch: LeaderEpoch,
+        leader_epoch: LeaderEpoch,
+    ) -> Result<(Offset, queue::RecentEpochs), BrokerError> {
         let end = match route {
             Route::Local(partition) => partition.epoch_end_in(epoch, leader_epoch),
-            Route::Remote(remote) => self.forwarding().epoch_end(remote, epoch, leader_epoch).await,
+            Route::Remote(remote) => {
+                self.forwarding()
+                    .epoch_end(remote, epoch, leader_epoch)
+                    .await
+            }
         };
-        end.ok_or_else(|| BrokerError::PartitionOffline { topic: route.topic().to_string(), partition: route.key().index })
+        end.ok_or_else(|| BrokerError::PartitionOffline {
+            topic: route.topic().to_string(),
+            partition: route.key().index,
+        })
     }
 
     /// Returns the route to a local or remote leader, for the broker's own reads.
