@@ -103,6 +103,10 @@ pub(super) fn group_link(group: &str) -> String {
     link("/group", &[("group", group)])
 }
 
+pub(super) fn queue_link(queue: &str) -> String {
+    link("/queue", &[("queue", queue)])
+}
+
 pub(super) fn mirror_link(mirror: &str) -> String {
     link("/mirror", &[("mirror", mirror)])
 }

@@ -1,6 +1,6 @@
 //! A group's total lag and its trend, as all pages show them.
 
-use headwater_broker_service::facade::GroupView;
+use headwater_broker_service::facade::PartitionView;
 use headwater_broker_service::peer::replica_service::TopicLag;
 use headwater_broker_service::runtime::limits::GROUP_SAMPLE_INTERVAL;
 use headwater_settings::LagTotal;
@@ -36,8 +36,8 @@ impl Lag {
         }
     }
 
-    pub(super) fn current(view: &GroupView) -> Lag {
-        let lags = || view.partitions.iter().map(|it| it.lag.as_ref().ok());
+    pub(super) fn current(partitions: &[PartitionView]) -> Lag {
+        let lags = || partitions.iter().map(|it| it.lag.as_ref().ok());
         Lag {
             records: LagTotal::sum(lags().map(|it| it?.records)),
             age_ms: LagTotal::max(lags().map(|it| it?.age_ms)),

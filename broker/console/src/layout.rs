@@ -85,6 +85,7 @@ fn navigation(call: &Call, section: &str) -> Markup {
         ("/", "Overview", sees_cluster),
         ("/topics", "Topics", true),
         ("/groups", "Groups", true),
+        ("/queues", "Queues", true),
         ("/brokers", "Brokers", sees_cluster),
         ("/mirrors", "Mirrors", sees_cluster),
         ("/users", "Users", true),

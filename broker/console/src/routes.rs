@@ -19,8 +19,8 @@ use url::form_urlencoded;
 
 use super::call::{Call, Reply, link, redirect};
 use super::pages::{
-    brokers, create, delete_group, edit, group, groups, login, mirrors, overview, plan, reset,
-    topic, topics, users,
+    brokers, create, delete_group, edit, group, groups, login, mirrors, overview, plan, queue,
+    queues, redrive, reset, topic, topics, users,
 };
 use super::records::{download, list, produce, record, tail};
 use super::{Console, layout};
@@ -29,7 +29,7 @@ const FORM_BYTES_MAX: usize = 1 << 20;
 const LOGIN_FORM_BYTES_MAX: usize = 8 << 10;
 const FORM_TIMEOUT: Duration = Duration::from_secs(10);
 /// These read records or plan moves, so a link on another site must not start them.
-const COSTLY_PATHS: [&str; 8] = [
+const COSTLY_PATHS: [&str; 9] = [
     "/edit",
     "/records",
     "/record",
@@ -37,6 +37,7 @@ const COSTLY_PATHS: [&str; 8] = [
     "/tail/events",
     "/plan",
     "/reset",
+    "/redrive",
     "/login",
 ];
 
@@ -186,6 +187,9 @@ async fn get(call: &Call) -> Reply {
         "/group" => group::show(call).await,
         "/blocking" => group::go_to_blocking_record(call).await,
         "/reset" => reset::show(call).await,
+        "/queues" => queues::show(call).await,
+        "/queue" => queue::show(call).await,
+        "/redrive" => redrive::show(call).await,
         "/brokers" => brokers::show(call).await,
         "/plan" => plan::show(call).await,
         "/mirrors" => mirrors::show_list(call).await,
@@ -204,6 +208,7 @@ async fn post(call: &Call) -> Reply {
         "/edit" => edit::apply(call).await,
         "/delete-group" => delete_group::apply(call).await,
         "/reset" => reset::apply(call).await,
+        "/redrive" => redrive::apply(call).await,
         "/plan" => plan::start(call).await,
         "/login" => login::log_in(call).await,
         "/logout" => login::log_out(call),

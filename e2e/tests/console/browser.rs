@@ -10,6 +10,7 @@ use headwater_e2e::{AuthenticatedCluster, Process, Tool, repository, require, sa
 use headwater_wait::Wait;
 
 use crate::mirrors::Mirrored;
+use crate::queues::BusyQueue;
 use crate::site::{report_resources, settings, three_brokers, url};
 
 /// `walk.mjs` expects this text.
@@ -144,4 +145,12 @@ fn the_screens_of_a_mirror_work() {
     require(&[Tool::Node]);
     let brokers = Mirrored::start();
     walk(&["mirror", &url(&brokers.target)]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+#[ignore = "needs chromium and examples/check"]
+async fn the_screens_of_a_queue_work() {
+    require(&[Tool::Node]);
+    let queue = BusyQueue::start().await;
+    walk(&["queue", &url(&queue.broker)]);
 }

@@ -11,6 +11,7 @@ async fn the_command_of_each_page_runs() {
     let (brokers, _secret) = three_brokers(&[]);
     brokers[0].run("topic create orders --partitions 1");
     brokers[0].run("group reset it's --topic orders --to begin --yes");
+    brokers[0].run("queue create jobs --topic orders");
     let (site, home) = (Site::of(&brokers[0]), tempfile::tempdir().unwrap());
     let revision = site
         .get("/edit?topic=orders")
@@ -31,6 +32,9 @@ async fn the_command_of_each_page_runs() {
         ("/groups?", ""),
         ("/group?", ""),
         ("/reset?to=shift&at=-1&", "--dry-run"),
+        ("/queues?", ""),
+        ("/queue?queue=jobs&", ""),
+        ("/redrive?queue=jobs&", "--dry-run"),
         ("/brokers?", ""),
         ("/plan?operation=drain&broker=2&", "--dry-run"),
         ("/plan?operation=rebalance&", "--dry-run"),

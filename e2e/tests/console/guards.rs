@@ -61,6 +61,7 @@ async fn a_read_only_console_changes_nothing() {
         SEND,
         "/resend?topic=orders",
         "/reset?group=a",
+        "/redrive?queue=a&records=1",
         "/create?name=a",
         "/edit?topic=orders",
         "/delete-group?group=a",
@@ -78,6 +79,7 @@ async fn a_session_works_on_every_broker_within_its_permissions_until_the_passwo
     cluster.administer("topic create orders");
     cluster.administer("topic create salaries");
     cluster.administer("group reset payroll --topic salaries --to begin --yes");
+    cluster.administer("queue create salaries");
     cluster.create_user(
         "reader",
         "first-password-of-reader",
@@ -105,7 +107,13 @@ async fn a_session_works_on_every_broker_within_its_permissions_until_the_passwo
     Wait::seconds(30)
         .until("the second broker has the rule", has_rule)
         .await;
-    for path in ["/topics", "/groups", "/users", "/topic?topic=orders"] {
+    for path in [
+        "/topics",
+        "/groups",
+        "/queues",
+        "/users",
+        "/topic?topic=orders",
+    ] {
         let page = site.get(path).await;
         assert!(
             page.status == 200 && !page.text.contains("salaries") && !page.text.contains("payroll"),
@@ -124,6 +132,8 @@ async fn a_session_works_on_every_broker_within_its_permissions_until_the_passwo
         "group",
         "reset",
         "blocking",
+        "queue",
+        "redrive",
         "edit",
         "delete-group",
         "brokers",
@@ -131,7 +141,7 @@ async fn a_session_works_on_every_broker_within_its_permissions_until_the_passwo
     ] {
         let page = site
             .get(&format!(
-                "/{path}?topic=salaries&partition=0&offset=0&group=payroll&operation=rebalance"
+                "/{path}?topic=salaries&partition=0&offset=0&group=payroll&queue=salaries&operation=rebalance"
             ))
             .await;
         assert_eq!(page.status, 403, "{path}: {page:?}");
@@ -141,6 +151,7 @@ async fn a_session_works_on_every_broker_within_its_permissions_until_the_passwo
         "/reset?group=payroll&to=end",
         "/edit?topic=orders",
         "/delete-group?group=payroll",
+        "/redrive?queue=salaries&records=1",
         "/plan?operation=drain&broker=1",
     ] {
         assert_eq!(site.post(path, "value=1").await.status, 403, "{path}");

@@ -11,5 +11,6 @@ mod guards;
 mod lists;
 mod long;
 mod mirrors;
+mod queues;
 mod records;
 mod site;

@@ -1,4 +1,4 @@
-// Walks through the console in Chromium: `walk.mjs anonymous|degraded|no-quorum|mirror|login URL`. browser.rs prepares the brokers.
+// Walks through the console in Chromium: `walk.mjs anonymous|degraded|no-quorum|mirror|queue|login URL`. browser.rs prepares the brokers.
 // With SCREENSHOTS set to a directory, it saves each screen in light, dark and phone form.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
@@ -322,6 +322,22 @@ async function walkMirrors() {
   await page.waitForURL("/mirror?mirror=old");
 }
 
+/** @type {() => Promise<void>} */
+async function walkQueues() {
+  await page.goto("/");
+  await follow("Queues");
+  await checkScreen("queues", "headwater queue list");
+  await follow("default/emails");
+  await see("Backlog7", "dl");
+  await checkScreen("queue", "headwater queue describe default/emails");
+  await follow("Redrive…");
+  await checkScreen("redrive", "headwater queue redrive default/emails");
+  await press("Redrive");
+  await see("appended 2 records", ".notice");
+  await follow("Dead letters");
+  await see("email-2", "tr");
+}
+
 /** @type {(user: string) => Promise<void>} */
 async function logIn(user) {
   await fill("User", user);
@@ -344,6 +360,8 @@ try {
     await walkChanges();
   } else if (scenario === "mirror") {
     await walkMirrors();
+  } else if (scenario === "queue") {
+    await walkQueues();
   } else if (scenario === "no-quorum") {
     await page.goto("/groups");
     await seeEventually(/coordinators do not respond.*offsets are kept.*majority/);

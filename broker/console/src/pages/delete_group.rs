@@ -2,10 +2,11 @@
 
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
+use headwater_core::group::GroupKind;
 use headwater_core::names::GroupKey;
 use maud::html;
 
-use crate::call::{Call, Reply, group_link, redirect};
+use crate::call::{Call, Reply, group_link, queue_link, redirect};
 use crate::format::{counted, quote};
 use crate::layout::{Page, qualified};
 
@@ -23,6 +24,9 @@ fn deletable_group(call: &Call) -> Result<GroupKey, BrokerError> {
 pub(crate) async fn show(call: &Call) -> Reply {
     let key = deletable_group(call)?;
     let group = call.broker().describe_group(&call.principal, &key).await?;
+    if group.summary.kind == GroupKind::Queue {
+        return redirect(&queue_link(key.as_str()));
+    }
     let (name, has_members) = (key.as_str(), !group.members.is_empty());
     let body = html! {
         h1 { "Delete " a href=(group_link(name)) { (qualified(name)) } }

@@ -6,29 +6,36 @@ use headwater_broker_service::facade::{GroupView, PartitionView};
 use headwater_broker_service::peer::replica_service::LagSelection;
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
+use headwater_core::group::{GroupDescription, GroupKind};
 use headwater_core::names::GroupKey;
 use maud::{Markup, html};
 
 use super::groups::state;
-use crate::call::{Call, PAGE_ROWS, Reply, group_link, link, record_link, redirect, topic_link};
+use crate::call::{
+    Call, PAGE_ROWS, Reply, group_link, link, queue_link, record_link, redirect, topic_link,
+};
 use crate::format::{age, count, counted, quote};
 use crate::lag::Lag;
 use crate::layout::{Page, empty, figure, qualified, table};
 use crate::text::exact;
 
 pub(super) fn key(call: &Call) -> Result<GroupKey, BrokerError> {
-    let name = call.get("group");
+    key_in(call, "group")
+}
+
+pub(super) fn key_in(call: &Call, field: &str) -> Result<GroupKey, BrokerError> {
+    let name = call.get(field);
     let (namespace, name) = name.split_once('/').unwrap_or(("", name));
     call.broker().group_key(namespace, name)
 }
 
 /// Returns the unread records of a partition, and the age of the oldest if it is known.
-fn lag(partition: &PartitionView) -> Option<(u64, Option<u64>)> {
+pub(super) fn lag(partition: &PartitionView) -> Option<(u64, Option<u64>)> {
     let lag = partition.lag.as_ref().ok()?;
     Some((lag.records?, lag.age_ms))
 }
 
-fn unread_link(partition: &PartitionView) -> Option<String> {
+pub(super) fn unread_link(partition: &PartitionView) -> Option<String> {
     Some(record_link(
         partition.topic.as_str(),
         partition.partition,
@@ -66,9 +73,12 @@ pub(crate) async fn show(call: &Call) -> Reply {
         call.broker().sampled_lags(&call.principal, selection)
     );
     let view = view?;
+    if view.group.summary.kind == GroupKind::Queue {
+        return redirect(&queue_link(name));
+    }
     let lag = Lag {
         growth: Lag::sampled(&sampled.lags).growth,
-        ..Lag::current(&view)
+        ..Lag::current(&view.partitions)
     };
     let resources = call.broker().managed_resources();
     let resource = resources.groups.get(name);
@@ -94,7 +104,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
         h2 { "Partitions " small { "the longest wait first" } }
         (partitions(&view))
         h2 { "Members" }
-        (members(&view))
+        (members(&view.group))
         @if view.partitions.len().max(view.group.members.len()) > PAGE_ROWS { p .muted { "Each table shows " (PAGE_ROWS) " rows. The command lists all." } }
     };
     Page {
@@ -151,11 +161,11 @@ fn partitions(view: &GroupView) -> Markup {
     )
 }
 
-fn members(view: &GroupView) -> Markup {
-    if view.group.members.is_empty() {
+pub(super) fn members(group: &GroupDescription) -> Markup {
+    if group.members.is_empty() {
         return empty("No consumer is running.");
     }
-    let rows = html! { @for it in view.group.members.iter().take(PAGE_ROWS) { tr {
+    let rows = html! { @for it in group.members.iter().take(PAGE_ROWS) { tr {
         th scope="row" { (exact(&it.client.id)) }
         td { (exact(&it.client.address)) }
         td .number { (count(it.assigned.len())) }

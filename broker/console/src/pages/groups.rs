@@ -6,7 +6,7 @@ use futures::future::join_all;
 use headwater_broker_service::peer::replica_service::LagSelection;
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::limits::LIST_REPORT_TIMEOUT;
-use headwater_core::group::{GroupState, GroupSummary};
+use headwater_core::group::{GroupKind, GroupState, GroupSummary};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::names::GroupKey;
@@ -30,12 +30,14 @@ const COLUMNS: [Column; 7] = [
     (">Actions", ""),
 ];
 /// Maximum number of groups per coordinator that a page holds in order to sort them.
-const SORTED_MAX: usize = 2_000;
+pub(super) const SORTED_MAX: usize = 2_000;
 /// Maximum number of groups without a sample whose lag is looked up.
 const LOOKUPS_MAX: usize = 8;
 
 pub(super) fn state(group: &GroupSummary) -> Markup {
     match group.state {
+        // A queue without members may have any number of gRPC workers.
+        _ if group.kind == GroupKind::Queue => badge("info", "queue"),
         GroupState::Empty => badge("", "empty"),
         GroupState::Stable => badge("good", "stable"),
         GroupState::Reconciling | GroupState::Preparing | GroupState::Completing => {
@@ -60,6 +62,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
     }
     let mut groups = with_lags(call, &listing.groups).await;
     sort.apply(&mut groups, |(group, lag)| match sort.column {
+        "state" | "members" if group.kind == GroupKind::Queue => None,
         "state" => Some(match group.state {
             GroupState::Stable => 0.0,
             GroupState::Empty => 1.0,
@@ -73,12 +76,13 @@ pub(crate) async fn show(call: &Call) -> Reply {
     let pager = sort.page(&mut groups, |(group, _)| group.key.as_str())?;
     let rows = html! { @for (group, lag) in &groups {
         @let name = group.key.as_str();
+        @let is_queue = group.kind == GroupKind::Queue;
         tr {
             th scope="row" { a href=(group_link(name)) { (qualified(name)) } }
             td { (state(group)) }
-            td .number { (count(group.member_count)) }
+            td .number { @if !is_queue { (count(group.member_count)) } }
             (lag.cells())
-            td .actions { @if lag.records.known > 0 { a href=(link("/blocking", &[("group", name)])) { "Oldest unread record" } } }
+            td .actions { @if !is_queue && lag.records.known > 0 { a href=(link("/blocking", &[("group", name)])) { "Oldest unread record" } } }
         }
     } };
     let body = html! {
@@ -104,7 +108,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
 }
 
 /// Explains why groups are missing, and what their consumers experience.
-fn outage(call: &Call, unavailable: &[PartitionIdx]) -> Markup {
+pub(super) fn outage(call: &Call, unavailable: &[PartitionIdx]) -> Markup {
     let broker = call.broker();
     let hosts: BTreeSet<_> = unavailable
         .iter()
@@ -125,7 +129,10 @@ fn outage(call: &Call, unavailable: &[PartitionIdx]) -> Markup {
     } }
 }
 
-async fn with_lags<'a>(call: &Call, groups: &'a [GroupSummary]) -> Vec<(&'a GroupSummary, Lag)> {
+pub(super) async fn with_lags<'a>(
+    call: &Call,
+    groups: &'a [GroupSummary],
+) -> Vec<(&'a GroupSummary, Lag)> {
     let selection = LagSelection {
         groups: groups.iter().map(|it| it.key.to_string()).collect(),
         ..LagSelection::default()
@@ -144,7 +151,7 @@ async fn with_lags<'a>(call: &Call, groups: &'a [GroupSummary]) -> Vec<(&'a Grou
             .await
             .ok()?
             .ok()?;
-        Some((group.key.as_str(), Lag::current(&view)))
+        Some((group.key.as_str(), Lag::current(&view.partitions)))
     }));
     lags.extend(looked_up.await.into_iter().flatten());
     groups

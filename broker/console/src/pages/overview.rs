@@ -9,7 +9,7 @@ use headwater_proto::v1::{Finding, GetOverviewRequest, Severity};
 use maud::{Markup, html};
 
 use super::brokers;
-use crate::call::{Call, Reply, group_link, redirect, topic_link};
+use crate::call::{Call, Reply, group_link, queue_link, redirect, topic_link};
 use crate::chart::{Series, chart};
 use crate::format::{count, size};
 use crate::layout::{Page, badge, figure};
@@ -108,6 +108,9 @@ fn subject_link(call: &Call, finding: &Finding) -> Option<String> {
     let (subject, image) = (finding.subject.as_str(), call.broker().image());
     if finding.reason.starts_with("GROUP_") {
         return GroupKey::parse(subject).ok().map(|_| group_link(subject));
+    }
+    if finding.reason.starts_with("QUEUE_") || finding.reason == "DEAD_LETTERS_BLOCKED" {
+        return GroupKey::parse(subject).ok().map(|_| queue_link(subject));
     }
     let without_partition = subject.rsplit_once('/').map(|(topic, _)| topic);
     let exists = |name: &&str| {

@@ -6,12 +6,13 @@ use headwater_broker_service::facade::{OffsetReset, ResetTo};
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::storage::partition::read::Position;
+use headwater_core::group::GroupKind;
 use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
 use maud::{Markup, html};
 
 use super::group::key;
-use crate::call::{Call, PAGE_ROWS, Reply, group_link, link, redirect};
+use crate::call::{Call, PAGE_ROWS, Reply, group_link, link, queue_link, redirect};
 use crate::format::{count, parse_integer, parse_time, quote, time, time_argument};
 use crate::layout::{Page, input, problem, qualified, select, table};
 use crate::text::exact;
@@ -93,12 +94,15 @@ async fn preview(call: &Call, group: &GroupKey) -> Result<Vec<OffsetReset>, Brok
 
 pub(crate) async fn show(call: &Call) -> Reply {
     let group = key(call)?;
-    let offsets = call
+    let described = call
         .broker()
         .describe_group(&call.principal, &group)
-        .await?
-        .offsets;
-    let topics: BTreeSet<String> = offsets
+        .await?;
+    if described.summary.kind == GroupKind::Queue {
+        return redirect(&queue_link(group.as_str()));
+    }
+    let topics: BTreeSet<String> = described
+        .offsets
         .iter()
         .filter_map(|(key, _)| call.broker().topic_of(*key))
         .collect();
