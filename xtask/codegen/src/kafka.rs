@@ -17,7 +17,7 @@ use self::definition::{Definition, Versions};
 const DEFINITIONS: &str = "proto/kafka/definitions";
 
 /// The supported APIs and their version ranges.
-const SUPPORTED_APIS: [(&str, i16, i16); 55] = [
+const SUPPORTED_APIS: [(&str, i16, i16); 62] = [
     ("Produce", 3, 13),
     ("Fetch", 4, 18),
     ("ListOffsets", 1, 10),
@@ -73,6 +73,13 @@ const SUPPORTED_APIS: [(&str, i16, i16); 55] = [
     ("ConsumerGroupHeartbeat", 0, 1),
     ("ConsumerGroupDescribe", 0, 1),
     ("ListConfigResources", 0, 1),
+    ("ShareGroupHeartbeat", 1, 1),
+    ("ShareGroupDescribe", 1, 1),
+    ("ShareFetch", 1, 2),
+    ("ShareAcknowledge", 1, 2),
+    ("DescribeShareGroupOffsets", 0, 1),
+    ("AlterShareGroupOffsets", 0, 0),
+    ("DeleteShareGroupOffsets", 0, 0),
 ];
 
 /// The consumer protocol messages embedded in `JoinGroup` and `SyncGroup`.
@@ -181,5 +188,6 @@ fn doc_comment(text: &str) -> String {
             lines.push(format!(" {word}"));
         }
     }
+    lines.retain(|line| !line.is_empty());
     lines.iter().map(|line| format!("///{line}\n")).collect()
 }

@@ -74,7 +74,10 @@ fn write_directory(
         }
     }
     for (name, content) in &files {
-        fs::write(output.join(name), content)?;
+        // A new modification time would make Cargo rebuild the crate.
+        if !fs::read(output.join(name)).is_ok_and(|it| it == *content) {
+            fs::write(output.join(name), content)?;
+        }
         println!("{directory}/{}: {} bytes", name.display(), content.len());
     }
     Ok(())

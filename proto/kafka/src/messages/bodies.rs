@@ -62,6 +62,13 @@ pub enum Request {
     ConsumerGroupHeartbeat(ConsumerGroupHeartbeatRequest),
     ConsumerGroupDescribe(ConsumerGroupDescribeRequest),
     ListConfigResources(ListConfigResourcesRequest),
+    ShareGroupHeartbeat(ShareGroupHeartbeatRequest),
+    ShareGroupDescribe(ShareGroupDescribeRequest),
+    ShareFetch(ShareFetchRequest),
+    ShareAcknowledge(ShareAcknowledgeRequest),
+    DescribeShareGroupOffsets(DescribeShareGroupOffsetsRequest),
+    AlterShareGroupOffsets(AlterShareGroupOffsetsRequest),
+    DeleteShareGroupOffsets(DeleteShareGroupOffsetsRequest),
 }
 
 impl Request {
@@ -126,6 +133,13 @@ impl Request {
             ApiKey::ConsumerGroupHeartbeat => Request::ConsumerGroupHeartbeat(read(wire)?),
             ApiKey::ConsumerGroupDescribe => Request::ConsumerGroupDescribe(read(wire)?),
             ApiKey::ListConfigResources => Request::ListConfigResources(read(wire)?),
+            ApiKey::ShareGroupHeartbeat => Request::ShareGroupHeartbeat(read(wire)?),
+            ApiKey::ShareGroupDescribe => Request::ShareGroupDescribe(read(wire)?),
+            ApiKey::ShareFetch => Request::ShareFetch(read(wire)?),
+            ApiKey::ShareAcknowledge => Request::ShareAcknowledge(read(wire)?),
+            ApiKey::DescribeShareGroupOffsets => Request::DescribeShareGroupOffsets(read(wire)?),
+            ApiKey::AlterShareGroupOffsets => Request::AlterShareGroupOffsets(read(wire)?),
+            ApiKey::DeleteShareGroupOffsets => Request::DeleteShareGroupOffsets(read(wire)?),
         })
     }
 
@@ -190,6 +204,13 @@ impl Request {
             Request::ConsumerGroupHeartbeat(body) => (ApiKey::ConsumerGroupHeartbeat, body),
             Request::ConsumerGroupDescribe(body) => (ApiKey::ConsumerGroupDescribe, body),
             Request::ListConfigResources(body) => (ApiKey::ListConfigResources, body),
+            Request::ShareGroupHeartbeat(body) => (ApiKey::ShareGroupHeartbeat, body),
+            Request::ShareGroupDescribe(body) => (ApiKey::ShareGroupDescribe, body),
+            Request::ShareFetch(body) => (ApiKey::ShareFetch, body),
+            Request::ShareAcknowledge(body) => (ApiKey::ShareAcknowledge, body),
+            Request::DescribeShareGroupOffsets(body) => (ApiKey::DescribeShareGroupOffsets, body),
+            Request::AlterShareGroupOffsets(body) => (ApiKey::AlterShareGroupOffsets, body),
+            Request::DeleteShareGroupOffsets(body) => (ApiKey::DeleteShareGroupOffsets, body),
         }
     }
 }
@@ -252,6 +273,13 @@ pub enum Response {
     ConsumerGroupHeartbeat(ConsumerGroupHeartbeatResponse),
     ConsumerGroupDescribe(ConsumerGroupDescribeResponse),
     ListConfigResources(ListConfigResourcesResponse),
+    ShareGroupHeartbeat(ShareGroupHeartbeatResponse),
+    ShareGroupDescribe(ShareGroupDescribeResponse),
+    ShareFetch(ShareFetchResponse),
+    ShareAcknowledge(ShareAcknowledgeResponse),
+    DescribeShareGroupOffsets(DescribeShareGroupOffsetsResponse),
+    AlterShareGroupOffsets(AlterShareGroupOffsetsResponse),
+    DeleteShareGroupOffsets(DeleteShareGroupOffsetsResponse),
 }
 
 impl Response {
@@ -316,6 +344,13 @@ impl Response {
             ApiKey::ConsumerGroupHeartbeat => Response::ConsumerGroupHeartbeat(read(wire)?),
             ApiKey::ConsumerGroupDescribe => Response::ConsumerGroupDescribe(read(wire)?),
             ApiKey::ListConfigResources => Response::ListConfigResources(read(wire)?),
+            ApiKey::ShareGroupHeartbeat => Response::ShareGroupHeartbeat(read(wire)?),
+            ApiKey::ShareGroupDescribe => Response::ShareGroupDescribe(read(wire)?),
+            ApiKey::ShareFetch => Response::ShareFetch(read(wire)?),
+            ApiKey::ShareAcknowledge => Response::ShareAcknowledge(read(wire)?),
+            ApiKey::DescribeShareGroupOffsets => Response::DescribeShareGroupOffsets(read(wire)?),
+            ApiKey::AlterShareGroupOffsets => Response::AlterShareGroupOffsets(read(wire)?),
+            ApiKey::DeleteShareGroupOffsets => Response::DeleteShareGroupOffsets(read(wire)?),
         })
     }
 
@@ -382,6 +417,13 @@ impl Response {
             Response::ConsumerGroupHeartbeat(body) => (ApiKey::ConsumerGroupHeartbeat, body),
             Response::ConsumerGroupDescribe(body) => (ApiKey::ConsumerGroupDescribe, body),
             Response::ListConfigResources(body) => (ApiKey::ListConfigResources, body),
+            Response::ShareGroupHeartbeat(body) => (ApiKey::ShareGroupHeartbeat, body),
+            Response::ShareGroupDescribe(body) => (ApiKey::ShareGroupDescribe, body),
+            Response::ShareFetch(body) => (ApiKey::ShareFetch, body),
+            Response::ShareAcknowledge(body) => (ApiKey::ShareAcknowledge, body),
+            Response::DescribeShareGroupOffsets(body) => (ApiKey::DescribeShareGroupOffsets, body),
+            Response::AlterShareGroupOffsets(body) => (ApiKey::AlterShareGroupOffsets, body),
+            Response::DeleteShareGroupOffsets(body) => (ApiKey::DeleteShareGroupOffsets, body),
         }
     }
 }
@@ -442,6 +484,13 @@ impl Response {
             Response::ConsumerGroupHeartbeat(body) => body.throttle_time_ms = ms,
             Response::ConsumerGroupDescribe(body) => body.throttle_time_ms = ms,
             Response::ListConfigResources(body) => body.throttle_time_ms = ms,
+            Response::ShareGroupHeartbeat(body) => body.throttle_time_ms = ms,
+            Response::ShareGroupDescribe(body) => body.throttle_time_ms = ms,
+            Response::ShareFetch(body) => body.throttle_time_ms = ms,
+            Response::ShareAcknowledge(body) => body.throttle_time_ms = ms,
+            Response::DescribeShareGroupOffsets(body) => body.throttle_time_ms = ms,
+            Response::AlterShareGroupOffsets(body) => body.throttle_time_ms = ms,
+            Response::DeleteShareGroupOffsets(body) => body.throttle_time_ms = ms,
             _ => {}
         }
     }

@@ -163,6 +163,13 @@ messages! {
     RenewDelegationToken: RenewDelegationTokenRequest, RenewDelegationTokenResponse;
     ExpireDelegationToken: ExpireDelegationTokenRequest, ExpireDelegationTokenResponse;
     DescribeDelegationToken: DescribeDelegationTokenRequest, DescribeDelegationTokenResponse;
+    ShareGroupHeartbeat: ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse;
+    ShareGroupDescribe: ShareGroupDescribeRequest, ShareGroupDescribeResponse;
+    ShareFetch: ShareFetchRequest, ShareFetchResponse;
+    ShareAcknowledge: ShareAcknowledgeRequest, ShareAcknowledgeResponse;
+    DescribeShareGroupOffsets: DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse;
+    AlterShareGroupOffsets: AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse;
+    DeleteShareGroupOffsets: DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse;
 }
 
 proptest! {
@@ -173,7 +180,12 @@ proptest! {
         for api in ApiKey::ALL {
             for version in api.versions() {
                 // The reference lacks these. `e2e/tests/kafka_protocol` compares them with Kafka.
-                if !matches!((api, version), (ApiKey::OffsetCommit | ApiKey::OffsetFetch, 10)) {
+                if !matches!(
+                    (api, version),
+                    (ApiKey::OffsetCommit | ApiKey::OffsetFetch, 10)
+                        | (ApiKey::ShareFetch | ApiKey::ShareAcknowledge, 2)
+                        | (ApiKey::DescribeShareGroupOffsets, 1)
+                ) {
                     compare_both(api, version, &entropy);
                 }
             }

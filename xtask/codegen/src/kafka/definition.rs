@@ -44,6 +44,7 @@ pub(super) struct Field {
     pub(super) tag: Option<u32>,
     #[serde(default)]
     default: Value,
+    #[serde(default)]
     pub(super) about: String,
     /// The nested fields, if the field's type is a struct.
     #[serde(default)]
