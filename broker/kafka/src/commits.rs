@@ -130,6 +130,10 @@ async fn commit_to_coordinator(
     let generation = request.generation_id_or_member_epoch;
     // Tools and consumers that assign partitions themselves have no generation. They may commit while the group is empty.
     if generation < 0 {
+        caller
+            .check_not_queue(Action::Read, &group)
+            .await
+            .map_err(to_code)?;
         let set = broker.set_group_offsets(principal, &group, offsets.clone());
         match set.await {
             Err(error) if code(&error) == ErrorCode::NonEmptyGroup => {}
@@ -236,6 +240,7 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
     let deleted = async {
         let (broker, principal) = (&caller.broker, &caller.principal);
         let group = caller.non_empty_group(&request.group_id)?;
+        caller.check_not_queue(Action::Delete, &group).await?;
         broker
             .delete_group_offsets(principal, &group, partitions)
             .await
@@ -375,6 +380,7 @@ async fn fetch_group(
     });
     let committed_offsets = async {
         let group = caller.group_to_read(&group_id)?;
+        caller.check_not_queue(Action::Describe, &group).await?;
         let (broker, principal) = (&caller.broker, &caller.principal);
         broker
             .group_offsets(principal, &group, requested, requires_stable)

@@ -142,6 +142,7 @@ async fn serve_client(
         software,
         drain,
         fetch_session: Default::default(),
+        share_session: Default::default(),
         filler_runs: Default::default(),
         records_fetched: Notify::new(),
         broker,
@@ -274,7 +275,7 @@ async fn receive(
                     return Ok(());
                 };
                 let delay = match header.api {
-                    ApiKey::Fetch => {
+                    ApiKey::Fetch | ApiKey::ShareFetch => {
                         delay.max(broker.charge(principal, QuotaKind::ConsumeBytes, 0))
                     }
                     _ => delay,
@@ -442,7 +443,7 @@ async fn send(
                     mut memory,
                 } = *response;
                 let mut parts: SegmentedBuf<Bytes> = response.write(&header)?.into_iter().collect();
-                if header.api != ApiKey::Fetch {
+                if !matches!(header.api, ApiKey::Fetch | ApiKey::ShareFetch) {
                     let bytes = parts.remaining().saturating_sub(KAFKA_UNRESERVED_BYTES);
                     memory.release();
                     if bytes > 0 {

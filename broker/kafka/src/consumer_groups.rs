@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use headwater_broker_service::runtime::auth::Resource;
 use headwater_core::group::consumer::MemberEpoch;
-use headwater_core::group::{GroupKind, MemberDescription};
+use headwater_core::group::{GroupKind, MemberDescription, Subscription};
 use headwater_core::metadata::Image;
 use headwater_kafka::messages::consumer_group_describe::{
     Assignment, DescribedGroup, Member, TopicPartitions,
@@ -87,14 +87,19 @@ async fn describe_group(
     Ok(described)
 }
 
-fn member_to_wire(caller: &Caller, image: &Image, member: MemberDescription) -> Member {
-    let topics = member.subscription.topics().iter();
+/// Returns the Kafka names of the topics that the caller may describe.
+pub(super) fn subscribed_names(caller: &Caller, subscription: &Subscription) -> Vec<Str> {
+    let topics = subscription.topics().iter();
     let topics = topics.filter(|it| {
         caller
             .broker
             .may_describe(&caller.principal, Resource::Topic(it))
     });
     let topics: BTreeSet<String> = topics.map(|it| names::to_kafka(caller, it)).collect();
+    topics.into_iter().map(Str::from).collect()
+}
+
+fn member_to_wire(caller: &Caller, image: &Image, member: MemberDescription) -> Member {
     let pattern = member.subscription.pattern();
     let mut target = [&member.assigned[..], &member.incoming].concat();
     target.sort();
@@ -105,7 +110,7 @@ fn member_to_wire(caller: &Caller, image: &Image, member: MemberDescription) -> 
         member_epoch: MemberEpoch::from(member.epoch).0,
         client_id: member.client.id.into(),
         client_host: client_host(&member.client.address),
-        subscribed_topic_names: topics.into_iter().map(Str::from).collect(),
+        subscribed_topic_names: subscribed_names(caller, &member.subscription),
         subscribed_topic_regex: Some(pattern.map_or("", |it| it.expression()).into()),
         assignment: assignment_to_wire(caller, image, &member.assigned),
         target_assignment: assignment_to_wire(caller, image, &target),

@@ -278,7 +278,10 @@ fn assignor(name: &str) -> Result<Assignor, Failure> {
 
 /// Resolves the names, skipping those that no topic can have. A missing `a.b` may be created in either
 /// of two namespaces, and the client would not subscribe again, so it stands for both.
-fn subscribed_topics(caller: &Caller, names: &[Str]) -> Result<Vec<TopicName>, BrokerError> {
+pub(super) fn subscribed_topics(
+    caller: &Caller,
+    names: &[Str],
+) -> Result<Vec<TopicName>, BrokerError> {
     let image = caller.broker.image();
     let default = &caller.settings.default_namespace;
     let mut topics = Vec::new();

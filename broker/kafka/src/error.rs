@@ -5,6 +5,7 @@ use headwater_broker_service::facade::Broker;
 use headwater_broker_service::runtime::auth::ResourceKind;
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_core::group::Rejection;
+use headwater_core::group::queue::QueueError;
 use headwater_core::reason::Reason;
 use headwater_core::transaction::TransactionError;
 use headwater_kafka::{ErrorCode, Str};
@@ -80,7 +81,8 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         Reason::UnknownLeaderEpoch => Code::UnknownLeaderEpoch,
         Reason::TierUnavailable => Code::OffsetNotAvailable,
         Reason::NotCoordinator => Code::NotCoordinator,
-        Reason::GroupNotFound => Code::GroupIdNotFound,
+        Reason::GroupNotFound | Reason::GroupTypeMismatch => Code::GroupIdNotFound,
+        Reason::RecordNotLocked => Code::InvalidRecordState,
         Reason::GroupNotEmpty => Code::NonEmptyGroup,
         Reason::TopicSubscribed => Code::GroupSubscribedToTopic,
         Reason::UnknownMember => Code::UnknownMemberId,
@@ -187,6 +189,7 @@ fn group_code(rejection: &Rejection) -> Option<ErrorCode> {
         Rejection::FencedMemberEpoch { .. } => Some(ErrorCode::FencedMemberEpoch),
         Rejection::StaleMemberEpoch { .. } => Some(ErrorCode::StaleMemberEpoch),
         Rejection::UnreleasedInstance { .. } => Some(ErrorCode::UnreleasedInstanceId),
+        Rejection::Queue(QueueError::RenewalDisabled) => Some(ErrorCode::InvalidRecordState),
         Rejection::MetadataTooLong { .. } => Some(ErrorCode::OffsetMetadataTooLarge),
         _ => None,
     }

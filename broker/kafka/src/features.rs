@@ -1,13 +1,17 @@
 //! `ApiVersions`, with the features that select a client's protocols.
 
 use headwater_broker_service::facade::Broker;
-use headwater_core::metadata::TRANSACTIONS_LEVEL;
+use headwater_core::metadata::{RECOVERY_LEVEL, TRANSACTIONS_LEVEL};
 use headwater_kafka::messages::ApiVersionsResponse;
 use headwater_kafka::messages::api_versions::{FinalizedFeatureKey, SupportedFeatureKey};
 
-/// Kafka's features and their levels: the consumer protocol (KIP-848), and version 2 of transactions
-/// (KIP-890).
-const FEATURES: [(&str, i16); 2] = [("group.version", 1), ("transaction.version", 2)];
+/// Kafka's features and their levels: the consumer protocol (KIP-848), version 2 of transactions
+/// (KIP-890), and share groups with dead letters (KIP-932, KIP-1191).
+const FEATURES: [(&str, i16); 3] = [
+    ("group.version", 1),
+    ("transaction.version", 2),
+    ("share.version", 2),
+];
 /// Kafka 4.4-IV2. Tools read a cluster's version from this feature.
 const METADATA_VERSION: (&str, i16) = ("metadata.version", 33);
 
@@ -16,8 +20,11 @@ pub(super) fn api_versions(broker: &Broker, version: i16) -> ApiVersionsResponse
     if response.error_code != 0 {
         return response;
     }
-    let (features, epoch) = if broker.image().may_raise_implicitly(TRANSACTIONS_LEVEL) {
-        (&FEATURES[..], TRANSACTIONS_LEVEL)
+    let image = broker.image();
+    let (features, epoch) = if image.may_raise_implicitly(RECOVERY_LEVEL) {
+        (&FEATURES[..], RECOVERY_LEVEL)
+    } else if image.may_raise_implicitly(TRANSACTIONS_LEVEL) {
+        (&FEATURES[..2], TRANSACTIONS_LEVEL)
     } else {
         (&[][..], 0)
     };

@@ -5,7 +5,10 @@ use std::net::SocketAddr;
 
 use bytes::Bytes;
 use headwater_core::group::classic::CONSUMER_PROTOCOL_TYPE;
-use headwater_core::group::{Assignor, GroupDescription, GroupKind, GroupState, GroupSummary};
+use headwater_core::group::queue::QueueError;
+use headwater_core::group::{
+    Assignor, GroupDescription, GroupKind, GroupState, GroupSummary, Rejection,
+};
 use headwater_kafka::messages::delete_groups::DeletableGroupResult;
 use headwater_kafka::messages::describe_groups::{DescribedGroup, DescribedGroupMember};
 use headwater_kafka::messages::list_groups::ListedGroup;
@@ -58,6 +61,7 @@ pub(super) fn assignor_name(assignor: Assignor) -> &'static str {
 fn protocol_type(group: &GroupSummary) -> &str {
     match &group.classic_protocol {
         Some(agreed) => &agreed.protocol_type,
+        None if group.kind == GroupKind::Queue => "share",
         None if group.kind == GroupKind::Consumer && group.member_count == 0 => "",
         None => CONSUMER_PROTOCOL_TYPE,
     }
@@ -91,6 +95,7 @@ pub(super) async fn list(caller: &Caller, request: ListGroupsRequest) -> ListGro
         protocol_type: protocol_type(group).into(),
         group_state: state_name(group).into(),
         group_type: match group.kind {
+            GroupKind::Queue => "share".into(),
             GroupKind::Mixed => "consumer".into(),
             GroupKind::Classic | GroupKind::Consumer => "classic".into(),
         },
@@ -115,7 +120,12 @@ pub(super) async fn describe(
     for name in distinct(request.groups, Str::clone) {
         let described = async {
             let key = caller.group_to_read(&name)?;
-            caller.broker.describe_group(&caller.principal, &key).await
+            match caller.broker.describe_group(&caller.principal, &key).await {
+                Ok(group) if group.summary.kind == GroupKind::Queue => {
+                    Err(Rejection::from(QueueError::IsQueue { group: key }).into())
+                }
+                result => result,
+            }
         };
         let mut group = match described.await {
             Ok(group) => group_to_wire(caller, name, group),

@@ -1,11 +1,11 @@
-//! The leader hints in Produce and Fetch responses (KIP-951), which let a client retry without a
-//! Metadata request.
+//! The leader hints in Produce, Fetch and ShareFetch responses (KIP-951), which let a client retry
+//! without a Metadata request.
 
 use std::collections::BTreeMap;
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Image, Topic};
-use headwater_kafka::messages::{fetch, produce};
+use headwater_kafka::messages::{fetch, produce, share_fetch};
 use headwater_kafka::{ErrorCode, Str};
 
 use super::Caller;
@@ -51,6 +51,16 @@ impl LeaderHints {
 
     pub(super) fn into_fetch_endpoints(self) -> Vec<fetch::NodeEndpoint> {
         let convert = |endpoint: produce::NodeEndpoint| fetch::NodeEndpoint {
+            node_id: endpoint.node_id,
+            host: endpoint.host,
+            port: endpoint.port,
+            rack: endpoint.rack,
+        };
+        self.endpoints.into_values().map(convert).collect()
+    }
+
+    pub(super) fn into_share_endpoints(self) -> Vec<share_fetch::NodeEndpoint> {
+        let convert = |endpoint: produce::NodeEndpoint| share_fetch::NodeEndpoint {
             node_id: endpoint.node_id,
             host: endpoint.host,
             port: endpoint.port,

@@ -46,6 +46,7 @@ mod request;
 mod sasl;
 mod security;
 mod settings;
+mod share;
 mod software;
 mod stalled_offsets;
 mod topic_ref;
@@ -103,6 +104,7 @@ struct Caller {
     /// The member of the last consumer heartbeat, and the revision of the rules that filtered its assignment.
     last_heartbeat: Mutex<Option<(MemberId, Revision)>>,
     fetch_session: tokio::sync::Mutex<Option<fetch::FetchSession>>,
+    share_session: tokio::sync::Mutex<Option<share::ShareSession>>,
     filler_runs: Mutex<fetch::FillerRuns>,
     /// Notified when a fetch returns records.
     records_fetched: Notify,

@@ -9,6 +9,7 @@ use headwater_core::group::classic::{
 };
 use headwater_core::group::{Client, Rejection, Subscription, SubscriptionError};
 use headwater_core::metadata::Image;
+use headwater_core::reason::Reason;
 use headwater_kafka::messages::consumer_protocol_assignment::ConsumerProtocolAssignment;
 use headwater_kafka::messages::consumer_protocol_subscription::ConsumerProtocolSubscription;
 use headwater_kafka::messages::join_group::JoinGroupResponseMember;
@@ -58,7 +59,7 @@ pub(super) async fn join(
             ..Default::default()
         },
         Err(error) => {
-            let error_code = coordinator_code(caller, &error);
+            let error_code = code_or_mismatch(caller, &error, ErrorCode::InconsistentGroupProtocol);
             let is_not_coordinator = error_code == i16::from(ErrorCode::NotCoordinator);
             JoinGroupResponse {
                 error_code,
@@ -133,6 +134,14 @@ pub(super) fn client(caller: &Caller, header: &RequestHeader, rack: Option<&str>
             .client_address
             .map_or_else(String::new, |client| client.ip().to_string()),
         rack: rack.map(str::to_owned),
+    }
+}
+
+/// Returns `mismatch` for a queue, because classic members do not expect `GROUP_ID_NOT_FOUND`.
+fn code_or_mismatch(caller: &Caller, error: &BrokerError, mismatch: ErrorCode) -> i16 {
+    match (error.reason(), coordinator_code(caller, error)) {
+        (Reason::GroupTypeMismatch, _) => mismatch.into(),
+        (_, code) => code,
     }
 }
 
@@ -217,7 +226,7 @@ pub(super) async fn sync(
             ..Default::default()
         },
         Err(error) => SyncGroupResponse {
-            error_code: coordinator_code(caller, &error),
+            error_code: code_or_mismatch(caller, &error, ErrorCode::UnknownMemberId),
             ..Default::default()
         },
     }
@@ -256,10 +265,9 @@ pub(super) async fn heartbeat(caller: &Caller, request: HeartbeatRequest) -> Hea
             .await
     };
     HeartbeatResponse {
-        error_code: result
-            .await
-            .err()
-            .map_or(0, |error| coordinator_code(caller, &error)),
+        error_code: result.await.err().map_or(0, |error| {
+            code_or_mismatch(caller, &error, ErrorCode::UnknownMemberId)
+        }),
         ..Default::default()
     }
 }
@@ -290,7 +298,7 @@ pub(super) async fn leave(
         Ok(results) => results,
         Err(error) => {
             return LeaveGroupResponse {
-                error_code: coordinator_code(caller, &error),
+                error_code: code_or_mismatch(caller, &error, ErrorCode::UnknownMemberId),
                 ..Default::default()
             };
         }

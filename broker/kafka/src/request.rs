@@ -7,7 +7,7 @@ use super::{
     Caller, acls, admin, alter_configs, alter_log_dirs, commits, configs, consumer_groups,
     consumers, coordinators, delegation_tokens, delete_records, delete_topics, elections, features,
     fetch, groups, log_dirs, members, metadata, offsets, producers, quorum, quotas, reassignments,
-    transaction_reports, transactions, users,
+    share, transaction_reports, transactions, users,
 };
 
 /// Handles any request except Produce and those of SASL. `None` closes the connection.
@@ -33,6 +33,8 @@ pub(super) async fn dispatch(
         Request::Fetch(request) => {
             return Some(fetch::fetch(caller, header.version, request).await);
         }
+        // Boxed, so that other connections need no memory for it.
+        Request::ShareFetch(request) => return Some(Box::pin(share::fetch(caller, request)).await),
         Request::ApiVersions(_) => {
             Response::ApiVersions(features::api_versions(&caller.broker, header.version))
         }
@@ -130,6 +132,24 @@ pub(super) async fn dispatch(
         Request::ConsumerGroupDescribe(request) => {
             Response::ConsumerGroupDescribe(consumer_groups::describe(caller, request).await)
         }
+        Request::ShareGroupHeartbeat(request) => {
+            Response::ShareGroupHeartbeat(share::heartbeat(caller, header, request).await)
+        }
+        Request::ShareGroupDescribe(request) => {
+            Response::ShareGroupDescribe(share::describe(caller, request).await)
+        }
+        Request::ShareAcknowledge(request) => {
+            Response::ShareAcknowledge(share::acknowledge(caller, request).await)
+        }
+        Request::DescribeShareGroupOffsets(request) => {
+            Response::DescribeShareGroupOffsets(share::describe_offsets(caller, request).await)
+        }
+        Request::AlterShareGroupOffsets(request) => {
+            Response::AlterShareGroupOffsets(share::alter_offsets(caller, request).await)
+        }
+        Request::DeleteShareGroupOffsets(request) => {
+            Response::DeleteShareGroupOffsets(share::delete_offsets(caller, request).await)
+        }
         Request::ElectLeaders(request) => {
             Response::ElectLeaders(elections::elect(caller, request).await)
         }
@@ -192,6 +212,8 @@ fn is_list(request: &Request) -> bool {
         Request::ListGroups(_)
         | Request::DescribeGroups(_)
         | Request::ConsumerGroupDescribe(_)
+        | Request::ShareGroupDescribe(_)
+        | Request::DescribeShareGroupOffsets(_)
         | Request::OffsetFetch(_)
         | Request::DescribeTransactions(_)
         | Request::ListTransactions(_)

@@ -23,6 +23,7 @@ mod pipelined;
 mod producers;
 mod raw;
 mod several_brokers;
+mod share_groups;
 mod stalled_offsets;
 mod timestamps;
 mod topic_ids;
@@ -43,6 +44,7 @@ use uuid::Uuid;
 
 pub(super) use self::client::{Client, produce, topic_name};
 pub(super) use self::nearest::{RACK, set_rack};
+pub(super) use self::share_groups::{share_accept, share_fetch};
 pub(super) use self::topic_ids::{use_topic_id, use_topic_id_for_offsets};
 use super::{Harness, batch};
 

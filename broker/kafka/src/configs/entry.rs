@@ -26,7 +26,7 @@ impl From<Syntax> for Type {
             Syntax::Int(..) | Syntax::GzipLevel => Type::Int,
             Syntax::Long(_) => Type::Long,
             Syntax::Ratio => Type::Double,
-            Syntax::Word(_) => Type::String,
+            Syntax::Word(_) | Syntax::Topic | Syntax::ResetPolicy => Type::String,
             Syntax::Policies | Syntax::Replicas => Type::List,
         }
     }

@@ -8,6 +8,7 @@ use super::{
     Form, Kafka, Names, UNKNOWN_PRODUCER_ID, expect_text, kafka_create, kafka_errors, kafka_fetch,
     kafka_metadata, kafka_produce, topic_name,
 };
+use crate::kafka::{share_accept, share_fetch};
 
 /// Builds a message with the given fields and defaults for the rest.
 macro_rules! new {
@@ -439,6 +440,65 @@ pub(super) async fn call(
             send!(
                 0,
                 new!(AlterUserScramCredentialsRequest { upsertions: [user] })
+            )
+        }
+        ShareGroupHeartbeat => send!(
+            1,
+            new!(ShareGroupHeartbeatRequest {
+                group_id: group,
+                member_id: "member",
+                subscribed_topic_names: vec![topic]
+            })
+        ),
+        ShareGroupDescribe => send!(1, new!(ShareGroupDescribeRequest { group_ids: [group] })),
+        ShareFetch => send!(1, share_fetch(&group, "member", names.shared_id), "first"),
+        ShareAcknowledge => {
+            client
+                .try_call(
+                    1,
+                    &share_fetch(&group, "member", names.shared_id).with_max_records(0),
+                )
+                .await?;
+            send!(1, share_accept(&group, "member", names.shared_id))
+        }
+        DescribeShareGroupOffsets => {
+            use describe_share_group_offsets_request::*;
+            let topic = new!(DescribeShareGroupOffsetsRequestTopic {
+                topic_name: topic,
+                partitions: [0]
+            });
+            let group = new!(DescribeShareGroupOffsetsRequestGroup {
+                group_id: group,
+                topics: vec![topic]
+            });
+            send!(
+                0,
+                new!(DescribeShareGroupOffsetsRequest { groups: [group] })
+            )
+        }
+        AlterShareGroupOffsets => {
+            use alter_share_group_offsets_request::*;
+            let topic = new!(AlterShareGroupOffsetsRequestTopic {
+                topic_name: topic,
+                partitions: [AlterShareGroupOffsetsRequestPartition::default()]
+            });
+            send!(
+                0,
+                new!(AlterShareGroupOffsetsRequest {
+                    group_id: group,
+                    topics: [topic]
+                })
+            )
+        }
+        DeleteShareGroupOffsets => {
+            use delete_share_group_offsets_request::*;
+            let topic = new!(DeleteShareGroupOffsetsRequestTopic { topic_name: topic });
+            send!(
+                0,
+                new!(DeleteShareGroupOffsetsRequest {
+                    group_id: group,
+                    topics: [topic]
+                })
             )
         }
         DescribeClientQuotas => send!(1, DescribeClientQuotasRequest::default()),
