@@ -313,9 +313,18 @@ impl GroupCoordinator<'_> {
             .zip(&results)
             .filter(|(_, result)| result.is_ok())
         {
+            let topic = TopicId(partition.topic);
             if group.committed(*partition).is_some() {
-                let offsets = topics.entry(TopicId(partition.topic)).or_default();
+                let offsets = topics.entry(topic).or_default();
                 offsets.insert(PartitionIdx(partition.index));
+            } else if group.kind == GroupKind::Queue
+                && group
+                    .topics
+                    .get(&topic)
+                    .is_some_and(|it| it.offsets.is_empty())
+            {
+                // A queue's workers read a topic that has no offsets, too.
+                topics.entry(topic).or_default();
             }
         }
         for (topic, deleted) in topics {
@@ -324,7 +333,7 @@ impl GroupCoordinator<'_> {
                 .groups
                 .get(key)
                 .and_then(|group| group.topics.get(&topic))
-                .expect("the topic has offsets");
+                .expect("the group has the topic");
             if tracked.offsets.len() == deleted.len() {
                 // No offsets remain, so the topic counts as new to the group again.
                 self.write(key, Change::TopicRemoved(topic));

@@ -262,13 +262,13 @@ findings! {
         "move the remaining producers to this cluster and produce those records again; `headwater mirror delete` ends this check";
     DeadLettersBlocked "DEAD_LETTERS_BLOCKED" Warning,
         "A queue cannot write to its dead-letter topic. The failed records stay unfinished, and stop their partition at its limit.",
-        "create or repair the topic, or choose another with `headwater queue edit`; the queue retries every second";
+        "repair the topic or choose another; `headwater queue edit` creates a missing one and enables it for dead letters";
     QueueRecordsRemoved "QUEUE_RECORDS_REMOVED" Warning,
         "Retention or compaction removed records before a queue had finished them.",
         "raise the topic's retention, or add workers; `headwater queue describe` shows the backlog";
     QueueFull "QUEUE_FULL" Warning,
         "A partition of a queue delivers no new records, because delayed and failed ones fill its limit of unfinished records.",
-        "fix the cause of the failures, or shorten the backoff with `headwater queue edit`";
+        "fix the cause of the failures, or raise the limit with `headwater queue edit`";
     Draining "DRAINING" Info,
         "The broker is shutting down.",
         "";

@@ -63,8 +63,7 @@ impl Broker {
                     .get(LIST_PAGE_SIZE_MAX - 1)
                     .map(|it| it.summary.key.clone());
                 groups.extend(page.into_iter().map(|it| it.summary).filter(|it| {
-                    it.key.as_str().contains(filter)
-                        && self.may_describe(principal, Resource::Group(&it.key))
+                    it.key.as_str().contains(filter) && self.is_listed(principal, it)
                 }));
                 if after.is_none() || groups.len() >= max {
                     groups.truncate(max);

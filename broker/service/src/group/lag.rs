@@ -1,6 +1,8 @@
 //! Periodically samples the lag of all groups, for metrics and findings.
 
 mod logs;
+mod queue;
+mod queue_findings;
 mod trend;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -8,7 +10,7 @@ use std::sync::Arc;
 
 use futures::future::{BoxFuture, join_all};
 use headwater_core::coordinator::coordinator_of;
-use headwater_core::group::{GroupDescription, GroupEpoch, Response};
+use headwater_core::group::{GroupDescription, GroupEpoch, GroupKind, Rejection, Response};
 use headwater_core::groups_topic::Input;
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
@@ -19,9 +21,12 @@ use headwater_settings::LagTotal;
 use tokio::time::{MissedTickBehavior, interval};
 
 use self::logs::Logs;
+use self::queue::QueueSample;
+use self::queue_findings::QueueFindings;
 use self::trend::Trends;
 use super::coordinators::Groups;
 use super::parts::MonitorParts;
+use super::queues::{Statuses, is_redrive_progress};
 use super::windows::{GroupSample, PartitionSample, Windows};
 use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_SAMPLE_PAGE_SIZE, GROUP_SERIES_MAX};
 use crate::runtime::metrics::{GroupLag, GroupTopic};
@@ -32,6 +37,7 @@ struct Positions {
     epoch: GroupEpoch,
     assigned: BTreeSet<PartitionKey>,
     offsets: Vec<(PartitionKey, Offset)>,
+    queue: Option<QueueSample>,
 }
 
 impl Positions {
@@ -59,6 +65,10 @@ impl From<GroupDescription> for Positions {
                 .iter()
                 .map(|(key, it)| (*key, it.offset))
                 .collect(),
+            queue: (group.summary.kind == GroupKind::Queue).then(|| QueueSample {
+                started: Statuses::from_iter(group.queue),
+                unstarted: Statuses::new(),
+            }),
         }
     }
 }
@@ -74,33 +84,55 @@ pub fn run_monitor(
         let mut samples = interval(GROUP_SAMPLE_INTERVAL);
         samples.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut logs, mut trends) = (Logs::default(), Trends::default());
+        let (mut group_findings, mut queues) = (Vec::new(), QueueFindings::default());
         tokio::pin!(stopped);
         loop {
             tokio::select! {
                 _ = samples.tick() => {}
                 () = &mut stopped => return,
             }
-            let listed = list_local_groups(&coordinators, &parts, Positions::from).await;
-            let groups: Vec<_> = listed.into_values().flatten().collect();
+            let groups = list_positions(&coordinators, &parts).await;
             tokio::select! {
                 () = logs.refresh(&parts, &groups) => {}
                 () = &mut stopped => return,
             }
-            let sampler_parts = parts.clone();
+            let (sampler_parts, now_ms) = (parts.clone(), parts.clock.now().monotonic_ms);
             // The groups can have a million offsets.
             let sampled = tokio::task::spawn_blocking(move || {
-                (sample_groups(&sampler_parts, &groups, &logs), logs)
+                let findings =
+                    queues.observe(now_ms, &sampler_parts.metadata.image(), &groups, &logs);
+                let samples = sample_groups(&sampler_parts, &groups, &logs);
+                (samples, findings, logs, queues)
             });
-            let (samples, mut lags);
-            ((samples, lags), logs) = sampled.await.expect("sampling does not panic");
-            let now_ms = parts.clock.now().monotonic_ms;
+            let (samples, mut lags, mut findings);
+            ((samples, lags), findings, logs, queues) =
+                sampled.await.expect("sampling does not panic");
             trends.observe(now_ms, &mut lags);
             parts.metrics.update(samples.len(), lags);
-            if let Some(findings) = windows.observe(now_ms, &samples) {
-                coordinators.set_findings(findings);
-            }
+            group_findings = windows.observe(now_ms, &samples).unwrap_or(group_findings);
+            findings.extend_from_slice(&group_findings);
+            coordinators.set_findings(findings);
         }
     })
+}
+
+async fn list_positions(coordinators: &Groups, parts: &MonitorParts) -> Vec<Positions> {
+    let convert =
+        |it: GroupDescription| (!is_redrive_progress(&it.summary)).then(|| Positions::from(it));
+    let listed = list_local_groups(coordinators, parts, convert).await;
+    let (image, mut groups) = (parts.metadata.image(), Vec::new());
+    for listed in listed.into_values() {
+        for group in listed {
+            let Some(mut group) = group else { continue };
+            match group.add_unstarted(coordinators, &image).await {
+                Ok(()) => groups.push(group),
+                // Each further request would wait for the coordinator to start.
+                Err(Rejection::NotCoordinator) => break,
+                Err(_) => {}
+            }
+        }
+    }
+    groups
 }
 
 /// Lists the groups that this broker coordinates, by partition of the groups topic. Omits a
@@ -165,7 +197,10 @@ fn sample_groups(
     let (mut samples, mut lags) = (BTreeMap::new(), BTreeMap::new());
     for group in groups {
         let Positions { key, assigned, .. } = group;
-        let totals = topic_lags(group, logs, now_ms);
+        let totals = match &group.queue {
+            Some(queue) => queue.topic_lags(logs, now_ms),
+            None => topic_lags(group, logs, now_ms),
+        };
         // Some of a group's topics would pass for its whole lag.
         if lags.len() + totals.len() <= GROUP_SERIES_MAX {
             lags.extend(totals.into_iter().filter_map(|(id, lag)| {
@@ -176,6 +211,10 @@ fn sample_groups(
                 };
                 Some((name, lag))
             }));
+        }
+        // A queue has no rebalances, and one slow record holds its start offset without harm.
+        if group.queue.is_some() {
+            continue;
         }
         // A group without partitions can neither be stuck nor fall behind.
         let watched = group.offsets.iter().filter(|_| !assigned.is_empty());
@@ -208,7 +247,7 @@ fn topic_lags(group: &Positions, logs: &Logs, now_ms: i64) -> BTreeMap<TopicId, 
             GroupLag {
                 records: total,
                 age_ms: total,
-                growth: None,
+                ..GroupLag::default()
             },
         )
     };

@@ -9,6 +9,7 @@ mod findings;
 mod groups;
 mod mirrors;
 mod process;
+mod queues;
 mod scrub;
 mod security;
 #[cfg(test)]
@@ -32,6 +33,7 @@ use findings::FindingMetrics;
 pub use groups::{GroupLag, GroupMetrics, GroupTopic};
 pub use mirrors::MirrorMetrics;
 use process::ProcessCollector;
+pub use queues::QueueCounts;
 pub use scrub::ScrubMetrics;
 pub use security::SecurityMetrics;
 pub use tls::TlsMetrics;

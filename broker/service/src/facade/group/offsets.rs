@@ -5,6 +5,7 @@ use headwater_core::group::{
     CommitCondition, CommittedOffset, GroupDescription, Progress, Rejection, Request, Response,
 };
 use headwater_core::ids::TopicId;
+use headwater_core::metadata::GroupSettings;
 use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
 
@@ -35,6 +36,9 @@ impl Broker {
                     group
                         .offsets
                         .retain(|(key, _)| !self.is_hidden(principal, *key));
+                    group
+                        .queue
+                        .retain(|(key, _)| !self.is_hidden(principal, *key));
                     for member in &mut group.members {
                         for partitions in [
                             &mut member.assigned,
@@ -58,8 +62,12 @@ impl Broker {
         group: &GroupKey,
     ) -> Result<(), BrokerError> {
         self.group_request(principal, group, Request::Delete)
-            .await
-            .map(drop)
+            .await?;
+        // A queue with dead letters has settings.
+        if self.image().group_settings(group) != GroupSettings::default() {
+            Box::pin(self.delete_redrive_progress(group)).await?;
+        }
+        Ok(())
     }
 
     /// Returns the group's progress in each of `partitions`, in order, or in all partitions that

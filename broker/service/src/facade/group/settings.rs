@@ -19,6 +19,20 @@ impl Broker {
             Action::AlterConfigs,
             Resource::Group(&alter.group),
         )?;
+        let before = self.image().group_settings(&alter.group);
+        let (before, after) = (before.queue(), before.altered(&alter)?.queue());
+        Box::pin(self.check_dead_letter_change(principal, &alter.group, &before, &after)).await?;
+        self.store_group_settings(principal, alter, validate_only)
+            .await
+    }
+
+    /// The caller has authorised the change.
+    pub(in crate::facade) async fn store_group_settings(
+        &self,
+        principal: &Principal,
+        alter: AlterGroupSettings,
+        validate_only: bool,
+    ) -> Result<(), BrokerError> {
         let image = self.image();
         let before = image.group_settings(&alter.group);
         let has_effect = before.clone().altered(&alter)? != before;

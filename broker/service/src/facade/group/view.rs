@@ -4,14 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::BoxFuture;
 use futures::{StreamExt as _, stream};
-use headwater_core::group::{CommittedOffset, GroupDescription, MemberId};
+use headwater_core::group::queue::PartitionStatus;
+use headwater_core::group::{CommittedOffset, GroupDescription, GroupKind, MemberId};
 use headwater_core::ids::TopicId;
 use headwater_core::names::{GroupKey, TopicName};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
 use crate::facade::{Broker, Route};
-use crate::group::RecordEnds as _;
+use crate::group::{RecordEnds as _, Statuses, unstarted_partitions};
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::{Bounds, Position};
@@ -30,9 +31,11 @@ pub struct GroupView {
 pub struct PartitionView {
     pub topic: TopicName,
     pub partition: u32,
-    /// The member that the partition is assigned to.
+    /// The member that the partition is assigned to. A queue's members share all partitions.
     pub member: Option<MemberId>,
     pub committed: Option<CommittedOffset>,
+    /// Set for a queue's partition that has a start offset.
+    pub queue: Option<PartitionStatus>,
     pub lag: Result<Lag, BrokerError>,
 }
 
@@ -40,11 +43,12 @@ impl PartitionView {
     /// Returns the offset at which the group continues, if it has unread records.
     pub fn first_unread(&self) -> Option<Offset> {
         let lag = self.lag.as_ref().ok().filter(|it| it.records > Some(0))?;
-        Some(self.committed.as_ref()?.offset.max(lag.bounds.log_start))
+        let start = self.committed.as_ref().map_or(Offset::ZERO, |it| it.offset);
+        Some(start.max(lag.bounds.log_start))
     }
 }
 
-/// A group's lag in one partition.
+/// A group's lag, or a queue's backlog, in one partition.
 pub struct Lag {
     pub bounds: Bounds,
     /// Number of unconsumed offsets up to the last record. It is unknown if the committed offset is
@@ -70,27 +74,45 @@ impl Broker {
             for (partition, committed) in &group.offsets {
                 by_partition.entry(*partition).or_default().1 = Some(committed.clone());
             }
-            for member in &group.members {
+            let is_queue = group.summary.kind == GroupKind::Queue;
+            let (image, mut statuses) = (self.image(), Statuses::from_iter(group.queue.clone()));
+            if is_queue {
+                let call = |request| self.call_queue(key, request);
+                for (partition, status) in
+                    unstarted_partitions(&image, key, &statuses, call).await?
+                {
+                    by_partition.entry(partition).or_default();
+                    statuses.insert(partition, status);
+                }
+            }
+            for member in group.members.iter().filter(|_| !is_queue) {
                 for partition in member.assigned.iter().chain(&member.revoking) {
                     by_partition.entry(*partition).or_default().0 = Some(member.id.clone());
                 }
             }
             by_partition.retain(|key, _| !self.is_hidden(principal, *key));
-            let image = self.image();
             let topics: BTreeSet<_> = by_partition.keys().map(|key| TopicId(key.topic)).collect();
             let mut lookups = Vec::new();
             for topic in topics.into_iter().filter_map(|id| image.topic_by_id(id)) {
                 for (key, _) in topic.keyed_partitions() {
                     let (member, committed) = by_partition.remove(&key).unwrap_or_default();
+                    let status = statuses.remove(&key);
                     lookups.push(async move {
-                        let lag = match self.route_for(principal, topic, key.index as i32) {
-                            Ok(partition) => Box::pin(self.lag(partition, committed.clone())).await,
-                            Err(error) => Err(error),
-                        };
+                        let lag =
+                            match (self.route_for(principal, topic, key.index as i32), &status) {
+                                (Ok(route), Some(status)) => {
+                                    Box::pin(self.backlog(route, status)).await
+                                }
+                                (Ok(route), None) => {
+                                    Box::pin(self.lag(route, committed.clone())).await
+                                }
+                                (Err(error), _) => Err(error),
+                            };
                         let view = PartitionView {
                             topic: topic.name.clone(),
                             partition: key.index,
                             member,
+                            queue: status.filter(|_| committed.is_some()),
                             committed,
                             lag,
                         };
@@ -135,6 +157,24 @@ impl Broker {
                 .min(end);
         }
         let records = end.get().saturating_sub(next_offset.get());
+        Ok(Lag {
+            bounds,
+            records: Some(records),
+            age_ms: (records == 0).then_some(0),
+        })
+    }
+
+    async fn backlog(
+        &self,
+        partition: Route,
+        status: &PartitionStatus,
+    ) -> Result<Lag, BrokerError> {
+        let bounds = self.resolve_at(&partition, Position::Latest).await?.bounds;
+        let mut end = bounds.high_watermark;
+        if status.end < end {
+            end = end.min(self.record_end(partition.key()).await.unwrap_or(end));
+        }
+        let records = status.backlog(bounds.log_start..end);
         Ok(Lag {
             bounds,
             records: Some(records),

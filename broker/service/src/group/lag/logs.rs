@@ -36,6 +36,10 @@ impl Logs {
         (committed <= *self.ends.get(&key)?).then_some(unread)
     }
 
+    pub(super) fn offsets(&self, key: PartitionKey) -> Option<Range<Offset>> {
+        self.offsets.get(&key).cloned()
+    }
+
     pub(super) fn is_empty(&self, key: PartitionKey) -> bool {
         self.offsets.get(&key).is_some_and(Range::is_empty)
     }

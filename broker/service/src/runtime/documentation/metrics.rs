@@ -43,14 +43,17 @@ fn with_samples() -> Registry {
         ..Default::default()
     };
     metrics.mirrors.update(&[mirror], 0);
-    let topic = GroupTopic {
+    let topic = |group: &str| GroupTopic {
         namespace: String::new(),
-        group: String::new(),
+        group: group.to_owned(),
         topic: String::new(),
     };
-    metrics
-        .groups
-        .update(1, [(topic, GroupLag::default())].into());
+    let queue = GroupLag {
+        queue: Some(Default::default()),
+        ..GroupLag::default()
+    };
+    let lags = [(topic("a"), GroupLag::default()), (topic("b"), queue)];
+    metrics.groups.update(1, lags.into());
 
     let store = StoreMetrics::default();
     store.register(registry.sub_registry_with_prefix("headwater"));

@@ -11,6 +11,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 
 use super::Registrar;
+use super::queues::{QueueCounts, QueueMetrics};
 
 /// The labels of a group and one of its topics.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, EncodeLabelSet)]
@@ -30,6 +31,8 @@ pub struct GroupLag {
     pub age_ms: LagTotal,
     /// Change of `records` per second, over the last minute.
     pub growth: Option<f64>,
+    /// Set for a queue, whose `records` are its backlog.
+    pub queue: Option<QueueCounts>,
 }
 
 /// Group metrics as of the last sample.
@@ -39,6 +42,7 @@ pub struct GroupMetrics {
     lag_records: Family<GroupTopic, Gauge>,
     lag_seconds: Family<GroupTopic, Gauge<f64, AtomicU64>>,
     unknown_partitions: Family<GroupTopic, Gauge>,
+    queues: QueueMetrics,
     current_lags: Arc<Mutex<BTreeMap<GroupTopic, GroupLag>>>,
 }
 
@@ -62,6 +66,7 @@ impl GroupMetrics {
                 "Partitions that are missing from a consumer group's lag, such as those with \
                  records but no committed offset",
             ),
+            queues: QueueMetrics::register(registrar),
             current_lags: Arc::default(),
         }
     }
@@ -79,6 +84,10 @@ impl GroupMetrics {
     pub fn update(&self, group_count: usize, lags: BTreeMap<GroupTopic, GroupLag>) {
         self.groups.set(group_count as i64);
         for (topic, lag) in &lags {
+            if let Some(counts) = lag.queue {
+                self.queues.update(topic, lag, counts);
+                continue;
+            }
             match lag.records.value() {
                 Some(records) => _ = self.lag_records.get_or_create(topic).set(records as i64),
                 None => _ = self.lag_records.remove(topic),
@@ -98,10 +107,16 @@ impl GroupMetrics {
                 .set(lag.age_ms.unknown_count.into());
         }
         let mut current = self.current_lags.lock();
-        for removed in current.keys().filter(|topic| !lags.contains_key(topic)) {
-            self.lag_records.remove(removed);
-            self.lag_seconds.remove(removed);
-            self.unknown_partitions.remove(removed);
+        for (topic, before) in current.iter() {
+            match lags.get(topic) {
+                Some(lag) if lag.queue.is_some() == before.queue.is_some() => {}
+                _ if before.queue.is_some() => self.queues.remove(topic),
+                _ => {
+                    self.lag_records.remove(topic);
+                    self.lag_seconds.remove(topic);
+                    self.unknown_partitions.remove(topic);
+                }
+            }
         }
         *current = lags;
     }

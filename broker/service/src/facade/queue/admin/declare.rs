@@ -1,0 +1,237 @@
+//! Creates and changes queues.
+//!
+//! All checks come before the first change. The changes follow in an order in which each prefix is
+//! safe: dead-letter topic, settings, queue, start offsets. A repeated call completes a failed one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures::future::{BoxFuture, try_join_all};
+use headwater_core::group::{Response, queue};
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::{
+    AlterGroupSettings, GroupSettings, QueueSettings, RECOVERY_LEVEL, ResetPolicy, Topic,
+};
+use headwater_core::names::{GroupKey, TopicName};
+use headwater_log::PartitionKey;
+
+use super::dead_letter_topic::widens_dead_letters;
+use super::not_found;
+use crate::facade::Broker;
+use crate::facade::queue::dead_letters::has_opted_in;
+use crate::group::REDRIVE_SUFFIX;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+use crate::storage::partition::read::Position;
+
+const START_CONCURRENCY: usize = 64;
+
+/// The defaults that differ from Kafka's, besides the dead-letter topic.
+const DEFAULTS: [(&str, &str); 4] = [
+    (QueueSettings::BACKOFF, "1000"),
+    (QueueSettings::COPY_RECORD, "true"),
+    (QueueSettings::ISOLATION, "read_committed"),
+    (QueueSettings::RESET_POLICY, "earliest"),
+];
+/// The other settings that a declaration covers.
+const KAFKA_DEFAULTS: [&str; 4] = [
+    QueueSettings::LOCK_DURATION,
+    QueueSettings::DELIVERY_LIMIT,
+    QueueSettings::UNFINISHED_MAX,
+    QueueSettings::BACKOFF_MAX,
+];
+
+/// See `DeclareQueueRequest`.
+#[derive(Default)]
+pub struct QueuePlan {
+    /// The topics to add, each as `name` or `namespace/name`.
+    pub topics: Vec<String>,
+    /// By the keys that [`QueueSettings`] defines.
+    pub settings: BTreeMap<&'static str, String>,
+    /// Whether the other settings return to their defaults.
+    pub replaces_settings: bool,
+}
+
+impl Broker {
+    /// A declaration that changes no setting and adds no topic needs only a worker's permissions.
+    pub fn declare_queue<'a>(
+        &'a self,
+        principal: &'a Principal,
+        key: &'a GroupKey,
+        plan: QueuePlan,
+    ) -> BoxFuture<'a, Result<(), BrokerError>> {
+        Box::pin(async move {
+            self.authorize(principal, Action::Read, Resource::Group(key))?;
+            if key.name().ends_with(REDRIVE_SUFFIX) {
+                let message =
+                    format!("names that end with {REDRIVE_SUFFIX} are reserved; choose another");
+                return Err(BrokerError::invalid("queue", message));
+            }
+            self.confirm_image().await?;
+            let (image, mut named) = (self.image(), BTreeSet::new());
+            image.check_implicit_raise(RECOVERY_LEVEL)?;
+            for name in &plan.topics {
+                named.insert(self.topic(&image, principal, Action::Read, name)?.id);
+            }
+            let existing = self.find_queue(key).await?;
+            if existing.is_none() && named.is_empty() {
+                return Err(not_found(key));
+            }
+            let before = image.group_settings(key);
+            let alter = self.declared_settings(key, plan, &before, existing.is_none())?;
+            let after = before.clone().altered(&alter)?;
+            if after != before {
+                self.authorize(principal, Action::AlterConfigs, Resource::Group(key))?;
+                self.store_group_settings(principal, alter.clone(), true)
+                    .await?;
+            }
+            let existing = BTreeSet::from_iter(existing.unwrap_or_default());
+            let added = Vec::from_iter(&named - &existing);
+            if let Some(target) = self.dead_letter_target(&after.queue())?
+                && (!added.is_empty()
+                    || widens_dead_letters(&before.queue(), &after.queue())
+                    || !image.topic(&target).is_some_and(has_opted_in))
+            {
+                let topics = Vec::from_iter(&named | &existing);
+                self.authorize_dead_letters(principal, key, &target, &topics)?;
+                self.prepare_dead_letter_topic(principal, &target, &topics)
+                    .await?;
+            }
+            if after != before {
+                self.store_group_settings(principal, alter, false).await?;
+            }
+            if !added.is_empty() {
+                self.retry_failover(|| self.add_queue_topics(key, &added))
+                    .await?;
+                self.audit_change(principal, &format!("DeclareQueue {key}"));
+            }
+            for topic in named {
+                self.retry_failover(|| self.start_queue_topic(key, topic))
+                    .await?;
+            }
+            Ok(())
+        })
+    }
+
+    /// A new queue keeps the settings that a Kafka tool has stored for its name.
+    fn declared_settings(
+        &self,
+        key: &GroupKey,
+        plan: QueuePlan,
+        before: &GroupSettings,
+        is_new: bool,
+    ) -> Result<AlterGroupSettings, BrokerError> {
+        let QueuePlan {
+            mut settings,
+            replaces_settings,
+            ..
+        } = plan;
+        let takes_default = |name| replaces_settings || (is_new && before.get(name).is_none());
+        for (name, value) in DEFAULTS.into_iter().filter(|it| takes_default(it.0)) {
+            settings.entry(name).or_insert_with(|| value.to_owned());
+        }
+        let name = QueueSettings::DEAD_LETTER_TOPIC;
+        let target = match settings.get(name) {
+            // The validation of the settings reports an invalid name.
+            Some(given) => self.dead_letter_topic_name(given).ok(),
+            None if takes_default(name) => Some(self.default_dead_letter_topic(key)?),
+            None => None,
+        };
+        settings.extend(target.map(|it| (name, it.to_string())));
+        let replaced = KAFKA_DEFAULTS.into_iter().filter(|_| replaces_settings);
+        Ok(AlterGroupSettings {
+            group: key.clone(),
+            default_namespace: self.default_namespace().to_owned(),
+            values: settings
+                .into_iter()
+                .map(|(name, value)| (name.to_owned(), value))
+                .collect(),
+            deleted_keys: replaced.map(str::to_owned).collect(),
+        })
+    }
+
+    fn default_dead_letter_topic(&self, key: &GroupKey) -> Result<TopicName, BrokerError> {
+        let name = TopicName::parse(&format!("{key}.dlq"), key.namespace()).map_err(|error| BrokerError::InvalidSetting {
+            name: QueueSettings::DEAD_LETTER_TOPIC.to_owned(),
+            problem: format!("defaults to the queue's name and .dlq, which is not a valid topic name ({error}); name a dead-letter topic, or rename the queue"),
+        })?;
+        if name.namespace() != self.default_namespace() {
+            return Ok(name);
+        }
+        // The queue `shop.jobs`, which Kafka clients can use, belongs to the tenant `shop`.
+        self.dead_letter_topic_name(name.name())
+    }
+
+    async fn add_queue_topics(
+        &self,
+        key: &GroupKey,
+        topics: &[TopicId],
+    ) -> Result<(), BrokerError> {
+        self.confirm_coordinator_image(key).await?;
+        self.call_queue(key, queue::Request::Subscribe(topics.to_vec()))
+            .await
+            .map(drop)
+    }
+
+    /// Waits until the coordinator's broker knows the current settings and topics, as it must to report stable offsets.
+    async fn confirm_coordinator_image(&self, key: &GroupKey) -> Result<(), BrokerError> {
+        self.group_offsets(&Principal::local(), key, Some(Vec::new()), true)
+            .await
+            .map(drop)
+    }
+
+    /// Sets the missing start offsets. Otherwise `latest` would skip the records before the first worker.
+    async fn start_queue_topic(&self, key: &GroupKey, topic: TopicId) -> Result<(), BrokerError> {
+        let image = self.image();
+        let Some(topic) = image.topic_by_id(topic) else {
+            return Ok(());
+        };
+        let partitions: Vec<_> = topic.keyed_partitions().map(|it| it.0).collect();
+        for partitions in partitions.chunks(START_CONCURRENCY) {
+            let positions = match self
+                .call_queue(key, queue::Request::Positions(partitions.to_vec()))
+                .await?
+            {
+                Response::Queue(queue::Response::Positions(positions)) => positions,
+                other => unreachable!("unexpected response to a request for positions: {other:?}"),
+            };
+            let mut starts = Vec::new();
+            for (partition, position) in partitions.iter().zip(positions) {
+                starts.push(self.start_queue_partition(key, topic, *partition, position));
+            }
+            try_join_all(starts).await?;
+        }
+        Ok(())
+    }
+
+    async fn start_queue_partition(
+        &self,
+        key: &GroupKey,
+        topic: &Topic,
+        partition: PartitionKey,
+        position: queue::Position,
+    ) -> Result<(), BrokerError> {
+        let policy = match position {
+            queue::Position::NoOffset => self.queue_settings(key).reset_policy,
+            queue::Position::NewPartition => ResetPolicy::Earliest,
+            _ => return Ok(()),
+        };
+        let position = match policy {
+            ResetPolicy::Earliest => Position::Earliest,
+            ResetPolicy::Latest => Position::Latest,
+            ResetPolicy::ByDuration(ms) => {
+                Position::Timestamp(self.now().wall_ms.saturating_sub_unsigned(ms).max(0))
+            }
+        };
+        let route = self.route(topic, partition.index as i32, false)?;
+        let resolved = self.resolve_at(&route, position).await?;
+        let leader_epoch = resolved.bounds.leader_epoch;
+        let (_, epochs) = self.epoch_end(&route, leader_epoch, leader_epoch).await?;
+        let start = queue::Request::Start {
+            partition,
+            offset: resolved.offset,
+            leader_epoch,
+            epochs,
+        };
+        self.call_queue(key, start).await.map(drop)
+    }
+}

@@ -1,0 +1,312 @@
+//! Appends a queue's dead letters to their topics again.
+//!
+//! The progress is stored after the appends, so a failed call can repeat records but never skip one.
+
+mod letter;
+mod progress;
+
+use std::ops::Range;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::Topic;
+use headwater_core::names::GroupKey;
+use headwater_core::reason::Reason;
+use headwater_core::security::QuotaKind;
+use headwater_record::{Compression, Offset, Record, StoredRecord};
+pub(in crate::facade) use progress::RedriveLocks;
+use tokio::time::Instant;
+
+use self::letter::DeadLetter;
+use super::admin::not_found;
+use super::dead_letters::batch_bytes_max;
+use crate::facade::{
+    Broker, CompleteRequest, FetchEntry, FetchRequest, Payload, ReadFormat, Route,
+};
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{REDRIVE_READ_BYTES, REDRIVE_RECORDS_MAX, REDRIVE_TIME_MAX};
+use crate::runtime::memory::ResponseMemory;
+use crate::runtime::net::CloseHandle;
+use crate::storage::partition::read::{Isolation, Position};
+
+/// See `RedriveRequest` of the API.
+#[derive(Default)]
+pub struct RedriveRequest {
+    /// The broker's limit applies if this is higher, or 0.
+    pub records_max: usize,
+    pub page_token: String,
+    pub is_dry_run: bool,
+}
+
+#[derive(Default)]
+pub struct Redriven {
+    pub redriven: u64,
+    /// The letters whose record no longer exists, or whose topic is not in the queue.
+    pub skipped: u64,
+    /// Empty once all letters are handled.
+    pub next_page_token: String,
+}
+
+impl Broker {
+    pub fn redrive<'a>(
+        &'a self,
+        principal: &'a Principal,
+        key: &'a GroupKey,
+        request: RedriveRequest,
+    ) -> BoxFuture<'a, Result<Redriven, BrokerError>> {
+        Box::pin(async move {
+            self.authorize(principal, Action::Read, Resource::Group(key))?;
+            let _guard = self.shared.redrive_locks.get(key).lock_owned().await;
+            let topics = self.find_queue(key).await?.ok_or_else(|| not_found(key))?;
+            let name = self
+                .dead_letter_target(&self.queue_settings(key))?
+                .ok_or_else(|| {
+                    BrokerError::invalid(
+                        "queue",
+                        "it has no dead-letter topic; set one with `headwater queue edit`",
+                    )
+                })?;
+            let image = self.image();
+            let letters = self.topic(&image, principal, Action::Read, name.as_str())?;
+            let mut ranges = self.redrive_ranges(key, letters, &request).await?;
+            let mut call = RedriveCall {
+                broker: self,
+                principal: principal.clone().with_direct(false),
+                key,
+                topics,
+                records_max: match request.records_max {
+                    0 => REDRIVE_RECORDS_MAX,
+                    max => REDRIVE_RECORDS_MAX.min(max as u64),
+                },
+                is_dry_run: request.is_dry_run,
+                deadline: None,
+                counts: Redriven::default(),
+            };
+            let result = call.run(letters, &mut ranges).await;
+            let count = call.counts.redriven;
+            if count > 0 && !request.is_dry_run {
+                self.audit_change(principal, &format!("Redrive {key}: {count} records"));
+            }
+            result.map(|()| Redriven {
+                next_page_token: progress::page_token(letters.id, &ranges),
+                ..call.counts
+            })
+        })
+    }
+}
+
+struct RedriveCall<'a> {
+    broker: &'a Broker,
+    principal: Principal,
+    key: &'a GroupKey,
+    topics: Vec<TopicId>,
+    records_max: u64,
+    is_dry_run: bool,
+    /// Set after the first read, so that every call makes progress.
+    deadline: Option<Instant>,
+    counts: Redriven,
+}
+
+struct ReadRecords {
+    records: Vec<StoredRecord>,
+    next_offset: Offset,
+    memory: ResponseMemory,
+}
+
+impl RedriveCall<'_> {
+    fn is_over(&self) -> bool {
+        self.counts.redriven >= self.records_max
+            || self.deadline.is_some_and(|it| Instant::now() >= it)
+    }
+
+    /// Advances the start of each partition's range.
+    async fn run(
+        &mut self,
+        letters: &Topic,
+        ranges: &mut [Range<Offset>],
+    ) -> Result<(), BrokerError> {
+        for (index, range) in (0..).zip(ranges) {
+            while !range.is_empty() && !self.is_over() {
+                let route = self.broker.route(letters, index, false)?;
+                // No record is appended while the progress cannot be stored.
+                self.store_progress(&route, range.start).await?;
+                let read = self
+                    .read(route.clone(), range.start, REDRIVE_READ_BYTES)
+                    .await?;
+                let result = self.handle(read, range).await;
+                result.and(self.store_progress(&route, range.start).await)?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn store_progress(&self, route: &Route, offset: Offset) -> Result<(), BrokerError> {
+        if self.is_dry_run {
+            return Ok(());
+        }
+        self.broker
+            .store_redrive_progress(self.key, route.key(), offset)
+            .await
+    }
+
+    /// Also after an error, `range` starts at the first letter that is not handled.
+    async fn handle(
+        &mut self,
+        read: ReadRecords,
+        range: &mut Range<Offset>,
+    ) -> Result<(), BrokerError> {
+        let records = read
+            .records
+            .into_iter()
+            .take_while(|it| it.offset < range.end);
+        let letters: Vec<_> = records
+            .filter_map(|it| DeadLetter::parse(it, self.key))
+            .collect();
+        self.deadline
+            .get_or_insert(Instant::now() + REDRIVE_TIME_MAX);
+        let mut rest = &letters[..];
+        while let Some(first) = rest.first() {
+            range.start = first.offset;
+            if self.is_over() {
+                return Ok(());
+            }
+            rest = &rest[self.handle_first(rest).await?..];
+        }
+        range.start = read.next_offset.min(range.end);
+        Ok(())
+    }
+
+    /// Handles the first letter and those that can share its batch, and returns their number.
+    async fn handle_first(&mut self, letters: &[DeadLetter]) -> Result<usize, BrokerError> {
+        let (image, first) = (self.broker.image(), &letters[0]);
+        let name = self.broker.dead_letter_topic_name(&first.topic).ok();
+        let topic = name.and_then(|it| image.topic(&it));
+        let Some(topic) = topic.filter(|it| self.topics.contains(&it.id)) else {
+            self.counts.skipped += 1;
+            return Ok(1);
+        };
+        self.broker
+            .authorize(&self.principal, Action::Write, Resource::Topic(&topic.name))?;
+        if first.copy.is_none() {
+            match self.read_original(topic, first).await? {
+                Some((record, _memory)) => {
+                    self.append(topic, first.partition, vec![record]).await?
+                }
+                None => self.counts.skipped += 1,
+            }
+            return Ok(1);
+        }
+        let bytes_max = self.broker.effective_config(topic).message_bytes_max as usize;
+        let records = letter::batch(
+            letters,
+            (self.records_max - self.counts.redriven) as usize,
+            bytes_max,
+        );
+        let count = records.len();
+        self.append(topic, first.partition, records).await?;
+        Ok(count)
+    }
+
+    /// Returns `None` if the log no longer has the record.
+    async fn read_original(
+        &self,
+        topic: &Topic,
+        letter: &DeadLetter,
+    ) -> Result<Option<(Record, ResponseMemory)>, BrokerError> {
+        let broker = self.broker;
+        broker.authorize(&self.principal, Action::Read, Resource::Topic(&topic.name))?;
+        // The letter is from an earlier topic of this name.
+        if letter.timestamp_ms < topic.create_time_ms
+            || letter.partition as usize >= topic.partitions.len()
+        {
+            return Ok(None);
+        }
+        let mut route = broker.route(topic, letter.partition as i32, false)?;
+        if !broker.queue_settings(self.key).reads_committed {
+            route = route.with_isolation(Isolation::Uncommitted);
+        }
+        let read = match self.read(route, letter.original_offset, 1).await {
+            Err(error) if error.reason() == Reason::OffsetOutOfRange => return Ok(None),
+            read => read?,
+        };
+        let original = read
+            .records
+            .into_iter()
+            .find(|it| it.offset == letter.original_offset);
+        Ok(original.map(|it| (it.record, read.memory)))
+    }
+
+    async fn read(
+        &self,
+        partition: Route,
+        offset: Offset,
+        bytes_max: usize,
+    ) -> Result<ReadRecords, BrokerError> {
+        let entry = FetchEntry {
+            partition,
+            position: Position::Offset(offset.to_i64()),
+            leader_epoch: None,
+            bytes_max,
+        };
+        let request = FetchRequest {
+            entries: vec![Ok(entry)],
+            bytes_min: 0,
+            bytes_max,
+            wait: Duration::ZERO,
+            format: ReadFormat::Records,
+            reader: CloseHandle::default(),
+            upcoming: Vec::new(),
+        };
+        self.broker
+            .throttle(&self.principal, QuotaKind::ConsumeBytes, 0)
+            .await;
+        let (mut fetched, memory) = Box::pin(self.broker.fetch_for(&self.principal, request)).await;
+        let fetched = fetched.pop().expect("a fetch has a result for each entry");
+        let records = match fetched.result? {
+            Payload::Records(records) => records,
+            Payload::Batches(_) => Vec::new(),
+        };
+        let next_offset = fetched.next_offset;
+        if next_offset <= offset && fetched.bounds.is_none_or(|it| offset < it.read_end()) {
+            return Err(BrokerError::MemoryFull { what: "responses" });
+        }
+        Ok(ReadRecords {
+            records,
+            next_offset,
+            memory,
+        })
+    }
+
+    /// The records get new timestamps, so that retention does not remove them early.
+    async fn append(
+        &mut self,
+        topic: &Topic,
+        partition: u32,
+        records: Vec<Record>,
+    ) -> Result<(), BrokerError> {
+        let count = records.len() as u64;
+        if !self.is_dry_run {
+            let bytes: usize = records.iter().map(batch_bytes_max).sum();
+            let bytes_max = self.broker.effective_config(topic).message_bytes_max as usize;
+            let request = CompleteRequest {
+                topic: topic.name.to_string(),
+                cursor: Bytes::new(),
+                // A topic that was created again may have fewer partitions.
+                partition: Some((partition as usize % topic.partitions.len()) as i32),
+                records: records.into_iter().map(|it| (it, false)).collect(),
+                // The original may have fitted only because its producer compressed it.
+                compression: (bytes > bytes_max).then_some(Compression::Zstd),
+                timeout: None,
+            };
+            self.broker
+                .throttle(&self.principal, QuotaKind::ProduceBytes, bytes)
+                .await;
+            Box::pin(self.broker.produce_complete(&self.principal, request)).await?;
+        }
+        self.counts.redriven += count;
+        Ok(())
+    }
+}

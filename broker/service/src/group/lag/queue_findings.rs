@@ -1,0 +1,177 @@
+//! Derives the findings about queues from their samples. Does no I/O.
+
+use std::collections::BTreeMap;
+
+use headwater_core::group::queue::PartitionStatus;
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::{Image, QueueSettings};
+use headwater_core::names::GroupKey;
+
+use super::Positions;
+use super::logs::Logs;
+use crate::group::queues::Statuses;
+use crate::runtime::findings::{Finding, FindingReason};
+use crate::runtime::limits::{GROUP_FINDINGS_MAX, QUEUE_REMOVAL_REPORT};
+
+/// The highest value of [`QueueSettings::UNFINISHED_MAX`].
+const UNFINISHED_LIMIT_MAX: u32 = 10_000;
+
+#[derive(Default)]
+pub(super) struct QueueFindings {
+    removals: BTreeMap<GroupKey, Removals>,
+}
+
+/// The unfinished offsets that a queue has lost.
+#[derive(Default)]
+struct Removals {
+    count: u64,
+    reported_until_ms: u64,
+}
+
+impl Removals {
+    /// Returns whether to report them. A reset of the queue's offsets sets the count to 0.
+    fn observe(&mut self, now_ms: u64, count: u64) -> bool {
+        if count > std::mem::replace(&mut self.count, count) {
+            self.reported_until_ms = now_ms + QUEUE_REMOVAL_REPORT.as_millis() as u64;
+        }
+        count > 0 && now_ms < self.reported_until_ms
+    }
+}
+
+impl QueueFindings {
+    /// Returns at most one finding of each kind for each queue.
+    pub(super) fn observe(
+        &mut self,
+        now_ms: u64,
+        image: &Image,
+        groups: &[Positions],
+        logs: &Logs,
+    ) -> Vec<Finding> {
+        let (mut findings, mut previous) = (Vec::new(), std::mem::take(&mut self.removals));
+        for Positions { key, queue, .. } in groups {
+            let Some(statuses) = queue.as_ref().map(|it| &it.started) else {
+                continue;
+            };
+            let settings = image.group_settings(key).queue();
+            findings.extend(blocked(key, &settings, statuses));
+            findings.extend(statuses.iter().find_map(|(partition, status)| {
+                logs.offsets(*partition)
+                    .filter(|log| status.end < log.end && is_full(status, &settings))?;
+                let topic = image.topic_by_id(TopicId(partition.topic))?;
+                Some(full(
+                    key,
+                    &settings,
+                    &format!("{}/{}", topic.name, partition.index),
+                    status,
+                ))
+            }));
+            let (mut removals, count) = (
+                previous.remove(key).unwrap_or_default(),
+                removed_count(statuses, logs),
+            );
+            if removals.observe(now_ms, count) {
+                let message = format!(
+                    "{count} offsets were removed from the log before the queue had finished them"
+                );
+                findings.push(
+                    Finding::new(FindingReason::QueueRecordsRemoved, key.as_str(), message)
+                        .with_arguments([key.as_str()]),
+                );
+            }
+            self.removals.insert(key.clone(), removals);
+            findings.truncate(GROUP_FINDINGS_MAX);
+        }
+        findings
+    }
+}
+
+fn blocked(key: &GroupKey, settings: &QueueSettings, statuses: &Statuses) -> Option<Finding> {
+    let topic = settings.dead_letter_topic.as_deref()?;
+    let error = statuses
+        .values()
+        .find_map(|it| it.dead_letter_error.as_ref())?;
+    let count: u64 = statuses.values().map(|it| it.archiving).sum();
+    let message = format!("{count} failed records wait for their dead letters: {error}");
+    let finding = Finding::new(FindingReason::DeadLettersBlocked, key.as_str(), message);
+    Some(finding.with_arguments([key.as_str(), "--dead-letter-topic", topic]))
+}
+
+/// Locks alone fill the limit whenever workers are busy.
+fn is_full(status: &PartitionStatus, settings: &QueueSettings) -> bool {
+    let limit = u64::from(settings.unfinished_max);
+    status.unfinished() >= limit && 2 * (status.delayed + status.archiving) >= limit
+}
+
+fn full(
+    key: &GroupKey,
+    settings: &QueueSettings,
+    partition: &str,
+    status: &PartitionStatus,
+) -> Finding {
+    let (delayed, failed, limit) = (status.delayed, status.archiving, settings.unfinished_max);
+    let message = format!(
+        "{partition} has {delayed} delayed and {failed} failed records, and its limit is {limit}"
+    );
+    let finding = Finding::new(FindingReason::QueueFull, key.as_str(), message);
+    if limit >= UNFINISHED_LIMIT_MAX {
+        return finding.with_remedy("fix the cause of the failures, or shorten the backoff");
+    }
+    finding.with_arguments([
+        key.as_str(),
+        "--max-unfinished",
+        &UNFINISHED_LIMIT_MAX.to_string(),
+    ])
+}
+
+/// The coordinator learns of a new log start only from a fetch, and a queue may have no workers.
+fn removed_count(statuses: &Statuses, logs: &Logs) -> u64 {
+    let counts = statuses.iter().map(|(key, status)| {
+        let undelivered = logs
+            .offsets(*key)
+            .map_or(0, |log| log.start.since(status.end));
+        status.removed.saturating_add(undelivered)
+    });
+    counts.fold(0, u64::saturating_add)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn removals_are_reported_for_an_hour_after_the_last_or_until_a_reset() {
+        let mut removals = Removals::default();
+        for (minute, count, is_reported) in [
+            (0, 0, false),
+            (1, 5, true),
+            (60, 5, true),
+            (61, 5, false),
+            (62, 6, true),
+            (63, 0, false),
+        ] {
+            assert_eq!(
+                removals.observe(minute * 60_000, count),
+                is_reported,
+                "minute {minute}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_partition_that_locks_fill_is_not_reported() {
+        for (acquired, delayed, expected) in
+            [(2_000, 0, false), (0, 1_999, false), (1_000, 1_000, true)]
+        {
+            let status = PartitionStatus {
+                acquired,
+                delayed,
+                ..PartitionStatus::default()
+            };
+            assert_eq!(
+                is_full(&status, &QueueSettings::default()),
+                expected,
+                "{status:?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! The parts of a queue's description that views and samples share.
+
+use std::collections::BTreeMap;
+
+use headwater_core::group::queue::{self, PartitionStatus, Position};
+use headwater_core::group::{GroupKind, GroupSummary, Response};
+use headwater_core::metadata::{Image, ResetPolicy};
+use headwater_core::names::GroupKey;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+/// Ends the name of the queue that stores the progress of another queue's redrives.
+pub(crate) const REDRIVE_SUFFIX: &str = ".__redrive";
+
+pub(crate) type Statuses = BTreeMap<PartitionKey, PartitionStatus>;
+
+/// Lists and metrics omit such a queue.
+pub(crate) fn is_redrive_progress(group: &GroupSummary) -> bool {
+    group.kind == GroupKind::Queue
+        && group.member_count == 0
+        && group.key.name().ends_with(REDRIVE_SUFFIX)
+}
+
+/// Returns the status that a first fetch would give each partition without a start offset. For
+/// `by_duration` it assumes the log start, so that an autoscaler starts the worker that resolves it.
+pub(crate) async fn unstarted_partitions<E, F>(
+    image: &Image,
+    key: &GroupKey,
+    started: &Statuses,
+    call: impl Fn(queue::Request) -> F,
+) -> Result<Statuses, E>
+where
+    F: Future<Output = Result<Response, E>>,
+{
+    let mut partitions = Vec::new();
+    if let Response::Queue(queue::Response::Topics(topics)) = call(queue::Request::Topics).await? {
+        for topic in topics.into_iter().filter_map(|it| image.topic_by_id(it)) {
+            partitions.extend(
+                topic
+                    .keyed_partitions()
+                    .map(|it| it.0)
+                    .filter(|it| !started.contains_key(it)),
+            );
+        }
+    }
+    let mut starts = vec![Offset::ZERO; partitions.len()];
+    if !partitions.is_empty()
+        && image.group_settings(key).queue().reset_policy == ResetPolicy::Latest
+        && let Response::Queue(queue::Response::Positions(positions)) =
+            call(queue::Request::Positions(partitions.clone())).await?
+    {
+        for (start, position) in starts.iter_mut().zip(positions) {
+            *start = match position {
+                Position::NewPartition => Offset::ZERO,
+                Position::At { offset, .. } => offset,
+                Position::NoOffset | Position::Unknown | Position::Full => Offset::MAX,
+            };
+        }
+    }
+    let status = |start| PartitionStatus {
+        start,
+        end: start,
+        ..PartitionStatus::default()
+    };
+    Ok(partitions
+        .into_iter()
+        .zip(starts.into_iter().map(status))
+        .collect())
+}
