@@ -3,7 +3,9 @@
 
 use bytes::Buf;
 use headwater_broker_service::runtime::error::BrokerError;
-use headwater_broker_service::runtime::limits::{PLAIN_RECORDS_MAX, REQUEST_PARTITIONS_MAX};
+use headwater_broker_service::runtime::limits::{
+    DELIVERIES_MAX, PLAIN_RECORDS_MAX, REQUEST_PARTITIONS_MAX,
+};
 use headwater_core::group::limits::SUBSCRIPTION_TOPICS_MAX;
 use prost::DecodeError;
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
@@ -38,6 +40,18 @@ pub(super) fn check_subscribe(message: &mut dyn Buf) -> Result<(), Status> {
 /// Limits the committed offsets of a `ConsumeRequest`.
 pub(super) fn check_consume(message: &mut dyn Buf) -> Result<(), Status> {
     check_partition_count(message, "commit.offsets", &[4, 2])
+}
+
+/// Limits the topics of a `DeclareQueueRequest`.
+pub(super) fn check_declare_queue(message: &mut dyn Buf) -> Result<(), Status> {
+    let remedy = "use several queues";
+    check_limit(SUBSCRIPTION_TOPICS_MAX, "topics", remedy, message, &[3])
+}
+
+/// Limits the entries of an `AcknowledgeRequest`.
+pub(super) fn check_acknowledge(message: &mut dyn Buf) -> Result<(), Status> {
+    let remedy = "spread them over several calls";
+    check_limit(DELIVERIES_MAX, "acknowledgements", remedy, message, &[3])
 }
 
 fn check_record_count(message: &mut dyn Buf, path: &[u32]) -> Result<(), Status> {

@@ -40,7 +40,10 @@ impl GroupService for Service {
                 .await?;
             let is_last = listed.len() < page_size;
             after = listed.last().map(|group| group.key.clone());
-            let wire = listed.iter().map(group_to_wire);
+            let wire = listed
+                .iter()
+                .filter(|it| it.kind != GroupKind::Queue)
+                .map(group_to_wire);
             let is_wanted = |group: &v1::Group| {
                 request.states.is_empty() || request.states.contains(&group.state)
             };
@@ -245,6 +248,8 @@ fn group_to_wire(group: &GroupSummary) -> v1::Group {
     let kind = match group.kind {
         GroupKind::Consumer | GroupKind::Mixed => v1::GroupKind::Consumer,
         GroupKind::Classic => v1::GroupKind::Classic,
+        // The released enum cannot grow (ADR 44).
+        GroupKind::Queue => v1::GroupKind::Unspecified,
     };
     let state = match group.state {
         GroupState::Empty => v1::GroupState::Empty,
@@ -267,10 +272,11 @@ fn group_to_wire(group: &GroupSummary) -> v1::Group {
         members: group.member_count as i32,
         assignor: assignor.into(),
         empty_since_ms: group.empty_since_ms,
-        protocol: group
-            .classic_protocol
-            .as_ref()
-            .map_or_else(String::new, |agreed| agreed.protocol.clone()),
+        protocol: match &group.classic_protocol {
+            Some(agreed) => agreed.protocol.clone(),
+            None if group.kind == GroupKind::Queue => "share".to_owned(),
+            None => String::new(),
+        },
     }
 }
 

@@ -22,6 +22,7 @@ mod offsets;
 mod operate;
 mod poll;
 mod producer;
+mod queue;
 mod request_memory;
 mod resources;
 mod security;

@@ -12,7 +12,7 @@ use http_body::Frame;
 use tonic::Status;
 use tonic::body::Body;
 
-const LIST_METHODS: [&str; 11] = [
+const LIST_METHODS: [&str; 13] = [
     "/ListGroups",
     "/GetGroup",
     "/FetchOffsets",
@@ -24,6 +24,8 @@ const LIST_METHODS: [&str; 11] = [
     "/GetTierStatus",
     "/GetMirror",
     "/ListMirrors",
+    "/GetQueue",
+    "/ListQueues",
 ];
 
 /// Whether the call's response can be far larger than its request.

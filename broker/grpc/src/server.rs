@@ -37,10 +37,10 @@ use super::connection::GrpcConnection;
 use super::login::LoginService;
 use super::transport::ResponseLayer;
 use super::zero_copy_routes::ZeroCopyRoutes;
-use super::{Service, http1, mirror};
+use super::{Service, http1, mirror, queue};
 
 /// Service names under which `grpc.health.v1` reports whether this broker serves.
-const HEALTH_SERVICE_NAMES: [&str; 11] = [
+const HEALTH_SERVICE_NAMES: [&str; 12] = [
     "",
     "readiness",
     "headwater.v1.ProducerService",
@@ -52,6 +52,7 @@ const HEALTH_SERVICE_NAMES: [&str; 11] = [
     "headwater.v1.SecurityService",
     "headwater.v1.TransactionService",
     "headwater.v1.MirrorService",
+    "headwater.v1.QueueService",
 ];
 
 /// Serves until `stopped` completes, then lets in-flight calls finish.
@@ -133,6 +134,7 @@ pub fn serve(
             .add_service(GroupServiceServer::new(service.clone()))
             .add_service(TransactionServiceServer::new(service.clone()))
             .add_service(TierServiceServer::new(service.clone()))
+            .add_service(queue::server(service.clone()))
             .add_service(mirror::server(service.clone()))
             .add_service(SecurityServiceServer::new(service.clone()))
             .add_service(ClusterServiceServer::new(service))

@@ -1,5 +1,5 @@
 //! Hand-written routes for the methods that carry batches. They bypass the generated servers, which
-//! would make an extra copy of each message.
+//! would make an extra copy of each message, and cannot limit its elements.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};
@@ -12,13 +12,14 @@ use headwater_broker_service::runtime::memory::HeldMemory;
 use headwater_proto::framing::{Check, Receiving};
 use headwater_proto::v1::consumer_service_server::ConsumerService as _;
 use headwater_proto::v1::producer_service_server::ProducerService as _;
+use headwater_proto::v1::queue_service_server::QueueService as _;
 use prost::Message;
 use tonic::body::Body;
 use tonic::server::NamedService;
 use tonic::{Request, Response, Status};
 
 use super::transport::ConnectionInfo;
-use super::{Service, consume, element_limits, status, stream};
+use super::{Service, consume, element_limits, queue, status, stream};
 
 /// Wraps a generated server. Serves the methods that carry batches itself, and passes all other
 /// methods to the generated server.
@@ -107,6 +108,45 @@ where
                     single_request(request, READ_REQUEST_BYTES_MAX, element_limits::check_fetch);
                 let fetched = async { service.fetch(request.await?).await };
                 Ok(into_http_response(fetched.await.map(single_response)))
+            }
+            .boxed(),
+            "/headwater.v1.QueueService/DeclareQueue" => async move {
+                let request = single_request(
+                    request,
+                    READ_REQUEST_BYTES_MAX,
+                    element_limits::check_declare_queue,
+                );
+                let response = async { service.declare_queue(request.await?).await };
+                Ok(into_http_response(response.await.map(single_response)))
+            }
+            .boxed(),
+            "/headwater.v1.QueueService/Pull" => async move {
+                let request = single_request(request, READ_REQUEST_BYTES_MAX, |_| Ok(()));
+                let response = async { service.pull(request.await?).await };
+                Ok(into_http_response(response.await.map(single_response)))
+            }
+            .boxed(),
+            "/headwater.v1.QueueService/Acknowledge" => async move {
+                let request = single_request(
+                    request,
+                    READ_REQUEST_BYTES_MAX,
+                    element_limits::check_acknowledge,
+                );
+                let response = async { service.acknowledge(request.await?).await };
+                Ok(into_http_response(response.await.map(single_response)))
+            }
+            .boxed(),
+            "/headwater.v1.QueueService/Receive" => async move {
+                let request = Request::from_http(request);
+                let reader = ConnectionInfo::of(&request).close_handle;
+                let principal = service.proxied_principal(&request);
+                let requests = Receiving::new(request.into_inner(), READ_REQUEST_BYTES_MAX);
+                let held = HeldMemory::default();
+                let responses =
+                    queue::receive::run(service.broker, principal, reader, held.clone(), requests);
+                let mut response = Response::new(Box::pin(responses));
+                response.extensions_mut().insert(held);
+                Ok(into_http_response(Ok(response)))
             }
             .boxed(),
             _ => self.generated.call(request).boxed(),

@@ -76,7 +76,7 @@ pub(super) async fn post(
     (status, String::from_utf8(body).unwrap())
 }
 
-async fn call(harness: &Harness, method: &str, body: Value) -> Value {
+pub(super) async fn call(harness: &Harness, method: &str, body: Value) -> Value {
     let (status, text) = post(harness, method, &[], &body.to_string()).await;
     assert_eq!(status, 200, "{text}");
     serde_json::from_str(&text).unwrap()

@@ -5,6 +5,7 @@ mod cleanup;
 mod clients;
 mod disks;
 mod mirrors;
+mod queues;
 pub(crate) mod tier;
 
 use headwater_e2e::{Broker, BrokerOptions};

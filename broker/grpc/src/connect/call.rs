@@ -100,7 +100,7 @@ fn method(path: &str) -> Result<MethodDescriptor, ConnectError> {
     });
     match method {
         Some(method) if method.is_client_streaming() || method.is_server_streaming() => {
-            let message = "a streaming method needs gRPC; use ProduceRecords, Poll or Fetch";
+            let message = "a streaming method needs gRPC; use ProduceRecords, Poll, Pull or Fetch";
             Err(ConnectError::unsupported(
                 StatusCode::UNSUPPORTED_MEDIA_TYPE,
                 message,

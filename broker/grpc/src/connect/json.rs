@@ -6,6 +6,8 @@
 use std::fmt;
 use std::sync::LazyLock;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::JSON_FIELDS_BYTES_MAX;
 use headwater_proto::v1;
@@ -115,6 +117,22 @@ struct WithPartitions<'a> {
 }
 
 #[derive(Serialize)]
+struct WithDeliveries<'a> {
+    deliveries: Vec<JsonDelivery<'a>>,
+    #[serde(flatten)]
+    fields: Map<String, Value>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct JsonDelivery<'a> {
+    topic: &'a str,
+    record: Option<JsonRecord<'a>>,
+    delivery_count: i32,
+    receipt: String,
+}
+
+#[derive(Serialize)]
 struct JsonMetadata {
     partition: i32,
     offset: String,
@@ -140,6 +158,7 @@ pub(super) fn print(
                 format,
             )
         }
+        "PullResponse" => print_deliveries(descriptor, v1::PullResponse::decode(encoded)?, format),
         "ProduceRecordsResponse" => {
             let mut response = v1::ProduceRecordsResponse::decode(encoded)?;
             let records = response.records.drain(..).map(|it| JsonMetadata {
@@ -187,6 +206,27 @@ fn print_partitions(
     Ok(serde_json::to_vec(&WithPartitions {
         partitions: partitions.collect::<anyhow::Result<_>>()?,
         fields: response_fields,
+    })?)
+}
+
+fn print_deliveries(
+    descriptor: &MessageDescriptor,
+    mut response: v1::PullResponse,
+    format: RecordFormat,
+) -> anyhow::Result<Vec<u8>> {
+    let deliveries = std::mem::take(&mut response.deliveries);
+    let deliveries = deliveries.iter().map(|it| JsonDelivery {
+        topic: &it.topic,
+        record: it
+            .record
+            .as_ref()
+            .map(|record| JsonRecord { record, format }),
+        delivery_count: it.delivery_count,
+        receipt: STANDARD.encode(&it.receipt),
+    });
+    Ok(serde_json::to_vec(&WithDeliveries {
+        deliveries: deliveries.collect(),
+        fields: fields(descriptor, &response, "deliveries")?,
     })?)
 }
 

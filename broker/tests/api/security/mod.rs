@@ -7,6 +7,7 @@ mod external;
 mod fixture;
 mod logins;
 mod process;
+mod queues;
 mod quotas;
 mod requiring_logins;
 mod revocation;

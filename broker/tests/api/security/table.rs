@@ -19,6 +19,8 @@ const TRANSACTIONAL_ID_AUTHORIZATION_FAILED: &str = "53";
 /// No transactional id has this producer id.
 const UNKNOWN_PRODUCER_ID: i64 = 1 << 40;
 
+const DEAD_LETTERS: &str = "letters";
+
 type Need = (Action, ResourceKind);
 
 /// A call, and the least permissions for it. A call that has none still needs a login.
@@ -34,10 +36,10 @@ enum Call {
 }
 
 impl Call {
-    fn is_produce(&self) -> bool {
+    fn needs_leader(&self) -> bool {
         match self {
             Call::Grpc(method, _) => method == "Produce",
-            Call::Kafka(api, _) => *api == ApiKey::Produce,
+            Call::Kafka(api, _) => matches!(api, ApiKey::Produce | ApiKey::ShareFetch),
         }
     }
 }
@@ -96,6 +98,16 @@ fn grpc_needs(method: &str) -> Forms {
         "ListGroups" => &[(Listing, &[(Describe, Group)])],
         "GetGroup" => &[(Plain, &[(Describe, Group)])],
         "FetchOffsets" => &[(Plain, &[(Describe, Group), (Describe, Topic)])],
+        "DeclareQueue" => &[
+            (Plain, &[(Read, Group), (Read, Topic)]),
+            (OfGroup, &[(Read, Group), (AlterConfigs, Group)]),
+        ],
+        "GetQueue" => &[(Plain, &[(Describe, Group)])],
+        "ListQueues" => &[(Listing, &[(Describe, Group)])],
+        "DeleteQueue" => &[(Plain, &[(Delete, Group)])],
+        "Pull" | "Receive" | "Redrive" => &[(Plain, &[(Read, Group), (Read, Topic)])],
+        // `security::queues` covers the topics of receipts and of dead letters.
+        "Acknowledge" => &[(Plain, &[(Read, Group)])],
         "CreateTopic" => &[(Plain, &[(Create, Topic)])],
         "UpdateTopic" => &[
             (Plain, &[(Alter, Topic)]),
@@ -153,7 +165,10 @@ fn kafka_needs(api: ApiKey) -> Forms {
         DescribeTransactions => &[(Plain, &[(Describe, Producer)])],
         ListTransactions => &[(Listing, &[(Describe, Producer)])],
         Fetch | DescribeProducers => &[(Plain, &[(Read, Topic)])],
-        OffsetCommit => &[(Plain, &[(Read, Group), (Read, Topic)])],
+        ShareGroupHeartbeat => &[(Plain, &[(Read, Group), (Describe, Topic)])],
+        OffsetCommit | ShareFetch | ShareAcknowledge | AlterShareGroupOffsets => {
+            &[(Plain, &[(Read, Group), (Read, Topic)])]
+        }
         JoinGroup | SyncGroup | Heartbeat | LeaveGroup | ConsumerGroupHeartbeat => {
             &[(Plain, &[(Read, Group)])]
         }
@@ -167,9 +182,13 @@ fn kafka_needs(api: ApiKey) -> Forms {
             (Plain, &[(Describe, Group)]),
             (Named, &[(Describe, Producer)]),
         ],
-        DescribeGroups | ConsumerGroupDescribe => &[(Plain, &[(Describe, Group)])],
+        DescribeGroups | ConsumerGroupDescribe | ShareGroupDescribe => {
+            &[(Plain, &[(Describe, Group)])]
+        }
         ListGroups => &[(Listing, &[(Describe, Group)])],
-        OffsetFetch => &[(Plain, &[(Describe, Group), (Describe, Topic)])],
+        OffsetFetch | DescribeShareGroupOffsets => {
+            &[(Plain, &[(Describe, Group), (Describe, Topic)])]
+        }
         DescribeConfigs => &[
             (Plain, &[(Action::DescribeConfigs, Topic)]),
             (Named, &[(Action::DescribeConfigs, Cluster)]),
@@ -184,7 +203,7 @@ fn kafka_needs(api: ApiKey) -> Forms {
         CreatePartitions => &[(Plain, &[(Alter, Topic)])],
         DeleteTopics | DeleteRecords => &[(Plain, &[(Delete, Topic)])],
         DeleteGroups => &[(Plain, &[(Delete, Group)])],
-        OffsetDelete => &[(Plain, &[(Delete, Group), (Read, Topic)])],
+        OffsetDelete | DeleteShareGroupOffsets => &[(Plain, &[(Delete, Group), (Read, Topic)])],
         DescribeLogDirs
         | DescribeQuorum
         | ListPartitionReassignments
@@ -233,6 +252,8 @@ fn rows() -> Vec<Row> {
 /// The resources of a row's call.
 struct Names {
     topic: String,
+    /// The id of the topic `shared`.
+    shared_id: uuid::Uuid,
     group: String,
     /// The id of the topic's leader.
     leader: i32,
@@ -243,11 +264,24 @@ impl Row {
         self.needs.iter().any(|it| it.1 == kind)
     }
 
+    /// Whether the row's group is a queue.
+    fn uses_queue(&self) -> bool {
+        match &self.call {
+            Call::Grpc(method, _) => {
+                method.contains("Queue")
+                    || ["Pull", "Receive", "Acknowledge", "Redrive"].contains(&&**method)
+            }
+            Call::Kafka(api, _) => format!("{api:?}").contains("Share"),
+        }
+    }
+
     /// A call that creates or changes a topic has its own.
     fn topic(&self, index: usize) -> String {
         let changes = |it: &Need| matches!(it, (Create | Delete | Alter, Topic));
         if self.needs.iter().any(changes) {
             format!("topic-{index}")
+        } else if matches!(&self.call, Call::Grpc(method, _) if method == "Redrive") {
+            DEAD_LETTERS.to_owned()
         } else {
             "shared".to_owned()
         }
@@ -263,7 +297,9 @@ impl Row {
         const GROUP_ID_NOT_FOUND: &str = "69";
         const MEMBER_ID_REQUIRED: &str = "79";
         const ELECTION_NOT_NEEDED: &str = "84";
+        const INVALID_RECORD_STATE: &str = "121";
         match &self.call {
+            Call::Kafka(ApiKey::ShareAcknowledge, _) => &[INVALID_RECORD_STATE],
             Call::Kafka(ApiKey::JoinGroup, _) => &[MEMBER_ID_REQUIRED],
             Call::Kafka(
                 ApiKey::SyncGroup
@@ -415,6 +451,11 @@ async fn check_table(brokers: usize, dial: Dial) {
     changes.extend(needs.into_iter().flat_map(strongest_without));
     cluster.change(changes).await;
     cluster.create("shared").await;
+    let shared_id = {
+        let broker = cluster.brokers[0].broker.facade();
+        let name = broker.topic_name("topic", "shared").unwrap();
+        broker.image().topic(&name).unwrap().id.0
+    };
 
     let mut failures = Vec::new();
     for (index, (row, callers)) in rows.iter().zip(callers).enumerate() {
@@ -425,7 +466,14 @@ async fn check_table(brokers: usize, dial: Dial) {
         if row.uses(Producer) {
             cluster.init_transactions(&group).await;
         }
-        if row.uses(Group) {
+        if row.uses_queue() {
+            let settings = queue_service::dead_letters_in(DEAD_LETTERS);
+            cluster.brokers[0]
+                .declare(&group, &["shared"], settings)
+                .await
+                .unwrap();
+            cluster.sync().await;
+        } else if row.uses(Group) {
             cluster.commit(&group, &topic).await;
         }
         let leader = cluster.leader(&topic).unwrap_or_default();
@@ -434,7 +482,7 @@ async fn check_table(brokers: usize, dial: Dial) {
             .coordinator(&group)
             .filter(|_| row.uses(Group) || row.uses(Producer));
         let dialled = match dial {
-            Dial::Responsible if row.call.is_produce() => leader,
+            Dial::Responsible if row.call.needs_leader() => leader,
             Dial::Responsible => coordinator.unwrap_or(leader),
             Dial::Other => (0..brokers)
                 .find(|it| *it != leader && Some(*it) != coordinator)
@@ -443,6 +491,7 @@ async fn check_table(brokers: usize, dial: Dial) {
         let leader = crate::cluster::broker_id(&cluster.brokers[leader]).0 as i32;
         let names = Names {
             topic,
+            shared_id,
             group,
             leader,
         };
@@ -519,6 +568,7 @@ async fn each_call_but_api_versions_needs_a_login() {
     let cluster = TestCluster::authenticated(1, &[]).await;
     let names = Names {
         topic: "t".into(),
+        shared_id: uuid::Uuid::nil(),
         group: "g".into(),
         leader: 1,
     };

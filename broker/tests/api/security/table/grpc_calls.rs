@@ -1,6 +1,7 @@
 //! A valid request for each gRPC method.
 
 use v1::mirror_service_client::MirrorServiceClient;
+use v1::queue_service_client::QueueServiceClient;
 use v1::security_change::Change;
 
 use super::*;
@@ -431,6 +432,57 @@ pub(super) async fn call(
                 message!(DeleteRecordsRequest { topic, partitions })
             ))
         }
+        "DeclareQueue" => {
+            let request = match form {
+                OfGroup => message!(DeclareQueueRequest {
+                    queue: group,
+                    settings: message!(QueueSettings { delivery_limit: 3 })
+                }),
+                _ => message!(DeclareQueueRequest {
+                    queue: group,
+                    topics
+                }),
+            };
+            errors(&send!(QueueServiceClient.declare_queue, request))
+        }
+        "GetQueue" => errors(&send!(
+            QueueServiceClient.get_queue,
+            message!(GetQueueRequest { queue: group })
+        )),
+        "ListQueues" => showing(
+            &send!(
+                QueueServiceClient.list_queues,
+                v1::ListQueuesRequest::default()
+            ),
+            group,
+        ),
+        "DeleteQueue" => errors(&send!(
+            QueueServiceClient.delete_queue,
+            message!(DeleteQueueRequest { queue: group })
+        )),
+        "Pull" => showing(
+            &send!(
+                QueueServiceClient.pull,
+                message!(PullRequest { queue: group })
+            ),
+            "first",
+        ),
+        "Receive" => {
+            let (_sender, requests) = queue_service::receive_requests(group, 0);
+            errors(
+                &send!(QueueServiceClient.receive, requests)
+                    .message()
+                    .await?,
+            )
+        }
+        "Acknowledge" => errors(&send!(
+            QueueServiceClient.acknowledge,
+            message!(AcknowledgeRequest { queue: group })
+        )),
+        "Redrive" => errors(&send!(
+            QueueServiceClient.redrive,
+            message!(RedriveRequest { queue: group })
+        )),
         // In the order of the service, these create, use and delete one mirror.
         "CreateMirror" => errors(&send!(
             MirrorServiceClient.create_mirror,

@@ -1,7 +1,10 @@
 //! One tenant exhausts its share of a pool, and the other keeps working.
 
+use v1::queue_service_client::QueueServiceClient;
+
 use super::loads::{Client, Protocol, first_batch};
 use super::*;
+use crate::queue_service::{acknowledge_request, declare_request};
 
 /// Leaves little memory above the minimum.
 const SMALL: [(&str, &str); 3] = [
@@ -217,4 +220,96 @@ async fn subscribers_with_a_full_window_delay_no_other_read() {
             .await
             .unwrap();
     }
+}
+
+#[tokio::test]
+async fn a_worker_that_never_acknowledges_stops_only_its_tenants_queues() {
+    let site = Site::start(&SMALL).await;
+    let (shop, bank) = (site.grpc(&SHOP).await, site.grpc(&BANK).await);
+    let produce = async |channel: &Channel, login: &Login, topic: &str, count: usize| {
+        site.create(topic, 1).await;
+        let request = message!(ProduceRequest {
+            topic,
+            records: vec![record(""); count]
+        });
+        ProducerServiceClient::new(channel.clone())
+            .produce(login.request(request))
+            .await
+            .unwrap();
+    };
+    produce(&shop, &SHOP, "shop/jobs", 10_000).await;
+    produce(&bank, &BANK, "bank/jobs", 100).await;
+    let (mut shop, mut bank) = (QueueServiceClient::new(shop), QueueServiceClient::new(bank));
+    // Kafka clients could use these queues too.
+    let names = Vec::from_iter((0..30).map(|index| format!("shop.{index}")));
+    for name in &names {
+        let settings = message!(QueueSettings {
+            max_unfinished: 10_000,
+            lock_duration_ms: 600_000
+        });
+        shop.declare_queue(SHOP.request(declare_request(name, &["shop/jobs"], settings)))
+            .await
+            .unwrap();
+    }
+    let pull = async |queue: &str| {
+        let request = message!(PullRequest {
+            queue,
+            max_records: 10_000,
+            max_wait_ms: 0
+        });
+        shop.clone()
+            .pull(SHOP.request(request))
+            .await
+            .unwrap()
+            .into_inner()
+            .deliveries
+    };
+    let mut held = Vec::new();
+    for name in &names {
+        match pull(name).await {
+            deliveries if deliveries.is_empty() => break,
+            deliveries => held.push((name, deliveries)),
+        }
+    }
+    assert!((1..names.len()).contains(&held.len()), "{}", held.len());
+    assert_warned(&site, "consumer groups").await;
+
+    let (namespace, queue) = ("bank", "jobs");
+    let declare = message!(DeclareQueueRequest {
+        namespace,
+        queue,
+        topics: ["bank/jobs".to_owned()]
+    });
+    bank.declare_queue(BANK.request(declare)).await.unwrap();
+    let pulled = bank
+        .pull(BANK.request(message!(PullRequest {
+            namespace,
+            queue,
+            max_records: 100
+        })))
+        .await;
+    assert_eq!(pulled.unwrap().into_inner().deliveries.len(), 100);
+    let mut operator = QueueServiceClient::new(site.internal().await);
+    let described = operator
+        .get_queue(with_secret(
+            SECRET,
+            message!(GetQueueRequest { namespace, queue }),
+        ))
+        .await;
+    assert_eq!(
+        described.unwrap().into_inner().queue.unwrap().partitions[0].locked,
+        100
+    );
+
+    for (name, deliveries) in held.iter().take(2) {
+        let accept = acknowledge_request(name, deliveries, v1::DeliveryOutcome::Accept);
+        assert_eq!(
+            grpc_errors(shop.clone().acknowledge(SHOP.request(accept)).await),
+            ""
+        );
+    }
+    WAIT.until("deliveries resume", async || {
+        !pull(&names[held.len()]).await.is_empty()
+    })
+    .await;
 }

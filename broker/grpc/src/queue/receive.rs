@@ -1,0 +1,217 @@
+//! `Receive`: delivers a queue's records while the worker has credit.
+//!
+//! A task fetches the records, because the response stream is not polled while its client stalls, and
+//! other workers would wait for its half-finished fetch.
+//!
+//! A stream that the worker ends or loses releases its locks. One that the broker ends keeps them:
+//! after a restart or an expired login, the worker is still at work and acknowledges on a new connection.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use futures::{Stream, StreamExt as _, TryStreamExt as _, future, stream};
+use headwater_broker_service::facade::{Broker, QueueSession};
+use headwater_broker_service::runtime::auth::Principal;
+use headwater_broker_service::runtime::error::BrokerError;
+use headwater_broker_service::runtime::limits::{
+    DELIVERIES_MAX, FAILOVER_RETRY_INTERVAL, POLL_WAIT_DEFAULT, RECEIVE_DELIVERIES_PER_MESSAGE_MAX,
+    RESPONSE_BYTES_DEFAULT,
+};
+use headwater_broker_service::runtime::memory::HeldMemory;
+use headwater_broker_service::runtime::net::CloseHandle;
+use headwater_proto::framing::Receiving;
+use headwater_proto::v1;
+use tokio::sync::{mpsc, watch};
+use tokio::time::{Instant, sleep_until};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::Status;
+
+use super::convert::queue_key;
+use super::pull::{Pulled, Worker};
+use crate::convert::non_negative_or;
+use crate::status;
+
+type Requests = Receiving<v1::ReceiveRequest>;
+
+/// The variants are boxed, because a channel allocates 32 items.
+enum Event {
+    Deliveries(Box<Pulled>),
+    Drained { lock_duration_ms: u32 },
+    Failed(Box<Status>),
+}
+
+impl Event {
+    fn into_response(self, held: &HeldMemory) -> Result<v1::ReceiveResponse, Status> {
+        match self {
+            Event::Deliveries(pulled) => {
+                let v1::PullResponse {
+                    deliveries,
+                    lock_duration_ms,
+                    warnings,
+                } = pulled.hold_in(held);
+                Ok(v1::ReceiveResponse {
+                    deliveries,
+                    lock_duration_ms,
+                    warnings,
+                    drained: false,
+                })
+            }
+            Event::Drained { lock_duration_ms } => Ok(v1::ReceiveResponse {
+                lock_duration_ms: lock_duration_ms as i32,
+                drained: true,
+                ..Default::default()
+            }),
+            Event::Failed(status) => Err(*status),
+        }
+    }
+}
+
+/// Serves one stream.
+pub(crate) fn run(
+    broker: Arc<Broker>,
+    principal: Principal,
+    reader: CloseHandle,
+    held: HeldMemory,
+    requests: Requests,
+) -> impl Stream<Item = Result<v1::ReceiveResponse, Status>> + Send {
+    let events = stream::once(open(broker, principal, reader, requests))
+        .map_ok(|it| it.map(Ok))
+        .try_flatten();
+    events.map(move |event: Result<Event, Status>| event?.into_response(&held))
+}
+
+async fn open(
+    broker: Arc<Broker>,
+    principal: Principal,
+    reader: CloseHandle,
+    mut requests: Requests,
+) -> Result<ReceiverStream<Event>, Status> {
+    let first = requests
+        .message()
+        .await
+        .map_err(status::from_decode_error)?
+        .unwrap_or_default();
+    let (events, receiver) = mpsc::channel(1);
+    let mut stream = WorkerStream {
+        worker: Worker {
+            queue: queue_key(&broker, &first.namespace, &first.queue)?,
+            bytes_max: RESPONSE_BYTES_DEFAULT.min(broker.limits().subscribe_buffer_bytes),
+            broker: broker.clone(),
+            principal,
+            session: 0,
+            wait: POLL_WAIT_DEFAULT,
+            reader,
+        },
+        credit: watch::Sender::new(0),
+        is_drained: watch::Sender::new(false),
+        events,
+    };
+    stream.apply(&first)?;
+    let confirmation = Box::new(stream.worker.fetch(0).await?);
+    drop(stream.events.send(Event::Deliveries(confirmation)).await);
+    let session = broker.open_queue_session(stream.worker.queue.clone());
+    stream.worker.session = session.id();
+    tokio::spawn(stream.serve(session, requests));
+    Ok(ReceiverStream::new(receiver))
+}
+
+struct WorkerStream {
+    worker: Worker,
+    credit: watch::Sender<usize>,
+    /// Whether the worker has withdrawn its credit for good.
+    is_drained: watch::Sender<bool>,
+    events: mpsc::Sender<Event>,
+}
+
+impl WorkerStream {
+    async fn serve(self, session: QueueSession, requests: Requests) {
+        let broker = &self.worker.broker;
+        let mut draining = broker.draining();
+        // Requests come first, so that a fetch uses all credit that has arrived.
+        let (result, is_ended_by_worker) = tokio::select! {
+            biased;
+            result = self.read(requests) => (result, true),
+            () = self.events.closed() => (Ok(()), true),
+            _ = draining.wait_for(|it| *it) => (Err(BrokerError::Draining.into()), false),
+            Err(error) = self.deliver_until_drained() => {
+                broker.observe_error(&error);
+                (Err(error.into()), false)
+            }
+        };
+        // The end of a login also ends both directions of the stream.
+        if is_ended_by_worker && broker.check_session(&self.worker.principal).is_ok() {
+            Box::pin(session.close()).await;
+        } else {
+            session.keep_locks();
+        }
+        if let Err(status) = result {
+            drop(self.events.send(Event::Failed(Box::new(status))).await);
+        }
+    }
+
+    async fn read(&self, mut requests: Requests) -> Result<(), Status> {
+        while let Some(request) = requests
+            .message()
+            .await
+            .map_err(status::from_decode_error)?
+        {
+            self.apply(&request)?;
+        }
+        Ok(())
+    }
+
+    fn apply(&self, request: &v1::ReceiveRequest) -> Result<(), BrokerError> {
+        let credit = *self.credit.borrow() + non_negative_or("credit", request.credit, 0)?;
+        if credit > DELIVERIES_MAX {
+            let message = format!(
+                "{credit} records would be outstanding, the limit is {DELIVERIES_MAX}; grant more as deliveries arrive"
+            );
+            return Err(BrokerError::invalid("credit", message));
+        }
+        self.credit.send_replace(credit);
+        if request.drain {
+            self.is_drained.send_replace(true);
+        }
+        Ok(())
+    }
+
+    async fn deliver_until_drained(&self) -> Result<Infallible, BrokerError> {
+        let mut is_drained = self.is_drained.subscribe();
+        loop {
+            tokio::select! {
+                biased;
+                _ = is_drained.wait_for(|it| *it) => break,
+                delivered = self.deliver() => delivered?,
+            }
+        }
+        let lock_duration_ms = self
+            .worker
+            .broker
+            .queue_settings(&self.worker.queue)
+            .lock_duration_ms;
+        drop(self.events.send(Event::Drained { lock_duration_ms }).await);
+        future::pending().await
+    }
+
+    /// Fetches once the worker has credit, and the connection has taken the previous message. Cancel safe.
+    async fn deliver(&self) -> Result<(), BrokerError> {
+        drop(self.credit.subscribe().wait_for(|it| *it > 0).await);
+        let Ok(slot) = self.events.reserve().await else {
+            return future::pending().await;
+        };
+        let (records_max, started) = (
+            RECEIVE_DELIVERIES_PER_MESSAGE_MAX.min(*self.credit.borrow()),
+            Instant::now(),
+        );
+        let pulled = self.worker.fetch(records_max).await?;
+        let count = pulled.response.deliveries.len();
+        self.credit.send_modify(|it| *it -= count);
+        if count > 0 || !pulled.response.warnings.is_empty() {
+            slot.send(Event::Deliveries(Box::new(pulled)));
+        }
+        if count == 0 {
+            sleep_until(started + FAILOVER_RETRY_INTERVAL).await;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,37 @@
+//! Remedies for the findings about queues.
+
+use super::start_single;
+use crate::fixture::remedies;
+use crate::no_loss::produce;
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs a broker process, and two samples of the groups, 15 seconds apart"]
+async fn a_blocked_a_full_and_an_overtaken_queue_recover() {
+    let broker = start_single(&[]);
+    broker.run("topic create t --partitions 1");
+    produce(&broker, "one", 101, "");
+    broker.run("queue create failing --topic t --max-unfinished 100");
+    broker.run("queue create idle --topic t");
+    broker.run("topic delete failing.dlq --yes");
+    let client = broker.client().await;
+    let mut worker = client.worker("failing").build().await.unwrap();
+    for _ in 0..100 {
+        worker.next().await.unwrap().reject("broken").await.unwrap();
+    }
+    worker.close().await.unwrap();
+    broker.run("topic delete-records t --before 1 --yes");
+
+    let remedies = remedies(&broker);
+    let printed = [
+        remedies.printed("QUEUE_FULL", "queue edit"),
+        remedies.printed("DEAD_LETTERS_BLOCKED", "queue edit"),
+        remedies.printed("QUEUE_RECORDS_REMOVED", "queue describe"),
+    ];
+    for commands in &printed {
+        commands.run(0);
+    }
+    broker.run("group reset idle --to begin --yes");
+    for commands in printed {
+        commands.wait_until_cleared();
+    }
+}
