@@ -97,6 +97,17 @@ pub struct QueuePartition {
     /// In ascending order. A locked record is stored as available.
     #[prost(message, repeated, tag = "6")]
     pub unfinished: ::prost::alloc::vec::Vec<UnfinishedRange>,
+    /// The last epochs of that leader's log, oldest first. They show where a later leader's log diverges.
+    #[prost(message, repeated, tag = "7")]
+    pub epochs: ::prost::alloc::vec::Vec<EpochStart>,
+}
+/// The first offset of a leader epoch.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EpochStart {
+    #[prost(uint32, tag = "1")]
+    pub epoch: u32,
+    #[prost(uint64, tag = "2")]
+    pub start_offset: u64,
 }
 /// Consecutive offsets in the same state.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

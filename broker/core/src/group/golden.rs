@@ -328,3 +328,65 @@ fn a_mirrored_offset_keeps_its_bytes() {
         |bytes| Backup::decode(bytes).unwrap(),
     );
 }
+
+#[test]
+fn queues_keep_their_bytes() {
+    use crate::pb::group::{EpochStart, PendingDeadLetter, QueuePartition, UnfinishedRange};
+    let range = |gap, delay_ms, dead_letter| UnfinishedRange {
+        gap,
+        last_offset_delta: 2,
+        failures: 4,
+        delay_ms,
+        dead_letter,
+    };
+    let dead_letter = PendingDeadLetter {
+        is_rejected: true,
+        reason: Some("no".into()),
+    };
+    let mut message = QueuePartition {
+        topic: topic_id(1).0.into(),
+        partition: 3,
+        end_offset: 50,
+        leader_epoch: Some(6),
+        written_ms: 7,
+        epochs: vec![EpochStart {
+            epoch: 6,
+            start_offset: 8,
+        }],
+        unfinished: vec![
+            range(40, 0, None),
+            range(1, 9, None),
+            range(0, 0, Some(dead_letter)),
+        ],
+    };
+    let (key, stored) = super::queue::StoredPartition::decode(message.clone()).unwrap();
+    assert_eq!(stored.start(), Offset::new(40));
+    check(
+        "group.Record-queue",
+        &[
+            Change::group(GroupKind::Queue, GroupEpoch(15), None),
+            Change::QueuePartition(key, stored),
+        ],
+        |change| encode(&group(), change),
+        |bytes| match decode(bytes).unwrap() {
+            Decoded::Group(_, change) => change,
+            other => panic!("{other:?}"),
+        },
+    );
+    message.end_offset = 49;
+    assert!(super::queue::StoredPartition::decode(message).is_err());
+    let groups = vec![GroupOffsets {
+        key: group(),
+        is_queue: true,
+        offsets: Vec::new(),
+    }];
+    check(
+        "group.Backup-queue",
+        &[Backup {
+            groups,
+            log_ends: None,
+        }],
+        Backup::encode,
+        |bytes| Backup::decode(bytes).unwrap(),
+    );
+}

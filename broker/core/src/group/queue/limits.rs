@@ -9,6 +9,9 @@ pub const REASON_BYTES_MAX: usize = 256;
 /// Limit of the reasons that wait in one partition, which is written whole. Further dead letters get
 /// the default message.
 pub const PARTITION_REASON_BYTES_MAX: usize = 128 << 10;
+/// Leader epochs that each write of a partition includes. If a replica is elected whose log has diverged
+/// before these, the queue may miss its unreplicated records.
+pub const RECENT_EPOCHS_MAX: usize = 8;
 /// Records per [`DeadLetterCall`](super::DeadLetterCall), which a failover may write twice.
 pub const DEAD_LETTERS_PER_CALL_MAX: u64 = 500;
 /// A call without a result is repeated after this long. The broker reports its progress within half of it.

@@ -5,6 +5,7 @@ use std::ops::Range;
 use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
 
+use super::epochs::RecentEpochs;
 use super::fetch::{Position, Read};
 use crate::group::consumer;
 use crate::group::key::MemberId;
@@ -37,6 +38,7 @@ pub enum Request {
         offset: Offset,
         /// The epoch of the leader that resolved the offset.
         leader_epoch: LeaderEpoch,
+        epochs: RecentEpochs,
     },
     /// The response is [`Response::Positions`].
     Align(Align),
@@ -73,6 +75,8 @@ pub struct Align {
     /// The end of `previous` in the leader's log, or the high watermark if that is `None`. From here
     /// on, offsets may have other records than before. It is ignored if the two epochs are equal.
     pub end: Offset,
+    /// Ignored together with `end`.
+    pub epochs: RecentEpochs,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]

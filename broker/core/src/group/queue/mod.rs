@@ -7,6 +7,7 @@
 mod acknowledge;
 mod acquire;
 mod dead_letters;
+mod epochs;
 mod error;
 mod fetch;
 mod flush;
@@ -21,6 +22,7 @@ mod state;
 mod tests;
 
 pub use dead_letters::{DeadLetterCall, DeadLetterRange, DeadLetterResult, HEADER_PREFIX};
+pub use epochs::{RecentEpochs, recent_epochs};
 pub use error::QueueError;
 pub use fetch::{FetchStep, Position, Read};
 pub use messages::{

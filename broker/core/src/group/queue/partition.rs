@@ -6,6 +6,7 @@ use std::sync::Arc;
 use headwater_log::planted::{self, Bug};
 use headwater_record::{LeaderEpoch, Offset};
 
+use super::epochs::{RecentEpochs, divergence};
 use super::fetch::Position;
 use super::messages::{Align, Holder, PartitionStatus};
 
@@ -55,6 +56,7 @@ pub(super) struct Partition {
     /// more memory than any other.
     pub(super) runs: Vec<Run>,
     pub(super) leader_epoch: Option<LeaderEpoch>,
+    pub(super) epochs: RecentEpochs,
     /// Whether a change must be written.
     pub(super) is_dirty: bool,
     /// No record is delivered until the groups topic is committed up to here, with the start offset.
@@ -79,6 +81,7 @@ impl Partition {
     pub(super) fn bytes(&self) -> usize {
         PARTITION_BYTES
             + self.status.unfinished() as usize * size_of::<Run>()
+            + size_of_val(self.epochs.as_slice())
             + self.reason_bytes
             + self.holder_bytes
     }
@@ -157,7 +160,10 @@ impl Partition {
             return;
         }
         if self.leader_epoch.replace(align.leader_epoch) != Some(align.leader_epoch) {
-            let end = planted::substitute(Bug::QueueIgnoresLoss, align.end, Offset::MAX);
+            let diverged = divergence(&self.epochs, &align.epochs, align.log_start);
+            self.epochs.clone_from(&align.epochs);
+            let end = diverged.map_or(align.end, |it| it.min(align.end));
+            let end = planted::substitute(Bug::QueueIgnoresLoss, end, Offset::MAX);
             let kept = self.split_at(end);
             self.runs.truncate(kept);
             self.status.end = self.status.end.min(end);

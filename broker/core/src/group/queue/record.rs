@@ -5,6 +5,7 @@ use std::sync::Arc;
 use headwater_log::{Now, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 
+use super::epochs::RecentEpochs;
 use super::messages::PartitionStatus;
 use super::partition::{Partition, RecordState, Run};
 use crate::coordinator::record::{malformed, topic_id};
@@ -20,6 +21,7 @@ const STORED_BYTES: usize = 160;
 pub(crate) struct StoredPartition {
     end: Offset,
     leader_epoch: Option<LeaderEpoch>,
+    epochs: RecentEpochs,
     written_ms: i64,
     /// None is acquired, and a delay is relative to `written_ms`.
     runs: Vec<Run>,
@@ -28,11 +30,13 @@ pub(crate) struct StoredPartition {
 impl StoredPartition {
     pub(in crate::group) fn starting_at(
         offset: Offset,
-        leader_epoch: Option<LeaderEpoch>,
+        leader: Option<(LeaderEpoch, RecentEpochs)>,
     ) -> StoredPartition {
+        let (leader_epoch, epochs) = leader.unzip();
         StoredPartition {
             end: offset,
             leader_epoch,
+            epochs: epochs.unwrap_or_default(),
             ..StoredPartition::default()
         }
     }
@@ -62,6 +66,7 @@ impl StoredPartition {
         StoredPartition {
             end: partition.status.end,
             leader_epoch: partition.leader_epoch,
+            epochs: partition.epochs.clone(),
             written_ms: now.wall_ms,
             runs: partition.runs.iter().map(store).collect(),
         }
@@ -79,6 +84,7 @@ impl StoredPartition {
         let mut partition = Partition {
             runs: self.runs,
             leader_epoch: self.leader_epoch,
+            epochs: self.epochs,
             status: PartitionStatus {
                 end: self.end,
                 ..PartitionStatus::default()
@@ -101,7 +107,9 @@ impl StoredPartition {
             } => size_of::<Run>() + reason.len(),
             _ => size_of::<Run>(),
         };
-        STORED_BYTES + self.runs.iter().map(run_bytes).sum::<usize>()
+        STORED_BYTES
+            + size_of_val(self.epochs.as_slice())
+            + self.runs.iter().map(run_bytes).sum::<usize>()
     }
 
     pub(in crate::group) fn encode(&self, key: PartitionKey) -> pb::QueuePartition {
@@ -133,6 +141,10 @@ impl StoredPartition {
             }
             message
         };
+        let epoch_start = |(epoch, start): &(LeaderEpoch, Offset)| pb::EpochStart {
+            epoch: epoch.0,
+            start_offset: start.get(),
+        };
         pb::QueuePartition {
             topic: key.topic.into(),
             partition: key.index,
@@ -140,6 +152,7 @@ impl StoredPartition {
             leader_epoch: self.leader_epoch.map(|epoch| epoch.0),
             written_ms: self.written_ms,
             unfinished: self.runs.iter().map(encode).collect(),
+            epochs: self.epochs.iter().map(epoch_start).collect(),
         }
     }
 
@@ -171,9 +184,16 @@ impl StoredPartition {
                 state,
             })
         };
+        let epoch_start =
+            |it: &pb::EpochStart| Ok((LeaderEpoch(it.epoch), read_offset(it.start_offset)?));
         let stored = StoredPartition {
             end: read_offset(message.end_offset)?,
             leader_epoch: message.leader_epoch.map(LeaderEpoch),
+            epochs: message
+                .epochs
+                .iter()
+                .map(epoch_start)
+                .collect::<Result<_, WireError>>()?,
             written_ms: message.written_ms,
             runs: message
                 .unfinished

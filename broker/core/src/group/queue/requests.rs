@@ -60,11 +60,12 @@ impl GroupCoordinator<'_> {
                 partition,
                 offset,
                 leader_epoch,
+                epochs,
             } => {
                 self.start(
                     key,
                     partition,
-                    StoredPartition::starting_at(offset, Some(leader_epoch)),
+                    StoredPartition::starting_at(offset, Some((leader_epoch, epochs))),
                 )?;
                 let positions = Response::Positions(self.positions(key, [partition]));
                 return Ok(Some(GroupResponse::Queue(positions)));

@@ -97,6 +97,7 @@ impl Queue {
                 partition: partition(1, 0),
                 offset: Offset::ZERO,
                 leader_epoch: EPOCH,
+                epochs: vec![(LeaderEpoch(0), Offset::ZERO), (EPOCH, Offset::new(3))],
             })
             .unwrap();
         queue

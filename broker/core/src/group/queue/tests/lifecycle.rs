@@ -63,12 +63,35 @@ fn records_at_reused_offsets_are_delivered_and_deleted_ones_are_counted() {
         leader_epoch,
         log_start,
         end: Offset::new(5),
+        epochs: Vec::new(),
     });
     queue.request(align.clone()).unwrap();
     assert_eq!(queue.acquire_with(request), [(1..2, 2), (5..12, 1)]);
     queue.request(align).unwrap();
     assert_eq!(queue.acknowledge(1, 9..10, Outcome::Accept), not_locked(9));
     assert_eq!((queue.status().removed, queue.status().acquired), (1, 8));
+}
+
+#[test]
+fn the_unreplicated_records_of_a_returning_leader_are_delivered() {
+    let mut queue = Queue::new(&[]);
+    queue.acquire(1, 0..10);
+    queue.acknowledge(1, 0..10, Outcome::Accept).unwrap();
+    queue.0.restart();
+    // In the log that the queue has read, epoch 0 ends at offset 3.
+    let (leader_epoch, end) = (LeaderEpoch(2), Offset::new(7));
+    let align = Align {
+        partition: partition(1, 0),
+        previous: Some(EPOCH),
+        leader_epoch,
+        log_start: Offset::ZERO,
+        end,
+        epochs: vec![(LeaderEpoch(0), Offset::ZERO), (leader_epoch, end)],
+    };
+    queue.request(Request::Align(align)).unwrap();
+    let mut request = acquisition(2, 0..8);
+    request.read.leader_epoch = leader_epoch;
+    assert_eq!(queue.acquire_with(request), [(3..8, 1)]);
 }
 
 #[test]
@@ -144,4 +167,15 @@ fn a_reset_policy_takes_an_iso_duration() {
     for text in ["", "P", "PT", "P1M", "PT-1H", "PT1.5H", "PT1S1H", "1h"] {
         assert_eq!(policy(text), None, "{text}");
     }
+}
+
+#[test]
+fn deleting_offsets_removes_a_topic_that_has_none() {
+    let mut queue = Queue(Harness::new(&[("jobs", 1)]));
+    queue
+        .request(Request::Subscribe(vec![topic_id(1)]))
+        .unwrap();
+    let delete = group::Request::DeleteOffsets(vec![partition(1, 0)]);
+    queue.0.request("q", delete).unwrap();
+    assert_eq!(queue.position(), Position::Unknown);
 }

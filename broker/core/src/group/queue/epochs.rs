@@ -1,0 +1,45 @@
+//! Finds the offset at which a new leader's log departs from the one that a queue has read.
+//!
+//! The end of the previous leader's epoch does not suffice. An unclean election can return to an earlier
+//! leader, whose unreplicated records then replace later ones below that end.
+
+use headwater_log::LogView;
+use headwater_record::{LeaderEpoch, Offset};
+
+use super::limits::RECENT_EPOCHS_MAX;
+
+/// The last epochs of a leader's log with their start offsets, oldest first. The last is the leader's own.
+pub type RecentEpochs = Vec<(LeaderEpoch, Offset)>;
+
+/// `view` is the log of the leader of `leader_epoch`.
+pub fn recent_epochs(view: &LogView, leader_epoch: LeaderEpoch) -> RecentEpochs {
+    let before = |end: Offset| view.epoch_entry_at(Offset::new(end.get().checked_sub(1)?));
+    let own = before(view.end()).filter(|(epoch, _)| *epoch == leader_epoch);
+    let newest_first =
+        std::iter::successors(own.or(Some((leader_epoch, view.end()))), |(_, start)| {
+            before(*start)
+        });
+    let mut epochs: RecentEpochs = newest_first.take(RECENT_EPOCHS_MAX).collect();
+    epochs.reverse();
+    epochs
+}
+
+/// Returns the first offset from `log_start` on that is known to have different epochs in two logs.
+pub(super) fn divergence(
+    old: &RecentEpochs,
+    new: &RecentEpochs,
+    log_start: Offset,
+) -> Option<Offset> {
+    let at =
+        |epochs: &RecentEpochs, offset| Some(epochs.iter().rfind(|(_, start)| *start <= offset)?.0);
+    let differs = |offset: &Offset| {
+        at(old, *offset)
+            .zip(at(new, *offset))
+            .is_some_and(|(old, new)| old != new)
+    };
+    let starts = old
+        .iter()
+        .chain(new)
+        .map(|(_, start)| log_start.max(*start));
+    starts.filter(differs).min()
+}
