@@ -49,7 +49,7 @@ struct Args {
     /// Start no seed after this many minutes.
     #[arg(long)]
     minutes: Option<u64>,
-    /// Fail if some fault or command never occurred.
+    /// Fail if some fault, command or case of a check never occurred.
     #[arg(long, conflicts_with = "bug")]
     coverage: bool,
     /// Print the event trace.
@@ -226,7 +226,7 @@ fn run_seeds(args: &Args) -> bool {
     if args.coverage || is_large {
         let missing = counts.missing().join(", ");
         if !missing.is_empty() {
-            println!("these faults and commands never occurred: {missing}");
+            println!("these faults, commands and cases never occurred: {missing}");
             return false;
         }
         println!("every fault and command has occurred");

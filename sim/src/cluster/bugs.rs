@@ -2,7 +2,9 @@
 
 use headwater_log::planted::Bug;
 
-use super::Profile::{self, Compaction, Disasters, Mirrors, Replication, Tier, Transactions};
+use super::Profile::{
+    self, Compaction, Disasters, Mirrors, Queues, Replication, Tier, Transactions,
+};
 
 /// The bugs that the simulator must find, each with a profile and a seed that has found it. The seed
 /// is only a hint, because any change of timing alters its run.
@@ -99,6 +101,11 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::ReadOnlyWritesMarker, Mirrors, 50),
     (Bug::MirrorAppendsAfterPromotion, Mirrors, 81),
     (Bug::MirrorOverwritesCommit, Mirrors, 41),
+    (Bug::QueueRespondsBeforeCommit, Queues, 1),
+    (Bug::QueueDoneBeforeDeadLetter, Queues, 2),
+    (Bug::QueueRewriteForgetsRanges, Queues, 3),
+    (Bug::QueueAcceptsStaleReceipt, Queues, 2),
+    (Bug::QueueIgnoresLoss, Queues, 5),
 ];
 
 /// The bugs that a test or the model plants and finds, by source file. Few seeds reach them, or none.

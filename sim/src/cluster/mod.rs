@@ -16,6 +16,7 @@ mod machine;
 mod mirrors;
 mod network;
 mod process;
+mod queues;
 mod runtime;
 mod scenario;
 mod simulation;

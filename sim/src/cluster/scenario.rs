@@ -5,6 +5,7 @@ mod compaction;
 mod disasters;
 mod mirrors;
 mod profile;
+mod queues;
 mod transactions;
 
 use clap::ValueEnum as _;
@@ -76,6 +77,9 @@ pub(super) struct Scenario {
     /// Whether only clients have faults.
     pub(super) is_healthy: bool,
     pub(super) has_disasters: bool,
+    pub(super) has_queues: bool,
+    /// A small limit of the coordinators' memory. The run then has one queue, and no groups or transactions.
+    pub(super) queue_memory_bytes: Option<usize>,
 }
 
 /// Chances per mille.
@@ -91,6 +95,10 @@ impl Scenario {
         let (mut scenario, mut extra) = (Scenario::generate(rng), Rng::new(seed.reverse_bits()));
         let is_mixed = profile == Profile::Mixed;
         scenario.has_racks = is_mixed;
+        scenario.has_queues = is_mixed || profile == Profile::Queues;
+        if profile == Profile::Queues {
+            return scenario.with_queues(seed, &mut extra);
+        }
         if profile == Profile::Mirrors {
             return scenario.with_mirror(seed, &mut extra);
         }
@@ -208,6 +216,8 @@ impl Scenario {
             has_refused_connections: false,
             is_healthy: false,
             has_disasters: false,
+            has_queues: false,
+            queue_memory_bytes: None,
         }
     }
 }

@@ -17,6 +17,7 @@ use super::machine::{Machine, MachineId};
 use super::mirrors::MirrorWorld;
 use super::network::{Envelope, Network};
 use super::process::{ProcessId, Timer};
+use super::queues::{QueueEvent, Queues};
 use super::scenario::{MessageFaults, Profile, Scenario};
 use super::stream::{Direction, StreamId, Streams};
 use super::tier::TierWorld;
@@ -44,6 +45,7 @@ pub(super) enum Event {
     ProduceRecords,
     Consume(usize),
     Group(GroupEvent),
+    Queue(QueueEvent),
     Transaction(TransactionEvent),
     InjectFault,
     InjectTriggeredFault(MachineId),
@@ -94,6 +96,7 @@ pub(super) struct Simulation {
     pub(super) cursor_producer: Option<CursorProducer>,
     pub(super) consumers: Vec<Consumer>,
     pub(super) groups: Groups,
+    pub(super) queues: Queues,
     pub(super) transactions: Transactions,
     pub(super) tier: Option<TierWorld>,
     pub(super) mirrors: Option<MirrorWorld>,
@@ -130,6 +133,7 @@ impl Simulation {
             cursor_producer: None,
             consumers: Vec::new(),
             groups: Groups::for_seed(seed),
+            queues: Queues::default(),
             transactions: Transactions::default(),
             tier: profile.has_tier(seed).then(|| TierWorld::for_seed(seed)),
             disasters: Disasters::default(),
@@ -162,6 +166,7 @@ impl Simulation {
         self.schedule(SUPERVISION_INTERVAL_MS, Event::Supervise);
         self.schedule_groups();
         self.schedule_transactions();
+        self.schedule_queues();
         if self.has_unary_clients {
             self.add_cursor_producer();
         }
@@ -237,6 +242,7 @@ impl Simulation {
             Event::ProduceRecords => self.step_cursor_producer(),
             Event::Consume(consumer) => self.step_consumer(consumer),
             Event::Group(event) => self.on_group_event(event),
+            Event::Queue(event) => self.on_queue_event(event),
             Event::Transaction(event) => self.on_transaction_event(event),
             Event::InjectFault => self.inject_periodic_fault(),
             Event::InjectTriggeredFault(victim) => _ = self.inject_random_fault(victim),

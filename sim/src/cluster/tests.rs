@@ -102,3 +102,29 @@ fn a_mirror_keeps_its_promises_with_the_same_trace_each_time() {
     assert_eq!(first.failure, None);
     assert!(first.trace.text() == second.trace.text());
 }
+
+#[test]
+fn a_queue_finishes_its_records() {
+    let outcome = run(Profile::Queues, 2, None, false);
+    assert_eq!(outcome.failure, None);
+    let missing = outcome.counts.missing();
+    for case in [
+        "PassedAccepted",
+        "PassedDeadLetter",
+        "RedeliveryAfterRelease",
+    ] {
+        assert!(missing.iter().all(|it| it != case), "{case} never occurred");
+    }
+}
+
+#[test]
+fn a_queue_that_drops_a_dead_letter_is_found() {
+    let outcome = run(
+        Profile::Queues,
+        2,
+        Some(Bug::QueueDoneBeforeDeadLetter),
+        false,
+    );
+    let failure = outcome.failure.unwrap_or_default();
+    assert!(failure.contains("is unfinished"), "{failure}");
+}

@@ -9,6 +9,7 @@ use crate::cluster::admin::CommandKind;
 use crate::cluster::faults::Fault;
 use crate::cluster::groups::{GroupFault, RequestKind};
 use crate::cluster::mirrors::MirrorFault;
+use crate::cluster::queues::{QueueCase, QueueFault};
 use crate::cluster::tier::TierFault;
 
 /// Event counts of one or more runs.
@@ -23,6 +24,8 @@ pub struct Counts {
     group_faults: BTreeMap<GroupFault, u64>,
     /// Only the accepted requests.
     group_requests: BTreeMap<RequestKind, u64>,
+    queue_faults: BTreeMap<QueueFault, u64>,
+    queue_cases: BTreeMap<QueueCase, u64>,
     events: BTreeMap<&'static str, u64>,
 }
 
@@ -51,6 +54,14 @@ impl Counts {
         *self.group_requests.entry(kind).or_default() += 1;
     }
 
+    pub(in crate::cluster) fn count_queue_fault(&mut self, fault: QueueFault) {
+        *self.queue_faults.entry(fault).or_default() += 1;
+    }
+
+    pub(in crate::cluster) fn count_queue_case(&mut self, case: QueueCase) {
+        *self.queue_cases.entry(case).or_default() += 1;
+    }
+
     pub(in crate::cluster) fn count(&mut self, event: &'static str) {
         self.count_many(event, 1);
     }
@@ -59,7 +70,7 @@ impl Counts {
         *self.events.entry(event).or_default() += count;
     }
 
-    /// Returns the faults that were never injected and the commands that were never proposed.
+    /// Returns the faults and commands that never occurred, and the cases that the checks of queues never met.
     pub fn missing(&self) -> Vec<String> {
         let faults = Fault::value_variants().iter();
         let faults = faults.filter(|fault| !self.faults.contains_key(fault));
@@ -72,6 +83,8 @@ impl Counts {
             .chain(commands.map(|kind| format!("{kind:?}")))
             .chain(absent(&self.group_faults))
             .chain(absent(&self.group_requests))
+            .chain(absent(&self.queue_faults))
+            .chain(absent(&self.queue_cases))
             .collect()
     }
 
@@ -96,6 +109,12 @@ impl Counts {
         }
         for (kind, count) in &other.group_requests {
             *self.group_requests.entry(*kind).or_default() += count;
+        }
+        for (fault, count) in &other.queue_faults {
+            *self.queue_faults.entry(*fault).or_default() += count;
+        }
+        for (case, count) in &other.queue_cases {
+            *self.queue_cases.entry(*case).or_default() += count;
         }
         for (event, count) in &other.events {
             self.count_many(event, *count);
@@ -134,6 +153,12 @@ impl fmt::Display for Counts {
         }
         for (kind, count) in &self.group_requests {
             writeln!(f, "{count:>12}  accepted group requests: {kind:?}")?;
+        }
+        for (fault, count) in &self.queue_faults {
+            writeln!(f, "{count:>12}  queue faults: {fault:?}")?;
+        }
+        for (case, count) in &self.queue_cases {
+            writeln!(f, "{count:>12}  queue checks: {case:?}")?;
         }
         for (event, count) in &self.events {
             writeln!(f, "{count:>12}  {event}")?;

@@ -18,6 +18,7 @@ const STALL_MS_MAX: u64 = 60_000;
 enum Cursor {
     Consumer(usize),
     Group(usize),
+    Queue(usize),
     InSync(BrokerId),
     LogEnd(MachineId),
     FirstDirtyOffset(MachineId),
@@ -87,6 +88,9 @@ impl Simulation {
             let mut add = |cursor, offset| cursors.push((key, cursor, offset));
             for (index, offset) in self.group_offsets(key) {
                 add(Cursor::Group(index), offset);
+            }
+            for (index, offset) in self.queue_starts(key) {
+                add(Cursor::Queue(index), offset);
             }
             for broker in &partition.isr {
                 add(Cursor::InSync(*broker), Offset::MAX);

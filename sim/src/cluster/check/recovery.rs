@@ -14,13 +14,14 @@ const POLL_INTERVAL_MS: u64 = 997;
 type Stage = fn(&mut Simulation) -> Result<(), String>;
 
 /// Each stage requires the earlier ones.
-const STAGES: [Stage; 8] = [
+const STAGES: [Stage; 9] = [
     Simulation::have_brokers_recovered,
     Simulation::have_partitions_recovered,
     Simulation::has_mirror_finished,
     Simulation::have_clients_finished,
     |simulation| simulation.check_groups_recovered(),
     Simulation::have_transactions_ended,
+    Simulation::have_queues_finished,
     Simulation::has_tier_recovered,
     Simulation::has_compaction_finished,
 ];

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_core::group::{
-    self, CommitCondition, GroupOffsets, Lookup, Request, RestoredOffsets,
-};
+use headwater_core::group::{self, Lookup, RestoredOffsets};
 use headwater_core::groups_topic::Input;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::{Command, ConfiguredDefaults, Topic, TopicDefaults};
@@ -70,12 +68,8 @@ impl Simulation {
         };
         let stored = self.stored_groups();
         self.set_restoring(id, true);
-        for GroupOffsets { key, offsets } in restored.into_commits(stored, &logs) {
-            let request = Request::Commit {
-                caller: None,
-                offsets,
-                condition: CommitCondition::Always,
-            };
+        for offsets in restored.into_commits(stored, &logs) {
+            let (key, request) = offsets.into_request();
             self.wait_until("the groups topic is not created", |simulation| {
                 let image = simulation.check.image.clone();
                 matches!(group::look_up(&image, &key, &request), Lookup::Coordinator(route) if simulation.prepare_route(id, &image, route))

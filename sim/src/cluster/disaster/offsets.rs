@@ -98,6 +98,7 @@ impl Simulation {
                 }
             }
         }
+        self.check_restored_queues(&stored);
         self.disasters.resumed_offsets = stored;
     }
 }

@@ -259,6 +259,7 @@ fn senders(request: &Request) -> Vec<&MemberId> {
         | Request::CommitMirrored(_)
         | Request::FetchOffsets { .. }
         | Request::DeleteOffsets(_)
+        | Request::Queue(_)
         | Request::Describe
         | Request::Delete => Vec::new(),
     }

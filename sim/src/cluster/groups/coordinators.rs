@@ -30,6 +30,7 @@ use crate::cluster::transactions::{CallOrigin, Requester};
 pub(in crate::cluster) struct Coordinators {
     /// Indexed by partition.
     slots: Vec<Slot>,
+    pub(in crate::cluster) memory: GroupMemory,
     next_ticket: u64,
     is_restoring: bool,
     topology: Arc<Topology>,
@@ -52,12 +53,14 @@ struct Slot {
 }
 
 impl Coordinators {
-    pub(in crate::cluster) fn new() -> Coordinators {
+    pub(in crate::cluster) fn new(state_bytes_max: Option<usize>) -> Coordinators {
+        let defaults = GroupConfig::default();
         let config = GroupConfig {
             rewrite_threshold_bytes: 0,
             first_rebalance_delay_ms: 1_000,
             abandoned_retention_ms: 4_000,
-            ..GroupConfig::default()
+            state_bytes_max: state_bytes_max.unwrap_or(defaults.state_bytes_max),
+            ..defaults
         };
         let memory = GroupMemory::new(config.state_bytes_max as u64);
         let slot = |partition| Slot {
@@ -72,6 +75,7 @@ impl Coordinators {
         };
         Coordinators {
             slots: (0..GROUPS_TOPIC_PARTITIONS).map(slot).collect(),
+            memory,
             next_ticket: 0,
             is_restoring: false,
             topology: Arc::default(),
@@ -198,6 +202,12 @@ impl Simulation {
             self.push_to_coordinator(broker, partition, DriverInput::Coordinator(input(ticket)));
         }
         response
+    }
+
+    pub(in crate::cluster) fn new_coordinator_ticket(&mut self, broker: MachineId) -> Ticket {
+        self.coordinators(broker)
+            .expect("the broker is running")
+            .new_ticket()
     }
 
     pub(in crate::cluster) fn set_restoring(&mut self, broker: MachineId, is_restoring: bool) {
@@ -349,6 +359,7 @@ impl Simulation {
             let key = || key.expect("the replica exists");
             match output {
                 DriverOutput::Load => {
+                    let epoch = context.led_epoch.expect("only a leader loads");
                     let context = coordinator::ReplayContext::new(
                         &image,
                         serving.registration.broker,
@@ -364,6 +375,7 @@ impl Simulation {
                         DriverInput::Loaded(Box::new(replay), topology.clone()),
                     );
                     self.note(format_args!("{broker} loads the groups of {partition:?}"));
+                    self.on_coordinator_load(broker, partition, epoch);
                     self.inject_group_outage(partition);
                     self.wake_coordinator(broker, partition);
                 }
@@ -397,12 +409,15 @@ impl Simulation {
                             result
                         };
                         self.respond_to_group_call(call, result, available_since_ms);
+                    } else {
+                        self.on_queue_response(broker, ticket, result);
                     }
                 }
                 DriverOutput::Assigned { group, member } => self.notify_assigned(&group, &member),
                 DriverOutput::Call(call) => {
                     self.send_call(broker, CallOrigin::Coordinator(partition), call);
                 }
+                DriverOutput::DeadLetters(call) => self.write_dead_letters(broker, call),
                 DriverOutput::AdvanceLogStart(start) => {
                     let shard = serving.replicas.shard(key());
                     shard.delete_records(key(), Some(start), Reply::GroupLogStart);
@@ -410,6 +425,7 @@ impl Simulation {
                     let state = state.as_ref().expect("the replica serves");
                     check_log_start(state, start, &context.step);
                     self.check.history(key()).record_rewrite(start);
+                    self.on_queue_rewrite(broker, partition);
                     if self.has_group_fault(GroupFault::CoordinatorCrash, 200) {
                         let delay_ms = self.rng.below(20);
                         self.after_group_event(delay_ms, GroupEvent::Crash(broker));

@@ -140,7 +140,9 @@ impl Groups {
 
 impl Simulation {
     pub(super) fn schedule_groups(&mut self) {
-        if self.rng.per_mille(SEEDS_WITH_GROUPS_PER_MILLE) {
+        if self.rng.per_mille(SEEDS_WITH_GROUPS_PER_MILLE)
+            && self.scenario.queue_memory_bytes.is_none()
+        {
             self.after_group_event(4_000, GroupEvent::Create);
         }
     }

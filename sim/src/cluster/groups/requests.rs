@@ -38,13 +38,14 @@ pub(in crate::cluster) enum RequestKind {
 }
 
 impl RequestKind {
-    /// Returns `None` for the inputs that do not come from a client.
+    /// Returns `None` for the inputs that do not come from a consumer group's client.
     pub(super) fn of(input: &Input) -> Option<RequestKind> {
         let request = match input {
             Input::Request { request, .. } => request,
             Input::List { .. } => return Some(RequestKind::List),
             Input::Transaction { .. }
             | Input::CallCompleted(_)
+            | Input::DeadLettersWritten(_)
             | Input::Cancelled(_)
             | Input::Committed(_)
             | Input::Topology(_)
@@ -64,6 +65,7 @@ impl RequestKind {
             Request::Commit { caller: None, .. } => RequestKind::ResetOffsets,
             Request::FetchOffsets { .. } => RequestKind::FetchOffsets,
             Request::DeleteOffsets(_) => RequestKind::DeleteOffsets,
+            Request::Queue(_) => return None,
             Request::Describe => RequestKind::Describe,
             Request::Delete => RequestKind::Delete,
             Request::Consumer(heartbeat) => match heartbeat.epoch {

@@ -275,6 +275,7 @@ impl Simulation {
         };
         let replication = Replication::new(self.scenario.move_bytes_per_second);
         let compaction_budget = self.compaction_budget();
+        let queue_memory_bytes = self.scenario.queue_memory_bytes;
         let opened = self.try_start(id, |process| {
             let startup = process.startup.take().expect("the process is starting");
             let (own_id, identity) = (registration.broker, &mut process.identity);
@@ -303,7 +304,7 @@ impl Simulation {
                 forwarding: Forwarding::default(),
                 isr_proposals: IsrProposals::default(),
                 is_altering_isr: false,
-                coordinators: Coordinators::new(),
+                coordinators: Coordinators::new(queue_memory_bytes),
                 compaction_budget,
                 compactor: None,
                 maintenance: Maintenance::new(registration, startup.disk, clock.now()),

@@ -20,7 +20,9 @@ pub enum Profile {
     Disasters,
     /// A mirror of a Kafka cluster. Some seeds have a tier, compaction, transactions or disasters.
     Mirrors,
-    /// A tier, compaction, transactions and racks at once. Some seeds also have disasters or a mirror.
+    /// Queues and their workers. Some seeds have a tier, compaction, transactions, losses or disasters.
+    Queues,
+    /// A tier, compaction, transactions, queues and racks at once. Some seeds also have disasters or a mirror.
     Mixed,
 }
 
@@ -38,7 +40,7 @@ impl Profile {
     pub(in crate::cluster) fn has_tier(self, seed: u64) -> bool {
         match self {
             Profile::Replication => false,
-            Profile::Compaction | Profile::Mirrors | Profile::Transactions => {
+            Profile::Compaction | Profile::Mirrors | Profile::Queues | Profile::Transactions => {
                 seed.is_multiple_of(2)
             }
             Profile::Tier | Profile::Disasters | Profile::Mixed => true,

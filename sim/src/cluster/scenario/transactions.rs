@@ -29,7 +29,7 @@ pub(in crate::cluster) struct TransactionScenario {
 impl Scenario {
     /// Lets stale replicas take over. With the usual parameters, an election rarely loses a marker, and
     /// never a coordinator's records.
-    fn with_losses(self) -> Scenario {
+    pub(super) fn with_losses(self) -> Scenario {
         Scenario {
             broker_count: 5,
             replication_factor_max: 3,

@@ -176,6 +176,14 @@ impl History {
         })
     }
 
+    /// Whether a marker has aborted the record, even if that marker is lost.
+    pub(in crate::cluster) fn may_be_aborted(&self, offset: Offset) -> bool {
+        let batch = self.batches.range(..=offset).next_back();
+        batch.is_some_and(|(_, it)| {
+            it.header().needs_marker() && self.may_have(it, TransactionOutcome::Abort)
+        })
+    }
+
     /// Checks that a copy of the batch may be read without a marker.
     pub(super) fn check_committed(&self, batch: &Batch) -> Result<(), String> {
         if batch.header().needs_marker() && !self.may_have(batch, TransactionOutcome::Commit) {

@@ -1,0 +1,84 @@
+//! The order of a queue's events across coordinators. Times are the simulation's.
+
+use headwater_record::{LeaderEpoch, Offset};
+
+use crate::cluster::queues::settings::Settings;
+
+/// Covers the rounding of a drifting clock.
+const ROUNDING_MS: u64 = 2;
+
+/// One replay of a coordinator's log. A successor has a greater id.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(in super::super) struct CoordinatorId {
+    /// The number of earlier disasters.
+    pub(in super::super) cluster: usize,
+    pub(in super::super) epoch: LeaderEpoch,
+    /// The number of earlier replays.
+    pub(in super::super) number: u64,
+}
+
+/// A coordinator applies requests in the order of their arrivals, but may respond in another.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(in super::super) struct Arrival {
+    pub(in super::super) sequence: u64,
+    pub(in super::super) time_ms: u64,
+}
+
+/// The circumstances of a response. Its request took effect between `arrival` and `time_ms`.
+#[derive(Clone, Copy, Debug)]
+pub(in super::super) struct Stamp {
+    pub(in super::super) arrival: Arrival,
+    pub(in super::super) coordinator: CoordinatorId,
+    pub(in super::super) time_ms: u64,
+    /// The committed end of the coordinator's log, and the number of its losses.
+    pub(in super::super) log_end: Offset,
+    pub(in super::super) loss_count: usize,
+    /// Whether an unclean election has replaced the coordinator without waiting for it.
+    pub(in super::super) is_superseded: bool,
+    /// The greatest difference between two wall clocks. `None` if they may jump.
+    pub(in super::super) clock_skew_ms: Option<u64>,
+}
+
+/// The facts that all partitions of a queue share.
+pub(super) struct Context {
+    pub(super) settings: Settings,
+    /// In milliseconds per second.
+    pub(super) clock_drift_max: u64,
+    /// The first offset of each loss in the coordinator's log.
+    pub(super) loss_starts: Vec<Offset>,
+    pub(super) closed_sessions: Vec<(u64, Arrival)>,
+}
+
+impl Context {
+    /// Whether the coordinator's log still has all that was committed at this response.
+    pub(super) fn is_durable(&self, stamp: &Stamp) -> bool {
+        !stamp.is_superseded
+            && self
+                .loss_starts
+                .iter()
+                .skip(stamp.loss_count)
+                .all(|start| stamp.log_end <= *start)
+    }
+
+    /// Whether `later` must reflect the change that `confirmed` has reported as committed.
+    pub(super) fn binds(&self, confirmed: &Stamp, later: &Stamp) -> bool {
+        let (first, second) = (confirmed.coordinator, later.coordinator);
+        if first == second {
+            return confirmed.arrival < later.arrival;
+        }
+        first.cluster == second.cluster
+            && first < second
+            && self.is_durable(confirmed)
+            && !later.is_superseded
+    }
+
+    /// Returns the time in which the fastest clock measures a duration.
+    pub(super) fn shortest_ms(&self, duration_ms: u32) -> u64 {
+        (u64::from(duration_ms) * 1_000 / (1_000 + self.clock_drift_max))
+            .saturating_sub(ROUNDING_MS)
+    }
+
+    pub(super) fn longest_ms(&self, duration_ms: u32) -> u64 {
+        u64::from(duration_ms) * 1_000 / (1_000 - self.clock_drift_max) + ROUNDING_MS
+    }
+}

@@ -1,0 +1,355 @@
+//! Records the acquisitions, acknowledgements and dead letters of one partition, and checks each offset.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use headwater_core::group::queue::{
+    Acknowledgement, Acquire, AcquiredRange, Align, DeadLetterRange, Outcome, QueueError,
+};
+use headwater_core::group::{MemberId, Rejection};
+use headwater_core::limits::QUORUM_SESSION_MS;
+use headwater_log::PartitionKey;
+use headwater_record::{Batch, Offset};
+
+use super::deliveries::{Attempt, Deliveries, Delivery};
+use super::order::{Arrival, Context, Stamp};
+use super::start::StartCheck;
+use super::{QueueCase, each_offset};
+use crate::cluster::check::{Counts, History};
+
+pub(super) struct PartitionCheck {
+    pub(super) key: PartitionKey,
+    pub(super) offsets: BTreeMap<Offset, Deliveries>,
+    /// The acquisitions that have no successful response, with the offsets of their reads.
+    in_doubt: BTreeMap<Arrival, (MemberId, Range<Offset>)>,
+    /// The requests that may have dropped state after an election with loss.
+    pub(super) truncations: Vec<Align>,
+    pub(super) start: StartCheck,
+}
+
+impl PartitionCheck {
+    pub(super) fn new(key: PartitionKey) -> PartitionCheck {
+        PartitionCheck {
+            key,
+            offsets: BTreeMap::new(),
+            in_doubt: BTreeMap::new(),
+            truncations: Vec::new(),
+            start: StartCheck::default(),
+        }
+    }
+
+    pub(super) fn fail(&self, offset: Offset, violation: &str) -> ! {
+        panic!(
+            "offset {offset} of {:?} {violation}: {:?}",
+            self.key,
+            self.offsets.get(&offset)
+        );
+    }
+
+    pub(super) fn on_align(&mut self, align: &Align, history: &History) {
+        self.start
+            .log_starts
+            .insert((align.leader_epoch, align.log_start));
+        if align
+            .previous
+            .is_some_and(|it| it < align.leader_epoch && !history.covers(it))
+        {
+            self.truncations.push(align.clone());
+        }
+    }
+
+    /// Returns the truncations that cover an offset, and follow a delivery's read.
+    fn truncations_after(
+        &self,
+        offset: Offset,
+        delivery: &Delivery,
+    ) -> impl Iterator<Item = &Align> {
+        self.truncations.iter().filter(move |it| {
+            let entry = it.epochs.iter().rfind(|(_, start)| *start <= offset);
+            let is_replaced =
+                it.end <= offset || entry.is_some_and(|(epoch, _)| *epoch != delivery.record);
+            is_replaced && delivery.leader_epoch < it.leader_epoch
+        })
+    }
+
+    fn may_be_truncated(&self, offset: Offset) -> bool {
+        self.offsets[&offset]
+            .granted
+            .iter()
+            .any(|it| self.truncations_after(offset, it).next().is_some())
+    }
+
+    /// A record that one election loses and another brings back counts as a new one.
+    fn is_same_record(&self, offset: Offset, first: &Delivery, second: &Delivery) -> bool {
+        first.record == second.record
+            && self
+                .truncations_after(offset, first)
+                .all(|it| second.leader_epoch < it.leader_epoch)
+    }
+
+    fn owners_in_doubt(&self, offset: Offset) -> impl Iterator<Item = &MemberId> {
+        self.in_doubt
+            .values()
+            .filter(move |it| it.1.contains(&offset))
+            .map(|it| &it.0)
+    }
+
+    fn may_have_count(&self, offset: Offset, count: u32) -> bool {
+        let (count, known) = (
+            count as usize,
+            self.offsets.get(&offset).map_or(0, Deliveries::count_max),
+        );
+        count <= known || count <= known + self.owners_in_doubt(offset).count()
+    }
+
+    /// Whether the record may have been rejected, or have used all its deliveries.
+    pub(super) fn may_have_failed(&self, context: &Context, offset: Offset) -> bool {
+        let mut attempts = self
+            .offsets
+            .get(&offset)
+            .into_iter()
+            .flat_map(|it| &it.attempts);
+        attempts.any(|it| it.outcome == Outcome::Reject)
+            || self.may_have_count(offset, context.settings.delivery_limit)
+    }
+
+    pub(super) fn on_acquire(&mut self, acquire: &Acquire, arrival: Arrival) {
+        self.in_doubt.insert(
+            arrival,
+            (acquire.holder.owner.clone(), acquire.read.offsets.clone()),
+        );
+    }
+
+    pub(super) fn on_acquired(
+        &mut self,
+        context: &Context,
+        (acquire, batches): (&Acquire, &[Batch]),
+        ranges: &[AcquiredRange],
+        stamp: Stamp,
+        counts: &mut Counts,
+    ) {
+        self.in_doubt.remove(&stamp.arrival);
+        if ranges.is_empty() && !acquire.read.batches.is_empty() {
+            counts.count_queue_case(QueueCase::OutdatedRead);
+        }
+        let offsets = ranges
+            .iter()
+            .flat_map(|it| each_offset(&it.offsets).map(|offset| (offset, it.delivery_count)));
+        let mut previous = None;
+        for (index, (offset, count)) in offsets.enumerate() {
+            // A committed read has a filler in place of each aborted batch.
+            let mut headers = batches
+                .iter()
+                .map(Batch::header)
+                .filter(|it| !it.is_filler() && !it.is_marker());
+            let Some(header) =
+                headers.find(|it| (it.base_offset..it.end_offset()).contains(&offset))
+            else {
+                self.fail(
+                    offset,
+                    "is delivered, but the read has no batch of records there",
+                );
+            };
+            let completes_batch = acquire.completes_batch && previous >= Some(header.base_offset);
+            let is_wanted = index < acquire.records_max as usize || completes_batch;
+            assert!(
+                is_wanted && previous.replace(offset) < Some(offset),
+                "{acquire:?} gets {ranges:?}"
+            );
+            self.offsets
+                .entry(offset)
+                .or_default()
+                .granted
+                .push(Delivery {
+                    holder: acquire.holder.clone(),
+                    count,
+                    record: header.leader_epoch,
+                    leader_epoch: acquire.read.leader_epoch,
+                    stamp,
+                    has_dead_letter: false,
+                });
+            let case = self
+                .check_last_delivery(context, offset)
+                .unwrap_or_else(|it| self.fail(offset, it));
+            counts.count_queue_case(case);
+            self.check_acknowledgements(context, offset, stamp.arrival, counts);
+        }
+    }
+
+    fn check_last_delivery(
+        &self,
+        context: &Context,
+        offset: Offset,
+    ) -> Result<QueueCase, &'static str> {
+        let deliveries = &self.offsets[&offset];
+        let (last, earlier) = deliveries
+            .granted
+            .split_last()
+            .expect("the offset was delivered");
+        if !(1..=context.settings.delivery_limit).contains(&last.count)
+            || !self.may_have_count(offset, last.count)
+        {
+            return Err("has a count above its deliveries or their limit");
+        }
+        if deliveries
+            .first_dead_letter_call
+            .is_some_and(|it| context.binds(&it, &last.stamp))
+            && !self.may_be_truncated(offset)
+        {
+            return Err("is delivered after the call for its dead letter");
+        }
+        let coordinator = last.stamp.coordinator;
+        Ok(match deliveries.before(&last.stamp).or(earlier.last()) {
+            None => QueueCase::FirstDelivery,
+            Some(it) if !self.is_same_record(offset, it, last) => QueueCase::DeliveryAtReusedOffset,
+            Some(it) if it.stamp.coordinator == coordinator => {
+                deliveries.check_unlocked(context, it, last)?
+            }
+            Some(it) if it.stamp.coordinator.cluster == coordinator.cluster => {
+                QueueCase::RedeliveryAfterFailover
+            }
+            Some(_) => QueueCase::RedeliveryAfterRestore,
+        })
+    }
+
+    /// Checks the pairs of a confirmed acknowledgement and a delivery that the request of `arrival` has added.
+    fn check_acknowledgements(
+        &self,
+        context: &Context,
+        offset: Offset,
+        arrival: Arrival,
+        counts: &mut Counts,
+    ) {
+        let deliveries = &self.offsets[&offset];
+        for (own, attempt) in deliveries.confirmed() {
+            let added = deliveries
+                .granted
+                .iter()
+                .filter(|it| arrival == attempt.arrival || arrival == it.stamp.arrival);
+            for other in added.filter(|it| self.is_same_record(offset, own, it)) {
+                if let Some(case) = attempt
+                    .check_respected(context, own, other)
+                    .unwrap_or_else(|it| self.fail(offset, it))
+                {
+                    counts.count_queue_case(case);
+                }
+                let is_deposed = other.stamp.coordinator < own.stamp.coordinator;
+                if is_deposed
+                    && attempt.outcome == Outcome::Accept
+                    && arrival == other.stamp.arrival
+                {
+                    // An acquisition writes nothing, so only the end of its lease stops a predecessor.
+                    if other.stamp.time_ms > own.stamp.time_ms + QUORUM_SESSION_MS {
+                        self.fail(
+                            offset,
+                            "is delivered by a deposed coordinator after its lease",
+                        );
+                    }
+                    counts.count("queues: accepted records that a deposed coordinator delivered");
+                }
+            }
+        }
+    }
+
+    pub(super) fn on_acknowledge(&mut self, entry: &Acknowledgement, arrival: Arrival) {
+        for range in &entry.ranges {
+            for offset in each_offset(&range.offsets) {
+                let attempt = Attempt {
+                    owner: entry.owner.clone(),
+                    outcome: range.outcome,
+                    delay_ms: range.delay_ms,
+                    arrival,
+                    confirmed: None,
+                };
+                self.offsets
+                    .entry(offset)
+                    .or_default()
+                    .attempts
+                    .push(attempt);
+            }
+        }
+    }
+
+    /// A refused entry is forgotten, so any effect of it fails a later check.
+    pub(super) fn on_acknowledged(
+        &mut self,
+        context: &Context,
+        entry: &Acknowledgement,
+        result: &Result<(), Rejection>,
+        stamp: Stamp,
+        counts: &mut Counts,
+    ) {
+        let owner = &entry.owner;
+        for offset in entry.ranges.iter().flat_map(|it| each_offset(&it.offsets)) {
+            let deliveries = self.offsets.entry(offset).or_default();
+            let index = deliveries
+                .attempts
+                .iter()
+                .rposition(|it| it.arrival == stamp.arrival && it.owner == *owner);
+            let index = index.expect("the request has arrived");
+            if result.is_err() {
+                deliveries.attempts.remove(index);
+            } else if deliveries.may_hold(context, owner, &stamp) {
+                deliveries.attempts[index].confirmed = Some(stamp);
+                if deliveries.attempts[index].outcome == Outcome::Renew {
+                    counts.count_queue_case(QueueCase::LockRenewed);
+                }
+                self.check_acknowledgements(context, offset, stamp.arrival, counts);
+            } else if self.owners_in_doubt(offset).all(|it| it != owner) {
+                self.fail(
+                    offset,
+                    &format!("is acknowledged without its lock by {owner}"),
+                );
+            }
+        }
+        match *result {
+            Ok(()) => {}
+            Err(Rejection::Queue(QueueError::NotLocked { offset })) => {
+                if self.offsets[&offset].must_hold(context, owner, &stamp)
+                    && !self.may_be_truncated(offset)
+                {
+                    self.fail(offset, "cannot be acknowledged by its holder");
+                }
+                counts.count_queue_case(QueueCase::StaleAcknowledgement);
+            }
+            Err(_) => panic!("{entry:?} gets {result:?}"),
+        }
+    }
+
+    pub(super) fn on_dead_letter_call(
+        &mut self,
+        context: &Context,
+        range: &DeadLetterRange,
+        stamp: Stamp,
+    ) {
+        for offset in each_offset(&range.offsets) {
+            let deliveries = self.offsets.entry(offset).or_default();
+            deliveries.first_dead_letter_call.get_or_insert(stamp);
+            let mut accepts = deliveries
+                .attempts
+                .iter()
+                .filter(|it| it.outcome == Outcome::Accept);
+            let is_accepted =
+                accepts.any(|it| it.confirmed.is_some_and(|it| context.binds(&it, &stamp)));
+            if !self.may_have_failed(context, offset)
+                || (is_accepted && !self.may_be_truncated(offset))
+            {
+                self.fail(offset, "gets a dead letter, but has not failed");
+            }
+            if range.delivery_count > context.settings.delivery_limit
+                || !self.may_have_count(offset, range.delivery_count)
+            {
+                self.fail(
+                    offset,
+                    "gets a dead letter with a count above its deliveries or their limit",
+                );
+            }
+        }
+    }
+
+    pub(super) fn on_dead_letter_written(&mut self, offset: Offset) {
+        for delivery in &mut self.offsets.entry(offset).or_default().granted {
+            delivery.has_dead_letter = true;
+        }
+    }
+}

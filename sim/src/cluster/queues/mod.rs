@@ -1,0 +1,202 @@
+//! Queues. Workers read the simulated replicas, and lock records at the production coordinators.
+//!
+//! [`check`] sees only requests, responses and the partitions' histories.
+
+mod check;
+mod connection;
+mod dead_letters;
+mod faults;
+mod fetch;
+mod recovery;
+mod settings;
+mod worker;
+
+use std::collections::BTreeMap;
+
+use headwater_core::group::queue::{DeadLetterResult, Request};
+use headwater_core::group::{self, Rejection};
+use headwater_core::ids::PartitionIdx;
+use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
+use headwater_core::metadata::{Command, Image, Topic};
+use headwater_core::names::{GroupKey, TopicName};
+use headwater_core::step::Ticket;
+use headwater_log::PartitionKey;
+
+pub(super) use self::check::QueueCase;
+use self::check::{Arrival, CoordinatorId, QueueCheck};
+use self::connection::Call;
+pub(super) use self::faults::QueueFault;
+use self::settings::Settings;
+use self::worker::Worker;
+use super::machine::{Exit, MachineId};
+use super::process::ProcessId;
+use super::simulation::{Event, Phase, Simulation};
+
+pub(super) enum QueueEvent {
+    /// Creates the queues once there are topics, and starts their workers.
+    Start,
+    /// The operator declares and describes a queue.
+    Operate(usize),
+    Work(usize),
+    /// A request reaches a broker.
+    Arrive(MachineId, Box<Call>),
+    /// A response reaches a worker.
+    Deliver(Box<(Call, Result<group::Response, Rejection>)>),
+    /// A dead-letter call ends.
+    DeadLetters(ProcessId, Box<DeadLetterResult>),
+    Crash(MachineId),
+}
+
+struct Queue {
+    key: GroupKey,
+    topics: Vec<TopicName>,
+    settings: Settings,
+    /// The dead-letter topic is missing until this time.
+    blocked_until_ms: u64,
+    check: QueueCheck,
+}
+
+impl Queue {
+    fn coordinator_partition(&self) -> PartitionIdx {
+        self.key.partition(GROUPS_TOPIC_PARTITIONS)
+    }
+
+    fn existing_topics<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = &'a Topic> {
+        self.topics.iter().filter_map(|name| image.topic(name))
+    }
+
+    fn partitions(&self, image: &Image) -> Vec<PartitionKey> {
+        self.existing_topics(image)
+            .flat_map(Topic::keyed_partitions)
+            .map(|(key, _)| key)
+            .collect()
+    }
+
+    fn is_configured(&self, image: &Image) -> bool {
+        image.group_settings(&self.key).queue().lock_duration_ms == self.settings.lock_duration_ms
+    }
+}
+
+/// The clients of all queues. The queues outlive a disaster, and get new workers.
+#[derive(Default)]
+pub(super) struct Queues {
+    queues: Vec<Queue>,
+    workers: Vec<Worker>,
+    /// The requests that wait in coordinators.
+    calls: BTreeMap<(ProcessId, Ticket), (Call, Arrival)>,
+    /// The coordinators that each partition of the groups topic has had, oldest first.
+    coordinators: BTreeMap<PartitionIdx, Vec<(MachineId, CoordinatorId)>>,
+    enabled_faults: Vec<QueueFault>,
+    next_crash_ms: u64,
+}
+
+impl Queues {
+    fn index_of(&self, key: &GroupKey) -> Option<usize> {
+        self.queues.iter().position(|queue| queue.key == *key)
+    }
+}
+
+impl Simulation {
+    pub(super) fn schedule_queues(&mut self) {
+        if self.scenario.has_queues {
+            self.after_queue_event(2_000, QueueEvent::Start);
+        }
+    }
+
+    fn after_queue_event(&mut self, delay_ms: u64, event: QueueEvent) {
+        self.schedule(delay_ms, Event::Queue(event));
+    }
+
+    pub(super) fn on_queue_event(&mut self, event: QueueEvent) {
+        match event {
+            QueueEvent::Start => self.start_queues(),
+            QueueEvent::Operate(queue) => self.operate_queue(queue),
+            QueueEvent::Work(worker) => self.step_worker(worker),
+            QueueEvent::Arrive(broker, call) => self.on_queue_call(broker, call),
+            QueueEvent::Deliver(exchange) => self.deliver_to_worker(exchange.0, exchange.1),
+            QueueEvent::DeadLetters(process, result) => self.finish_dead_letters(process, result),
+            QueueEvent::Crash(broker) => self.exit(broker, Exit::Process),
+        }
+    }
+
+    fn start_queues(&mut self) {
+        if self.queues.queues.is_empty() {
+            if self.phase != Phase::Faults {
+                return;
+            }
+            if self.check.user_partitions().is_empty() {
+                return self.after_queue_event(500, QueueEvent::Start);
+            }
+            self.create_queue();
+            if self.scenario.queue_memory_bytes.is_none() && self.rng.below(3) == 0 {
+                self.create_queue();
+            }
+        }
+        self.draw_queue_faults();
+        self.queues.workers.clear();
+        for queue in 0..self.queues.queues.len() {
+            self.after_queue_event(0, QueueEvent::Operate(queue));
+            for _ in 0..self.rng.within(2, 4) {
+                let (worker, delay_ms) = (self.new_worker(queue), self.rng.below(3_000));
+                self.after_queue_event(delay_ms, QueueEvent::Work(self.queues.workers.len()));
+                self.queues.workers.push(worker);
+            }
+        }
+    }
+
+    fn create_queue(&mut self) {
+        let topology = group::Topology::from_image(&self.check.image);
+        let mut topics: Vec<_> = topology.topics().map(|(name, _)| name.clone()).collect();
+        let first = self.rng.below(topics.len() as u64);
+        topics.rotate_left(first as usize);
+        topics.truncate(2);
+        // Groups and transactions use the same few coordinators.
+        let (number, partition) = (
+            self.queues.queues.len(),
+            PartitionIdx(self.rng.below(3) as u32),
+        );
+        let key = (0..u32::MAX)
+            .map(|suffix| {
+                GroupKey::new("sim", &format!("queue-{number}-{suffix}"))
+                    .expect("the name is valid")
+            })
+            .find(|key| key.partition(GROUPS_TOPIC_PARTITIONS) == partition)
+            .expect("some key has this partition");
+        let settings = Settings::draw(&mut self.rng);
+        self.note(format_args!("{key} of {partition:?} has {settings:?}"));
+        let check = QueueCheck::new(settings, self.scenario.clock_drift_max);
+        self.queues.queues.push(Queue {
+            key,
+            topics,
+            settings,
+            blocked_until_ms: 0,
+            check,
+        });
+    }
+
+    /// Repeats the declaration, because topics are created again, and a loss can remove the queue.
+    fn operate_queue(&mut self, index: usize) {
+        let delay_ms = self.rng.within(100, 700);
+        self.after_queue_event(delay_ms, QueueEvent::Operate(index));
+        let (queue, image) = (&self.queues.queues[index], self.check.image.clone());
+        let topics = queue
+            .existing_topics(&image)
+            .map(|topic| topic.id)
+            .collect();
+        let alter = (!queue.is_configured(&image)).then(|| queue.settings.to_command(&queue.key));
+        let request = if alter.is_some() || self.rng.below(3) == 0 {
+            group::Request::Queue(Request::Subscribe(topics))
+        } else {
+            group::Request::Describe
+        };
+        if let Some((alter, id)) = alter.zip(self.random_accepting_machine()) {
+            self.submit_command(id, Command::AlterGroupSettings(alter));
+        }
+        self.send_queue_call(Call {
+            queue: index,
+            session: None,
+            request,
+            batches: Vec::new(),
+        });
+    }
+}

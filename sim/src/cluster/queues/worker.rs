@@ -1,0 +1,249 @@
+//! Workers. A member owns its locks by its id, as a Kafka client does. Others get an owner with each acquisition.
+
+use std::collections::BTreeMap;
+
+use headwater_core::group::consumer::{Heartbeat, MemberEpoch};
+use headwater_core::group::queue::{
+    AcknowledgedRange, Acknowledgement, Acquire, AcquiredRange, Outcome, Position, Request,
+    Response,
+};
+use headwater_core::group::{self, MemberId, Rejection};
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use super::check::{each_offset, reported_positions};
+use super::connection::Call;
+use super::settings::{HEARTBEAT_INTERVAL_MS, SESSION_TIMEOUT_MS};
+use super::{QueueEvent, QueueFault};
+use crate::cluster::simulation::{Phase, Simulation};
+
+#[derive(Default)]
+pub(super) struct Worker {
+    pub(super) queue: usize,
+    pub(super) session: u64,
+    pub(super) member: Option<Member>,
+    pub(super) stalled_until_ms: u64,
+    /// From the last response, which need not be the newest.
+    pub(super) positions: BTreeMap<PartitionKey, Position>,
+    /// The timeout of each partition's read or request.
+    pub(super) deadlines_ms: BTreeMap<PartitionKey, u64>,
+    pub(super) watch_deadline_ms: u64,
+    /// The time at which each job ends. A job continues after its lock has expired.
+    jobs: BTreeMap<(PartitionKey, MemberId), BTreeMap<Offset, u64>>,
+}
+
+pub(super) struct Member {
+    pub(super) id: MemberId,
+    epoch: MemberEpoch,
+    assignment: Vec<PartitionKey>,
+    next_heartbeat_ms: u64,
+}
+
+impl Worker {
+    pub(super) fn call(&self, request: Request) -> Call {
+        Call {
+            queue: self.queue,
+            session: Some(self.session),
+            request: group::Request::Queue(request),
+            batches: Vec::new(),
+        }
+    }
+}
+
+impl Simulation {
+    pub(super) fn new_worker(&mut self, queue: usize) -> Worker {
+        let session = self.next_id();
+        let member = self.rng.per_mille(500).then(|| Member {
+            id: MemberId::new(&format!("member-{session}")).expect("the id is valid"),
+            epoch: MemberEpoch::JOIN,
+            assignment: Vec::new(),
+            next_heartbeat_ms: 0,
+        });
+        Worker {
+            queue,
+            session,
+            member,
+            ..Worker::default()
+        }
+    }
+
+    pub(super) fn replace_worker(&mut self, index: usize) {
+        let Worker { queue, session, .. } = self.queues.workers[index];
+        self.cancel_watches(session);
+        self.queues.workers[index] = self.new_worker(queue);
+    }
+
+    pub(super) fn close_worker_session(&mut self, index: usize) {
+        self.send_as_worker(
+            index,
+            Request::CloseSession(self.queues.workers[index].session),
+        );
+        if let Some(member) = self.queues.workers[index].member.take() {
+            let leave = Heartbeat::new(member.id, MemberEpoch::LEAVE, SESSION_TIMEOUT_MS);
+            self.send_as_worker(index, Request::Heartbeat(Box::new(leave)));
+        }
+    }
+
+    pub(super) fn send_as_worker(&mut self, index: usize, request: Request) {
+        self.send_queue_call(self.queues.workers[index].call(request));
+    }
+
+    pub(super) fn step_worker(&mut self, index: usize) {
+        let delay_ms = self.rng.within(20, 400);
+        self.after_queue_event(delay_ms, QueueEvent::Work(index));
+        if self.is_working(index) {
+            self.send_share_heartbeat(index);
+            self.acknowledge_jobs(index);
+            let worker = &self.queues.workers[index];
+            let partitions = match &worker.member {
+                Some(member) => member.assignment.clone(),
+                None => self.queues.queues[worker.queue].partitions(&self.check.image),
+            };
+            for partition in partitions {
+                self.fetch_for_worker(index, partition);
+            }
+            self.inject_worker_fault(index);
+        }
+    }
+
+    fn is_working(&self, index: usize) -> bool {
+        self.phase != Phase::Faults || self.queues.workers[index].stalled_until_ms <= self.now_ms
+    }
+
+    fn send_share_heartbeat(&mut self, index: usize) {
+        let worker = &mut self.queues.workers[index];
+        let Some(member) = worker
+            .member
+            .as_mut()
+            .filter(|it| it.next_heartbeat_ms <= self.now_ms)
+        else {
+            return;
+        };
+        member.next_heartbeat_ms = self.now_ms + u64::from(HEARTBEAT_INTERVAL_MS);
+        // A full heartbeat recovers the assignment of a lost response.
+        let is_full = member.epoch == MemberEpoch::JOIN || self.rng.below(3) == 0;
+        let heartbeat = Heartbeat {
+            topics: is_full.then(|| self.queues.queues[worker.queue].topics.clone()),
+            ..Heartbeat::new(member.id.clone(), member.epoch, SESSION_TIMEOUT_MS)
+        };
+        self.send_as_worker(index, Request::Heartbeat(Box::new(heartbeat)));
+    }
+
+    /// Acknowledges the jobs that have ended, and sometimes renews the others.
+    fn acknowledge_jobs(&mut self, index: usize) {
+        let (mut jobs, mut entries) = (
+            std::mem::take(&mut self.queues.workers[index].jobs),
+            Vec::new(),
+        );
+        let renews = self.rng.below(4) == 0;
+        for ((partition, owner), jobs) in &mut jobs {
+            let mut ranges: Vec<AcknowledgedRange> = Vec::new();
+            for (&offset, &end_ms) in jobs.iter() {
+                let range = if end_ms <= self.now_ms {
+                    self.end_job(index, offset)
+                } else if renews {
+                    AcknowledgedRange::new(offset..offset.plus(1), Outcome::Renew)
+                } else {
+                    continue;
+                };
+                match ranges.last_mut() {
+                    Some(last) if (last.offsets.end, last.outcome) == (offset, range.outcome) => {
+                        last.offsets.end = range.offsets.end
+                    }
+                    _ => ranges.push(range),
+                }
+            }
+            jobs.retain(|_, end_ms| self.now_ms < *end_ms);
+            let entry = |ranges: &[AcknowledgedRange]| Acknowledgement {
+                partition: *partition,
+                owner: owner.clone(),
+                ranges: ranges.to_vec(),
+            };
+            entries.extend(ranges.chunks(*self.rng.choose(&[1, usize::MAX])).map(entry));
+        }
+        jobs.retain(|_, jobs| !jobs.is_empty());
+        self.queues.workers[index].jobs = jobs;
+        if !entries.is_empty() {
+            self.send_as_worker(index, Request::Acknowledge(entries));
+        }
+    }
+
+    fn end_job(&mut self, index: usize, offset: Offset) -> AcknowledgedRange {
+        let settings = self.queues.queues[self.queues.workers[index].queue].settings;
+        let outcome = if self.has_queue_fault(QueueFault::JobFailure, 50) {
+            *self
+                .rng
+                .choose(&[Outcome::Release, Outcome::Reject, Outcome::Return])
+        } else if offset.get().is_multiple_of(settings.poison_interval) {
+            Outcome::Release
+        } else {
+            return AcknowledgedRange::new(offset..offset.plus(1), Outcome::Accept);
+        };
+        AcknowledgedRange {
+            delay_ms: *self.rng.choose(&[None, None, None, Some(0), Some(8_000)]),
+            reason: (*self.rng.choose(&["", "the job has failed"])).to_owned(),
+            ..AcknowledgedRange::new(offset..offset.plus(1), outcome)
+        }
+    }
+
+    fn start_jobs(&mut self, index: usize, acquire: &Acquire, ranges: &[AcquiredRange]) {
+        let key = (acquire.partition, acquire.holder.owner.clone());
+        let jobs = self.queues.workers[index].jobs.entry(key).or_default();
+        for offset in ranges.iter().flat_map(|it| each_offset(&it.offsets)) {
+            let is_slow = self.phase == Phase::Faults && self.rng.per_mille(20);
+            jobs.insert(
+                offset,
+                self.now_ms + if is_slow { self.rng.below(8_000) } else { 0 },
+            );
+        }
+    }
+
+    pub(super) fn deliver_to_worker(
+        &mut self,
+        call: Call,
+        result: Result<group::Response, Rejection>,
+    ) {
+        let index = self
+            .queues
+            .workers
+            .iter()
+            .position(|it| Some(it.session) == call.session);
+        let (Some(index), group::Request::Queue(request)) = (index, &call.request) else {
+            return;
+        };
+        match (request, result, &mut self.queues.workers[index].member) {
+            (_, Ok(group::Response::Queue(response)), _) => {
+                self.continue_fetch(index, request, &response)
+            }
+            (_, Ok(group::Response::Consumer(response)), Some(member)) => {
+                member.epoch = response.epoch;
+                if let Some(assignment) = response.assignment {
+                    member.assignment = assignment;
+                }
+            }
+            (_, Err(Rejection::NotCoordinator), _) => {}
+            (Request::Heartbeat(_), Err(_), Some(member)) => member.epoch = MemberEpoch::JOIN,
+            _ => {}
+        }
+    }
+
+    fn continue_fetch(&mut self, index: usize, request: &Request, response: &Response) {
+        let mut has_jobs = false;
+        match (request, response) {
+            (Request::Acquire(acquire), Response::Acquired { ranges, .. }) => {
+                has_jobs = !ranges.is_empty();
+                self.start_jobs(index, acquire, ranges);
+            }
+            (Request::Watch { .. }, _) => self.queues.workers[index].watch_deadline_ms = 0,
+            _ => {}
+        }
+        for (partition, position) in reported_positions(request, response) {
+            let worker = &mut self.queues.workers[index];
+            worker.deadlines_ms.remove(&partition);
+            let has_moved = worker.positions.insert(partition, position) != Some(position);
+            if has_moved && self.is_working(index) && (!has_jobs || self.rng.below(2) == 0) {
+                self.fetch_for_worker(index, partition);
+            }
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! The parameters of a run that concentrates on queues.
+
+use super::{Profile, Scenario};
+use crate::cluster::admin::{Action, CommandKind};
+use crate::rng::Rng;
+
+/// Each multiple of this number has disasters. It is even, so these seeds have a tier.
+const DISASTER_SEED_INTERVAL: u64 = 6;
+/// Holds one queue with about 100 unfinished records.
+const SCARCE_MEMORY_BYTES: usize = 12 << 10;
+
+impl Scenario {
+    pub(super) fn with_queues(mut self, seed: u64, rng: &mut Rng) -> Scenario {
+        if seed.is_multiple_of(DISASTER_SEED_INTERVAL) {
+            return self.with_disasters(Profile::Queues, seed, rng);
+        }
+        match rng.below(3) {
+            0 => self = self.with_unstable_replicas(rng),
+            1 => self = self.with_losses(),
+            _ => self.actions.extend([
+                Action::DeleteRecords,
+                Action::Command(CommandKind::UpdateTopic),
+            ]),
+        }
+        if rng.below(3) == 0 {
+            self = self.with_compaction(rng);
+        }
+        if let Some(compaction) = &mut self.compaction {
+            // A topic that awaits the upgrade would also keep queues from starting.
+            compaction.is_upgraded_late = false;
+        }
+        match rng.below(5) {
+            0 | 1 => self = self.with_transactions(seed, rng),
+            2 => (self.queue_memory_bytes, self.topic_count) = (Some(SCARCE_MEMORY_BYTES), 1),
+            _ => {}
+        }
+        Scenario {
+            topic_count: self.topic_count.min(2),
+            has_refused_connections: rng.below(3) > 0,
+            ..self
+        }
+    }
+}
