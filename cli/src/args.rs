@@ -55,6 +55,9 @@ pub(crate) enum Command {
     /// Show and change consumer groups
     #[command(subcommand)]
     Group(commands::group::Command),
+    /// Share records between workers, with retries and dead letters
+    #[command(subcommand)]
+    Queue(commands::queue::Command),
     /// Show and abort transactions
     #[command(subcommand)]
     Transaction(commands::transaction::Command),

@@ -41,7 +41,7 @@ use std::process::ExitCode;
 use crate::args::Command;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::session::Session;
-use crate::signal::interrupted;
+use crate::signal::interruptible;
 
 #[cfg(feature = "embedded")]
 #[global_allocator]
@@ -123,6 +123,7 @@ async fn run(command: Command, session: &Session) -> Outcome {
         #[cfg(feature = "embedded")]
         Command::Quickstart(args) => commands::quickstart::run(args, session).await,
         Command::Group(command) => interruptible(commands::group::run(command, session)).await,
+        Command::Queue(command) => commands::queue::run(command, session).await,
         Command::Transaction(command) => {
             interruptible(commands::transaction::run(command, session)).await
         }
@@ -152,15 +153,6 @@ async fn run(command: Command, session: &Session) -> Outcome {
         Command::K8s(args) => commands::k8s::run(args, session).await,
         Command::Completion(args) => commands::completion::run(&args, args::command()),
         Command::Manual(args) => commands::manual::run(&args, args::command()),
-    }
-}
-
-/// Aborts the command on SIGINT or SIGTERM. Commands that need to report or clean up handle the
-/// signals themselves.
-async fn interruptible<T>(command: impl Future<Output = Outcome<T>>) -> Outcome<T> {
-    tokio::select! {
-        outcome = command => outcome,
-        stopped = interrupted() => Err(stopped),
     }
 }
 

@@ -3,7 +3,7 @@
 
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::failure::{Exit, Failure};
+use crate::failure::{Exit, Failure, Outcome};
 
 /// Waits for SIGINT or SIGTERM and returns the matching exit code.
 pub(crate) async fn stop_signal() -> Exit {
@@ -21,4 +21,13 @@ pub(crate) async fn stop_signal() -> Exit {
 /// Waits for a stop signal and returns it as the command's failure.
 pub(crate) async fn interrupted() -> Failure {
     Failure::new("interrupted").exit(stop_signal().await)
+}
+
+/// Aborts the command on SIGINT or SIGTERM. Commands that need to report or clean up handle the
+/// signals themselves.
+pub(crate) async fn interruptible<T>(command: impl Future<Output = Outcome<T>>) -> Outcome<T> {
+    tokio::select! {
+        outcome = command => outcome,
+        stopped = interrupted() => Err(stopped),
+    }
 }

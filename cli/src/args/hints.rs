@@ -49,6 +49,8 @@ const HINTS: &[(&[&str], &str, &str)] = &[
     (&["group reset"], "--by-duration", "`headwater group reset GROUP --to @-5m` rewinds to five minutes ago"),
     (&["group reset"], "--all-topics", "leave it out: without --topic, all topics of the group are reset"),
     (&["group describe", "group lag", "group reset", "group delete"], "-g --group", "leave the flag out, and write only {}"),
+    (&["queue"], "produce send", "`headwater produce TOPIC` appends records to a queue's topic"),
+    (&["queue"], "reset purge", "`headwater group reset {} --to end` skips the backlog, and --to begin repeats all records"),
     (&["produce"], "-l", "`headwater produce TOPIC --file {}`"),
     (&["produce"], "-f --property --reader-property", "`headwater produce TOPIC --key-separator :` reads lines with keys, and --file names a file"),
     (&["consume", "tail"], "-J", "`headwater consume TOPIC -o json`"),

@@ -32,6 +32,7 @@ const OVERRIDDEN: &[(&str, &[&str], &str)] = &[
     ("", &["context"], "endpoint"),
     ("topic", &["namespace"], "all_namespaces"),
     ("group", &["namespace"], "all_namespaces"),
+    ("queue", &["namespace"], "all_namespaces"),
     ("transaction", &["namespace"], "all_namespaces"),
     ("perf consume", &["count", "record_size", "batch_size", "linger", "compression", "acks"], "topic"),
 ];
@@ -128,16 +129,16 @@ impl<'a> Invocation<'a> {
         let Some(namespace) = self.values("namespace").pop() else {
             return;
         };
-        let names = ["topic", "topics", "group"]
+        let names = ["topic", "topics", "group", "queue"]
             .map(|id| self.values(id))
             .concat();
         let overrides =
             |name: &Cow<'_, str>| name.split_once('/').is_some_and(|(it, _)| it != namespace);
         if is_short
-            && self.is_any(&["consume", "tail", "produce"])
+            && self.is_any(&["consume", "tail", "produce", "queue consume"])
             && parse_number(&namespace).is_ok()
         {
-            let newest = if self.is_any(&["produce"]) {
+            let newest = if self.is_any(&["produce", "queue"]) {
                 String::new()
             } else {
                 format!(", and --from -{namespace} reads the newest")

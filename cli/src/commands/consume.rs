@@ -25,7 +25,7 @@ use crate::units::{format_bytes, format_duration, parse_bytes, parse_count, plur
 /// Output is buffered up to this size while more records are available.
 const OUTPUT_BUFFER_BYTES: usize = 256 << 10;
 
-const MAX_ALIASES: [&str; 4] = ["num", "max-messages", "count", "limit"];
+pub(super) const MAX_ALIASES: [&str; 4] = ["num", "max-messages", "count", "limit"];
 
 const EXAMPLES: &str = "\
 Examples:
@@ -125,7 +125,7 @@ pub(crate) struct Args {
 }
 
 #[derive(clap::Args)]
-struct SchemaArgs {
+pub(super) struct SchemaArgs {
     /// Decode Avro, Protobuf and JSON Schema records with this schema registry, except for -o ndjson
     #[arg(
         long,
@@ -134,6 +134,13 @@ struct SchemaArgs {
         hide_env_values = true
     )]
     schemas_url: Option<String>,
+}
+
+impl SchemaArgs {
+    pub(super) fn decoder(&self, ui: Ui) -> Outcome<Option<Decoder>> {
+        let url = self.schemas_url.as_deref().filter(|url| !url.is_empty());
+        url.map(|url| Decoder::new(url, ui)).transpose()
+    }
 }
 
 /// Omits the URL, which may contain a password.
@@ -244,10 +251,7 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
         return Err(Failure::usage("--latest-per-key reads one topic")
             .fix("run the command once for each topic"));
     }
-    let schemas_url = args.schemas.schemas_url.filter(|url| !url.is_empty());
-    let decoder = schemas_url
-        .map(|url| Decoder::new(&url, session.ui))
-        .transpose()?;
+    let decoder = args.schemas.decoder(session.ui)?;
     let (client, target) = session.connect("read records").await?;
     let plan = ReadPlan {
         topics: args

@@ -21,6 +21,7 @@ pub(crate) mod mirror;
 pub(crate) mod operation;
 pub(crate) mod perf;
 pub(crate) mod produce;
+pub(crate) mod queue;
 #[cfg(feature = "embedded")]
 pub(crate) mod quickstart;
 pub(crate) mod quorum;

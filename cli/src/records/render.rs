@@ -106,6 +106,14 @@ impl Renderer {
         }
     }
 
+    /// With `-o json`, adds a queue's count to the record that was just appended.
+    pub(crate) fn add_delivery_count(&self, out: &mut Vec<u8>, count: u32) {
+        if self.format == RecordFormat::Json {
+            out.truncate(out.len() - "}\n".len());
+            push(out, format_args!(",\"delivery_count\":{count}}}\n"));
+        }
+    }
+
     /// Like [`Renderer::render`], but with JSON in place of a key or value that has a schema.
     pub(crate) fn render_decoded(
         &self,

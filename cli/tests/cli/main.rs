@@ -32,6 +32,10 @@ pub mod port;
 mod produce;
 #[cfg(all(feature = "embedded", feature = "operator"))]
 mod program_names;
+#[cfg(feature = "embedded")]
+mod queue_worker;
+#[cfg(feature = "embedded")]
+mod queues;
 #[cfg(feature = "kubernetes")]
 mod report;
 #[cfg(feature = "embedded")]

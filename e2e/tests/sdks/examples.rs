@@ -77,3 +77,16 @@ fn the_guide_reads_and_commits_with_curl() {
     let group: serde_json::Value = serde_json::from_str(&group).unwrap();
     assert_eq!(group["partitions"][0]["lag"], 0, "{group}");
 }
+
+#[test]
+#[ignore = "needs curl and jq"]
+fn the_queue_guide_pulls_and_accepts_with_curl() {
+    let broker = broker_with_orders();
+    broker.run("queue create jobs --topic orders");
+    run_curl_blocks("README.md", &broker);
+    let output = run_curl_blocks("docs/guides/queues.md", &broker);
+    assert!(output.contains(r#"{"item": "tea"}"#), "{output}");
+    let queue = broker.run("queue describe jobs -o json");
+    let queue: serde_json::Value = serde_json::from_str(&queue).unwrap();
+    assert_eq!(queue["backlog"], 0, "{queue}");
+}

@@ -59,11 +59,32 @@ fn the_first_snippet_of_each_language_is_from_its_example() {
         (guide, "ts", TYPESCRIPT),
         (guide, "java", JAVA),
         (guide, "rust", RUST),
+        ("docs/guides/queues.md", "rust", "client/examples/worker.rs"),
     ] {
         let (text, start) = (read(page), format!("{language}\n"));
         let snippet = text.split("```").find_map(|it| it.strip_prefix(&start));
         let snippet = lines(snippet.unwrap()).join("\n");
         let is_quoted = lines(&read(example)).join("\n").contains(&snippet);
+        assert!(is_quoted, "{page} differs from {example}");
+    }
+}
+
+#[test]
+fn each_sdk_shows_its_short_worker() {
+    for (sdk, language, file) in [
+        ("python", "python", "worker.py"),
+        ("go", "go", "worker/main.go"),
+        ("typescript", "ts", "worker.mts"),
+    ] {
+        let (page, example) = (
+            format!("sdk/{sdk}/README.md"),
+            format!("examples/sdk/{sdk}/{file}"),
+        );
+        assert!(line_count(&example) <= SDK_LINES_MAX, "{example}");
+        let (text, start) = (read(&page), format!("{language}\n"));
+        let snippet = text.rsplit("```").find_map(|it| it.strip_prefix(&start));
+        let snippet = lines(snippet.unwrap()).join("\n");
+        let is_quoted = lines(&read(&example)).join("\n").contains(&snippet);
         assert!(is_quoted, "{page} differs from {example}");
     }
 }

@@ -19,6 +19,14 @@ pub(super) async fn run(args: ListArgs, session: &Session) -> Outcome {
         let note = "there are no groups yet; `headwater consume -g NAME TOPIC` creates one";
         session.ui.note(note);
     }
+    if args.output.output == Format::Table
+        && let Ok(queues) = admin.list_queues(namespace.as_deref()).await
+        && !queues.is_empty()
+    {
+        session
+            .ui
+            .note("queues are not shown; `headwater queue list` lists them");
+    }
     let with_lag = async |group: Group| {
         let (name, mut partitions) = (format!("{}/{}", group.namespace, group.name), Vec::new());
         if args.output.output != Format::Name {

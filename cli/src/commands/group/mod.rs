@@ -8,6 +8,8 @@ mod reset;
 mod views;
 
 use headwater_client::Error;
+use headwater_client::types::{Group, GroupKind};
+use headwater_settings::shell_word;
 
 use crate::commands::listing::ListArgs;
 use crate::failure::{Failure, Outcome};
@@ -54,6 +56,12 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 .get_group(&name)
                 .await
                 .map_err(|error| group_failure("describe", &name, &error))?;
+            if group.group.as_ref().is_some_and(is_queue) {
+                let command = queue_command("describe", &name, session);
+                session.ui.note(format!(
+                    "{name} is a queue; {command} shows its settings and locks"
+                ));
+            }
             print(output.output, &views::GroupView::from(group))
         }
         Command::Lag(args) => lag::run(args, session).await,
@@ -61,6 +69,10 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         Command::Delete { group, yes } => {
             let (admin, target) = session.admin("delete a group").await?;
             let name = target.qualify_name(&group);
+            // Deleting it as a group would leave its settings behind.
+            if admin.get_queue(&name).await.is_ok() {
+                return Err(queue_failure("delete", &name, session));
+            }
             let offset_count = admin
                 .group_offsets(&name)
                 .await
@@ -79,4 +91,21 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
 
 fn group_failure(action: &str, name: &str, error: &Error) -> Failure {
     Failure::from_client(&format!("{action} group {name}"), error)
+}
+
+/// `GroupKind` is released, and cannot gain a variant.
+fn is_queue(group: &Group) -> bool {
+    group.kind() == GroupKind::Unspecified && group.protocol == "share"
+}
+
+fn queue_failure(subcommand: &str, name: &str, session: &Session) -> Failure {
+    Failure::new(format!("{name} is a queue, not a consumer group"))
+        .fix(queue_command(subcommand, name, session))
+}
+
+fn queue_command(subcommand: &str, name: &str, session: &Session) -> String {
+    let name = shell_word(name);
+    // A backtick would end the command, and the flags would land inside its name.
+    let name = if name.contains('`') { "QUEUE" } else { &name };
+    session.with_connection_flags(&format!("`headwater queue {subcommand} {name}`"))
 }

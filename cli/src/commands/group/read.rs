@@ -59,7 +59,13 @@ pub(crate) async fn read(
     let builder = topics
         .iter()
         .fold(builder, |builder, topic| builder.topic(topic));
-    let mut consumer = builder.build().await.map_err(failed)?;
+    let mut consumer = builder
+        .build()
+        .await
+        .map_err(|error| match error.reason() {
+            "GROUP_TYPE_MISMATCH" => super::queue_failure("consume", group, session),
+            _ => failed(error),
+        })?;
     if session.verbose > 0 {
         session
             .ui

@@ -59,6 +59,7 @@ impl From<Group> for SummaryView {
                 GroupState::Unspecified => "unknown",
             },
             assignor: match (group.kind(), group.assignor()) {
+                _ if super::is_queue(&group) => NONE.to_owned(),
                 // For classic groups, the protocol that the Kafka clients negotiated.
                 (GroupKind::Classic, _) if group.protocol.is_empty() => NONE.to_owned(),
                 (GroupKind::Classic, _) => group.protocol,
