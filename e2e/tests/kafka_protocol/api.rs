@@ -68,6 +68,10 @@ pub(crate) static APIS: LazyLock<Vec<Api>> = LazyLock::new(|| {
 });
 
 impl Api {
+    pub(crate) fn uses_share_session(&self) -> bool {
+        matches!(&*self.name, "ShareFetch" | "ShareAcknowledge")
+    }
+
     pub(crate) fn named(name: &str) -> &'static Api {
         APIS.iter().find(|api| api.name == name).expect(name)
     }

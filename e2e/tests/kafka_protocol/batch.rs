@@ -27,6 +27,7 @@ struct Batch {
     records: Vec<(i64, i64, usize)>,
     /// The key of the records at even offset deltas. The others have the key `k`.
     even_key: Option<&'static [u8]>,
+    has_header: bool,
     is_compressed: bool,
 }
 
@@ -38,6 +39,7 @@ pub(crate) fn build_named(name: &str, producer_id: i64) -> Vec<u8> {
     match name {
         "valid" | "twice" | "truncated" | "wrong-crc" | "trailing-bytes" => {}
         "base-offset" => batch.base_offset = 5,
+        "headers" => batch.has_header = true,
         "magic-3" => batch.magic = 3,
         "claims-gzip" => batch.attributes = GZIP,
         "unknown-codec" => batch.attributes = 7,
@@ -99,6 +101,7 @@ impl Batch {
             count: 3,
             records: vec![(0, 0, 1), (1, 20, 1), (2, 10, 1)],
             even_key: Some(b"k"),
+            has_header: false,
             is_compressed,
         }
     }
@@ -116,7 +119,7 @@ impl Batch {
         let records: Vec<u8> = self
             .records
             .iter()
-            .flat_map(|it| record(it, self.even_key))
+            .flat_map(|it| record(it, self.even_key, self.has_header))
             .collect();
         checksummed.extend(if self.is_compressed {
             gzip(&records)
@@ -137,6 +140,7 @@ impl Batch {
 fn record(
     &(offset_delta, timestamp_delta, value_bytes): &(i64, i64, usize),
     even_key: Option<&[u8]>,
+    has_header: bool,
 ) -> Vec<u8> {
     let put =
         |out: &mut Vec<u8>, number: i64| put_varint(out, ((number << 1) ^ (number >> 63)) as u64);
@@ -152,7 +156,13 @@ fn record(
     body.extend(key.unwrap_or_default());
     put(&mut body, value_bytes as i64);
     body.resize(body.len() + value_bytes, b'v');
-    put(&mut body, 0);
+    put(&mut body, has_header.into());
+    if has_header {
+        for text in ["trace", "1"] {
+            put(&mut body, text.len() as i64);
+            body.extend(text.bytes());
+        }
+    }
     let mut bytes = Vec::new();
     put(&mut bytes, body.len() as i64);
     bytes.extend(body);

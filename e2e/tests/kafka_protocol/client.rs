@@ -77,16 +77,22 @@ impl Client {
         })
     }
 
-    pub(crate) fn configure_group(&mut self, group: &str) {
-        let configs = json!([{"Name": "consumer.session.timeout.ms", "Value": "60000"},
-            {"Name": "consumer.heartbeat.interval.ms", "Value": "7000"}]);
-        let resource = json!({"ResourceType": 32, "ResourceName": group, "Configs": configs});
+    pub(crate) fn set_configs(&mut self, (kind, name): (i8, &str), settings: &[(&str, &str)]) {
+        let configs: Value = settings
+            .iter()
+            .map(|it| json!({"Name": it.0, "Value": it.1}))
+            .collect();
+        let resource = json!({"ResourceType": kind, "ResourceName": name, "Configs": configs});
         self.call_until_success(
             LEADER,
             "IncrementalAlterConfigs",
             1,
             &json!({"Resources": [resource]}),
         );
+    }
+
+    pub(crate) fn configure_group(&mut self, group: &str, settings: &[(&str, &str)]) {
+        self.set_configs((32, group), settings);
         wait().until_blocking("the settings are known", || {
             let listed = self.call(
                 LEADER,
@@ -123,11 +129,16 @@ impl Client {
         let partitions = [0, 1].map(|it| json!({"PartitionIndex": it, "Timestamp": -1}));
         let ends = json!({"ReplicaId": -1, "Topics": [{"Name": name, "Partitions": partitions}]});
         self.call_until_success(LEADER, "ListOffsets", 7, &ends);
-        let records = json!([{"Records": to_hex(&batch::build_named("valid", -1))}]);
+        self.produce(name, "valid");
+        created["Topics"][0]["TopicId"].clone()
+    }
+
+    /// Appends a named batch to partition 0.
+    pub(crate) fn produce(&mut self, name: &str, batch: &str) {
+        let records = json!([{"Records": to_hex(&batch::build_named(batch, -1))}]);
         let data = json!([{"Name": name, "PartitionData": records}]);
         let produce = json!({"Acks": -1, "TimeoutMs": 60_000, "TopicData": data});
         self.call_until_success(LEADER, "Produce", 9, &produce);
-        created["Topics"][0]["TopicId"].clone()
     }
 
     /// Gives a user a password, a quota and an ACL, and waits until [`LEADER`] knows them.

@@ -3,12 +3,43 @@
 
 - reason: Headwater serves fewer APIs, versions and features, and reports that in ApiVersions.
   matches:
-    - {api: ApiVersions, field: "ApiKeys[*|SupportedFeatures[*|FinalizedFeatures[share.*|FinalizedFeatures[streams.*|FinalizedFeatures[eligible.*"}
+    - {api: ApiVersions, field: "ApiKeys[*|SupportedFeatures[*|FinalizedFeatures[streams.*|FinalizedFeatures[eligible.*"}
 
-- reason: There are no share groups and no Streams groups, so their settings are neither described nor accepted.
+- reason: There are no Streams groups, so their settings are neither described nor accepted.
   matches:
-    - {api: DescribeConfigs, case: "group, *", field: "*Configs[share.*|*Configs[streams.*|*Configs[errors.deadletterqueue.*"}
-    - {api: IncrementalAlterConfigs, case: "group, *{Name:share.*", headwater: "*ErrorCode=40"}
+    - {api: DescribeConfigs, case: "group, *", field: "*Configs[streams.*"}
+
+- reason: A share group can have a backoff, so that a short outage does not use up a record's deliveries.
+  matches:
+    - {api: DescribeConfigs, case: "group, *", field: "*Configs[share.retry.backoff.*"}
+
+- reason: A dead letter waits for its topic, and a copy keeps the record's headers. Kafka drops both.
+  matches:
+    - {api: ShareAcknowledge, case: "reject, missing-dead-letter-*", field: "then.DeadLetters[0].*", headwater: "*[__dlq.errors.offset]=3"}
+    - {api: ShareAcknowledge, case: "reject, copied-dead-letter-*", field: "*.Headers[trace]", headwater: "*.Headers[trace]=1"}
+
+- reason: The limit of locks counts unfinished records. In Kafka it counts from the start offset, so one slow record stalls its partition.
+  matches:
+    - {api: ShareAcknowledge, case: "accept, full-share-session: valid", field: then.Available, headwater: "then.Available=*offset 105,*"}
+
+- reason: An offset that was never delivered is not locked. After a failover, the coordinator cannot tell it from one whose lock was lost.
+  matches:
+    - api: ShareFetch|ShareAcknowledge
+      case: "*LastOffset = 3|*LastOffset:3}]|*LastOffset unknown"
+      field: "*ErrorCode"
+      kafka: "*ErrorCode=42"
+      headwater: "*ErrorCode=121"
+
+- reason: A share group has a name, and its offsets are not negative. A negative limit counts as 0.
+  matches:
+    - {api: ShareAcknowledge, case: "*GroupId empty|*FirstOffset negative", field: "*ErrorCode", headwater: "*ErrorCode=42"}
+    - {api: AlterShareGroupOffsets, case: "*StartOffset negative|*StartOffset minimum", field: "*ErrorCode|then.StartOffset", headwater: "*ErrorCode=42"}
+    - {api: ShareFetch, case: "*MaxRecords negative|*MaxRecords minimum", field: "Responses.length|*.Partitions.length|*.TopicId"}
+
+- reason: Any broker describes all of a share group's offsets, as Kafka's do for named partitions. A reset responds to each entry separately.
+  matches:
+    - {api: DescribeShareGroupOffsets, case: "all, wrong-coordinator: valid", field: "*ErrorCode", kafka: "*ErrorCode=16"}
+    - {api: AlterShareGroupOffsets, case: "*Topics repeated", field: "*.length|Responses[1].Topic*"}
 
 - reason: Headwater declines fetch sessions for few partitions, as Kafka does when its session cache is full.
   matches:
@@ -29,6 +60,10 @@
     - {api: DescribeUserScramCredentials, case: "*Name maximum", headwater: "*ErrorCode=91", kafka: ErrorCode=-1}
     - {api: SaslAuthenticate, case: "new-connection: *", headwater: ErrorCode=34, kafka: outcome=connection closed}
     - {api: ConsumerGroupHeartbeat, case: "* maximum", field: ErrorCode, kafka: ErrorCode=-1}
+    - api: ShareFetch
+      case: "open, *GroupId *|open, *-group: valid|*Topics repeated|*Partitions repeated|*ShareAcquireMode *|*MaxBytes *"
+      kafka: "*ErrorCode=-1"
+    - {api: "*ShareGroupOffsets", case: "*GroupId empty|*Partitions empty|*Partitions[0] *|*PartitionIndex *", kafka: "*ErrorCode=-1"}
 
 - reason: Before its login, a connection gets no memory for a large request.
   matches:
@@ -66,15 +101,15 @@
 
 - reason: A repeated group, partition, resource, transaction or ACL is described once, so that a small request cannot cause a huge response.
   matches:
-    - api: DescribeGroups|OffsetFetch|DescribeConfigs
+    - api: DescribeGroups|OffsetFetch|DescribeConfigs|DescribeShareGroupOffsets
       case: "*Groups repeated|*Topics repeated|*PartitionIndexes repeated|*Resources repeated"
       field: "*.length|*[1].*"
-    - {api: ConsumerGroupDescribe|DescribeTransactions, case: "*Ids repeated", field: "*.length|*[1].*"}
+    - {api: ConsumerGroupDescribe|ShareGroupDescribe|DescribeTransactions, case: "*Ids repeated", field: "*.length|*[1].*"}
     - {api: DeleteAcls, case: "own-user: Filters repeated", field: "*.MatchingAcls*"}
 
 - reason: A group id has at most 1,024 bytes, because every stored record of the group repeats it.
   matches:
-    - api: "*Group|*Groups|*Heartbeat|*Offset*|ConsumerGroupDescribe"
+    - api: "*Group|*Groups|*Heartbeat|*Offset*|*GroupDescribe|ShareAcknowledge"
       case: "*GroupId maximum|*GroupIds[0] maximum|*Groups[0] maximum|*GroupsNames[0] maximum"
       headwater: "*ErrorCode=24"
 
@@ -106,7 +141,7 @@
 
 - reason: A member that its group does not have is unknown, even if the group is empty or missing. A consumer then joins again.
   matches:
-    - {api: ConsumerGroupHeartbeat, field: ErrorCode, kafka: ErrorCode=69, headwater: ErrorCode=25}
+    - {api: ConsumerGroupHeartbeat|ShareGroupHeartbeat, field: ErrorCode, kafka: ErrorCode=69, headwater: ErrorCode=25}
     - {api: TxnOffsetCommit, case: "member, missing-group: valid|no member, *MemberId *|no member, *InstanceId *", headwater: "*ErrorCode=25"}
 
 - reason: Every change of a group is assigned at once. A group is reconciling only while a member must give up a partition.
@@ -116,6 +151,7 @@
       case: "leave, reconciling-*|join, consumer-group: SubscribedTopicNames[0] *|join, stable-group: valid"
       field: then.State
       headwater: then.State=Stable
+    - {api: ShareGroupHeartbeat, case: "join, missing-group: valid|join, *GroupId unknown", field: "Assignment.*", headwater: "*.Partitions=[0,1]"}
     - {api: ConsumerGroupHeartbeat, case: "static join, static-group: valid", field: "Assignment.*.Partitions"}
     - {api: DescribeConfigs, case: "group, *", field: "*[consumer.assignment.interval.ms].ConfigSource|*[consumer.assignment.interval.ms].Synonyms*"}
     - {api: ConsumerGroupDescribe, case: "reconciling-consumer-group: valid", field: "*.Members[0].Assignment.*.Partitions"}

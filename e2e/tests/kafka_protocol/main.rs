@@ -20,6 +20,7 @@ mod pattern;
 mod recorded;
 mod runner;
 mod schema;
+mod share;
 mod state;
 mod transaction;
 
@@ -153,6 +154,9 @@ mod long {
             "auto.create.topics.enable=false
              offsets.topic.num.partitions=6
              transaction.state.log.num.partitions=6
+             share.coordinator.state.topic.num.partitions=3
+             share.coordinator.state.topic.replication.factor=1
+             share.coordinator.state.topic.min.isr=1
              group.consumer.assignment.interval.ms=0
              group.consumer.min.session.timeout.ms=1000
              group.consumer.max.session.timeout.ms=1800000

@@ -237,6 +237,7 @@
       values_only: true
       values:
         /TypesFilter: [[classic], [consumer]]
+    - {versions: "5", states: &share-groups [share-group, empty-share-group], body: {}, values_only: true, values: {/TypesFilter: [[share], [consumer]]}}
 
 - api: DescribeGroups
   versions: 0-6
@@ -247,6 +248,7 @@
          wrong-coordinator]
       body: {Groups: [$group]}
     - {versions: 5-6, states: [consumer-group], body: {Groups: [$group]}, values_only: true}
+    - {versions: "5-6", states: *share-groups, body: {Groups: [$group]}, values_only: true}
 
 - api: OffsetFetch
   versions: 1-10
@@ -263,12 +265,14 @@
       values:
         /Groups/0/MemberId: [null, "", $unknown]
         /Groups/0/MemberEpoch: [-1, 0, 2147483647]
+    - {versions: "9", states: *share-groups, body: {Groups: [{GroupId: $group, Topics: [{Name: $topic, PartitionIndexes: [0]}]}]}, values_only: true}
 
 - api: Heartbeat
   versions: 0-4
   requests:
     - states: *all-groups
       body: {GroupId: $group, GenerationId: $generation, MemberId: $member, GroupInstanceId: $instance}
+    - {versions: "4", states: *share-groups, body: {GroupId: $group, MemberId: $member}, values_only: true}
 
 - api: JoinGroup
   versions: 0-9
@@ -306,6 +310,7 @@
       values_only: true
       values:
         /ProtocolType: [connect]
+    - {name: new member, versions: "3", states: *share-groups, body: *new-member, values_only: true}
 
 - api: SyncGroup
   versions: 0-5
@@ -320,6 +325,7 @@
         ProtocolType: consumer
         ProtocolName: range
         Assignments: [{MemberId: $member, Assignment: $assignment}]
+    - {versions: "3", states: *share-groups, body: {GroupId: $group, MemberId: $member}, values_only: true}
 
 - api: LeaveGroup
   versions: 0-5
@@ -327,6 +333,7 @@
   requests:
     - states: *all-groups
       body: {GroupId: $group, MemberId: $member, Members: [{MemberId: $member, GroupInstanceId: $instance}]}
+    - {versions: "2", states: *share-groups, body: {GroupId: $group, MemberId: $member}, values_only: true}
 
 - api: OffsetCommit
   versions: 2-10
@@ -355,6 +362,7 @@
         /MemberId: ["", $unknown]
         /GenerationIdOrMemberEpoch: [-1, 0, 2147483647]
     - {name: no member, versions: "9", states: *consumer-groups, body: {GroupId: $group, Topics: *offsets}, values_only: true}
+    - {name: no member, versions: "8-9", states: *share-groups, body: {GroupId: $group, Topics: *offsets}, values_only: true}
 
 - api: OffsetDelete
   versions: "0"
@@ -363,6 +371,7 @@
     - states: *all-groups
       body: {GroupId: $group, Topics: [{Name: $topic, Partitions: [{}]}]}
     - {states: *consumer-groups, body: {GroupId: $group, Topics: [{Name: $topic, Partitions: [{}]}]}, values_only: true}
+    - {versions: "0", states: *share-groups, body: {GroupId: $group, Topics: [{Name: $topic, Partitions: [{}]}]}, values_only: true}
 
 - api: DeleteGroups
   versions: 0-2
@@ -371,6 +380,7 @@
     - states: *all-groups
       body: {GroupsNames: [$group]}
     - {versions: "2", states: *consumer-groups, body: {GroupsNames: [$group]}, values_only: true}
+    - {versions: "2", states: *share-groups, body: {GroupsNames: [$group]}, values_only: true}
 
 - api: ConsumerGroupHeartbeat
   versions: 0-1
@@ -407,6 +417,7 @@
       states: [missing-group, stable-group, away-consumer-group, abandoned-consumer-group, reconciling-consumer-group]
       body: {GroupId: $group, MemberId: $member, MemberEpoch: -1, InstanceId: $instance}
       values_only: true
+    - {name: join, versions: "1", states: *share-groups, body: *join, values_only: true}
 
 - api: ConsumerGroupDescribe
   versions: 0-1
@@ -417,6 +428,146 @@
     - states: [static-consumer-group, away-consumer-group, abandoned-consumer-group, reconciling-consumer-group]
       body: {GroupIds: [$group]}
       values_only: true
+    - {versions: "1", states: *share-groups, body: {GroupIds: [$group]}, values_only: true}
+
+- api: ShareGroupHeartbeat
+  versions: "1"
+  varies: [MemberEpoch]
+  changes_group: true
+  requests:
+    - name: join
+      states: [empty-share-group]
+      body: &share-join {GroupId: $group, MemberId: joining-member, SubscribedTopicNames: [$topic]}
+      values:
+        /MemberId: ["$length:36", "$length:37"]
+    - {name: join, states: [missing-group, empty-group, consumer-group, wrong-coordinator], body: *share-join, values_only: true}
+    - name: member
+      states: [share-group]
+      body: &share-member {GroupId: $group, MemberId: $member, MemberEpoch: $generation}
+      # Kafka assigns at most once a second, so its response depends on the timing. An epoch may happen to be 7.
+      skip: ["SubscribedTopicNames*", MemberEpoch unknown]
+    - {name: member, states: [empty-share-group, missing-group, consumer-group], body: *share-member, values_only: true}
+
+- api: ShareGroupDescribe
+  versions: "1"
+  varies: [GroupEpoch, AssignmentEpoch, MemberEpoch]
+  requests:
+    - {states: [share-group], body: {GroupIds: [$group]}}
+    - {states: &other-groups [empty-share-group, missing-group, empty-group, wrong-coordinator], body: {GroupIds: [$group]}, values_only: true}
+
+- api: ShareFetch
+  versions: 1-2
+  requests:
+    - name: open
+      states: [released-share-session]
+      body: &open
+        {GroupId: $group, MemberId: $member, MaxWaitMs: 3000, MinBytes: 1, MaxRecords: 2, BatchSize: 500,
+         Topics: [{TopicId: $topic_id, Partitions: [{}]}]}
+      values:
+        /ShareAcquireMode: [1]
+        /ShareSessionEpoch: [1, 2]
+        /MaxBytes: [1]
+      # A new session has no acknowledgements, which `repeated` shows.
+      skip: ["*AcknowledgementBatches.*"]
+    - {name: open, states: [empty-share-group, wrong-broker-share-group, missing-group, empty-group], body: *open, values_only: true}
+    - name: idle
+      states: [share-session]
+      body: {GroupId: $group, MemberId: $member, MaxWaitMs: 10, MinBytes: 1, MaxRecords: 2, Topics: [{TopicId: $topic_id, Partitions: [{}]}]}
+      values_only: true
+      values: {/ShareSessionEpoch: [1]}
+    - name: accept
+      states: [share-session]
+      body:
+        GroupId: $group
+        MemberId: $member
+        ShareSessionEpoch: $session_epoch
+        MaxRecords: 500
+        BatchSize: 500
+        Topics: &accepted [{TopicId: $topic_id, Partitions: [{AcknowledgementBatches: [{LastOffset: 1, AcknowledgeTypes: [1]}]}]}]
+      values_only: true
+      values:
+        /ShareSessionEpoch: [-1, 0, 2]
+        /MaxRecords: [0]
+        /ForgottenTopicsData: [[{TopicId: $topic_id, Partitions: [0]}]]
+        /Topics: [[]]
+        /Topics/0/TopicId: [$unknown_id]
+        /Topics/0/Partitions/0/AcknowledgementBatches/0/LastOffset: [-1, 3]
+        /Topics/0/Partitions/0/AcknowledgementBatches/0/AcknowledgeTypes: [[0, 3], [4]]
+    - name: renew
+      versions: "2"
+      states: [share-session, released-share-session]
+      body:
+        {GroupId: $group, MemberId: $member, ShareSessionEpoch: $session_epoch, MaxBytes: 0, IsRenewAck: true,
+         Topics: &renewed [{TopicId: $topic_id, Partitions: [{AcknowledgementBatches: [{LastOffset: 1, AcknowledgeTypes: [4, 2]}]}]}]}
+      values_only: true
+      values: {/MaxWaitMs: [1], /MinBytes: [1], /MaxBytes: [1], /MaxRecords: [1]}
+
+- api: ShareAcknowledge
+  versions: 1-2
+  requests:
+    - name: accept
+      states: [share-session]
+      body: &accept {GroupId: $group, MemberId: $member, ShareSessionEpoch: $session_epoch, Topics: *accepted}
+      values:
+        /Topics/0/Partitions/0/AcknowledgementBatches/0/AcknowledgeTypes: [[2], [3], [4], [2, 1], [1, 1, 1]]
+        /Topics/0/Partitions/0/AcknowledgementBatches:
+          - [{AcknowledgeTypes: [2]}, {FirstOffset: 2, LastOffset: 2, AcknowledgeTypes: [2]}]
+          - [{AcknowledgeTypes: [2]}, {FirstOffset: 3, LastOffset: 3, AcknowledgeTypes: [2]}]
+    - {name: accept, states: [released-share-session], body: *accept, values_only: true}
+    - name: renew
+      versions: "2"
+      states: [share-session]
+      body: {GroupId: $group, MemberId: $member, ShareSessionEpoch: 1, IsRenewAck: true, Topics: *renewed}
+      values_only: true
+    - name: accept
+      versions: "2"
+      states: [full-share-session]
+      body:
+        {GroupId: $group, MemberId: $member, ShareSessionEpoch: 1,
+         Topics: [{TopicId: $topic_id, Partitions: [{AcknowledgementBatches: [{FirstOffset: 4, LastOffset: 102, AcknowledgeTypes: [1]}]}]}]}
+      values_only: true
+    - name: release
+      versions: "2"
+      states: [retried-dead-letter-share-session]
+      body:
+        {GroupId: $group, MemberId: $member, ShareSessionEpoch: 1,
+         Topics: [{TopicId: $topic_id, Partitions: [{AcknowledgementBatches: [{FirstOffset: 3, LastOffset: 3, AcknowledgeTypes: [2]}]}]}]}
+      values_only: true
+    - name: reject
+      versions: "2"
+      states: [dead-letter-share-session, copied-dead-letter-share-session, missing-dead-letter-share-session]
+      body:
+        {GroupId: $group, MemberId: $member, ShareSessionEpoch: 1,
+         Topics: [{TopicId: $topic_id, Partitions: [{AcknowledgementBatches: [{FirstOffset: 3, LastOffset: 3, AcknowledgeTypes: [3]}]}]}]}
+      values_only: true
+
+- api: DescribeShareGroupOffsets
+  versions: 0-1
+  requests:
+    - states: [share-session]
+      body: &share-offsets {Groups: [{GroupId: $group, Topics: [{TopicName: $topic, Partitions: [0, 1]}]}]}
+      # Kafka often fails to respond for a partition that does not exist.
+      skip: ["*Partitions[0] maximum", "*Partitions[0] unknown"]
+    - {states: *other-groups, body: *share-offsets, values_only: true}
+    - {name: all, states: *other-groups, body: {Groups: [{GroupId: $group, Topics: null}]}, values_only: true}
+
+- api: AlterShareGroupOffsets
+  versions: "0"
+  changes_group: true
+  requests:
+    - states: [empty-share-group]
+      body: &share-reset {GroupId: $group, Topics: [{TopicName: $topic, Partitions: [{StartOffset: 2}]}]}
+    - {states: &remaining-groups [share-group, missing-group, empty-group, wrong-coordinator], body: *share-reset, values_only: true}
+
+- api: DeleteShareGroupOffsets
+  versions: "0"
+  changes_group: true
+  requests:
+    - states: [empty-share-group]
+      body: &share-topics {GroupId: $group, Topics: [{TopicName: $topic}]}
+      values:
+        /Topics/0/TopicName: [written]
+    - {states: *remaining-groups, body: *share-topics, values_only: true}
 
 - api: ListTransactions
   versions: 0-2
@@ -528,6 +679,7 @@
         /GroupInstanceId: [$unknown]
     - {name: member, versions: 3-5, states: [static-group], body: *as-member, values_only: true, values: *other-members}
     - {name: member, versions: 3-5, states: *consumer-groups, body: *as-member, values_only: true, values: *other-members}
+    - {name: no member, versions: "5", states: *share-groups, body: *no-member, values_only: true}
 
 - api: EndTxn
   versions: 0-5

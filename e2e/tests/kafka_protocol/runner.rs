@@ -15,7 +15,7 @@ use crate::codec::to_hex;
 use crate::connection::Connection;
 use crate::observation::{Normalizer, Observation, prefixed};
 use crate::state::{Fixture, State};
-use crate::{consumer, transaction};
+use crate::{consumer, share, transaction};
 
 const GROUP_POINTERS: [&str; 5] = [
     "/GroupId",
@@ -142,6 +142,7 @@ fn run_case(
             .to_owned()
     });
     let owner = match &group {
+        _ if api.uses_share_session() => LEADER,
         Some(group) => client.coordinator(group),
         None if case.state.has_transaction() && api.name != "Produce" => {
             client.transaction_coordinator(&named(&TRANSACTION_POINTERS, "$transaction"))
@@ -149,9 +150,10 @@ fn run_case(
         None => LEADER,
     };
     let broker = match case.state {
-        State::WrongBroker | State::WrongCoordinator | State::WrongTransactionCoordinator => {
-            owner % BROKERS + 1
-        }
+        State::WrongBroker
+        | State::WrongBrokerShareGroup
+        | State::WrongCoordinator
+        | State::WrongTransactionCoordinator => owner % BROKERS + 1,
         _ => owner,
     };
     if api.name == "TxnOffsetCommit" && case.state.has_group() {
@@ -159,6 +161,12 @@ fn run_case(
     }
     let outcome = if case.state.uses_login_port() {
         exchange_on_login_port(login_port, api, case, &body)
+    } else if api.uses_share_session() {
+        let connection = fixture
+            .share_connection
+            .get_or_insert_with(|| client.connect(broker));
+        connection.send(api, case.version, &body);
+        connection.receive(api, case.version).ok_or(CLOSED)
     } else {
         exchange(client, &mut fixture, broker, api, case.version, &body)
     };
@@ -176,7 +184,17 @@ fn run_case(
         Ok(response) => normalize(api, case.version, &response),
         Err(outcome) => Observation::from([("outcome".to_owned(), json!(outcome))]),
     };
-    if let Some(group) = group.filter(|_| api.spec.changes_group) {
+    if api.uses_share_session() && case.state.has_share_session() {
+        observation.extend(share::observe_records(
+            &mut fixture,
+            client,
+            case.state,
+            &body,
+        ));
+    } else if api.spec.changes_group && (case.state.has_share_group() || api.name.contains("Share"))
+    {
+        observation.extend(share::observe_group(&mut fixture, client));
+    } else if let Some(group) = group.filter(|_| api.spec.changes_group) {
         let described = if case.state.has_consumers() || api.name == "ConsumerGroupHeartbeat" {
             consumer::describe(client, owner, &group)
         } else {

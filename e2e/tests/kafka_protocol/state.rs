@@ -14,7 +14,7 @@ use crate::client::{
 use crate::codec::to_hex;
 use crate::connection::Connection;
 use crate::schema::with_defaults;
-use crate::{batch, consumer, transaction};
+use crate::{batch, consumer, share, transaction};
 
 /// The group instance id of a static member.
 pub(crate) const INSTANCE: &str = "instance";
@@ -72,6 +72,26 @@ pub(crate) enum State {
     AbandonedConsumerGroup,
     /// A second member has joined, and the first has not yet learned of it.
     ReconcilingConsumerGroup,
+    /// A share group without members, which starts at offset 0.
+    EmptyShareGroup,
+    /// The same with a member.
+    ShareGroup,
+    /// The request goes to a broker that does not lead the share group's topic.
+    WrongBrokerShareGroup,
+    /// The connection's session holds the offsets 0 to 2.
+    ShareSession,
+    /// The same after their release.
+    ReleasedShareSession,
+    /// The session holds 100 offsets from 3 on, which is the group's limit. More follow.
+    FullShareSession,
+    /// The session holds the offsets 3 to 5, and the group has a dead-letter topic.
+    DeadLetterShareSession,
+    /// The same with copies of the records.
+    CopiedDeadLetterShareSession,
+    /// The same in the last delivery of offset 3.
+    RetriedDeadLetterShareSession,
+    /// The dead-letter topic is created only after the request.
+    MissingDeadLetterShareSession,
     MissingTransaction,
     /// A transactional id that has only been initialised.
     EmptyTransaction,
@@ -117,6 +137,18 @@ impl State {
         self.to_string().ends_with("consumer-group")
     }
 
+    pub(crate) fn has_share_group(self) -> bool {
+        self.to_string().contains("share-")
+    }
+
+    pub(crate) fn has_share_session(self) -> bool {
+        self.to_string().ends_with("share-session")
+    }
+
+    pub(crate) fn has_dead_letters(self) -> bool {
+        self.to_string().contains("dead-letter")
+    }
+
     pub(crate) fn has_transaction(self) -> bool {
         self.to_string().contains("transaction")
     }
@@ -152,6 +184,8 @@ pub(crate) struct Fixture {
     /// The connections of members that wait for a rebalance. They must stay open, because Headwater
     /// removes a new member that disconnects.
     pub(crate) waiting_members: Vec<Connection>,
+    /// A share session ends with its connection.
+    pub(crate) share_connection: Option<Connection>,
 }
 
 impl Fixture {
@@ -160,6 +194,7 @@ impl Fixture {
             number,
             bindings: Vec::new(),
             waiting_members: Vec::new(),
+            share_connection: None,
         };
         let own_topic = format!("topic-{number}");
         let mut existing = |name: &str| {
@@ -194,7 +229,11 @@ impl Fixture {
             client.create_user(&format!("user-{number}"), &topic);
         }
         if state == State::GroupSettings {
-            client.configure_group(&format!("group-{number}"));
+            let settings = [
+                ("consumer.session.timeout.ms", "60000"),
+                ("consumer.heartbeat.interval.ms", "7000"),
+            ];
+            client.configure_group(&format!("group-{number}"), &settings);
         }
         if api.name == "AlterReplicaLogDirs" {
             let mut response = client.call(LEADER, "DescribeLogDirs", 4, &json!({}));
@@ -215,6 +254,9 @@ impl Fixture {
         }
         let group = format!("group-{}", self.number);
         let coordinator = client.coordinator(&group);
+        if state.has_share_group() {
+            return share::prepare(self, client, coordinator, state);
+        }
         client.commit_without_member(coordinator, &group);
         if state == State::EmptyGroup {
             return;

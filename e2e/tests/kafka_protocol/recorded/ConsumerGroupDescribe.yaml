@@ -411,6 +411,9 @@
     - 'stable-group: IncludeAuthorizedOperations true'
     - 'stable-group: unknown tag'
     - 'stable-group: valid'
+    '1':
+    - 'empty-share-group: valid'
+    - 'share-group: valid'
   response:
     Groups.length: 1
     Groups[0].ErrorCode: 69

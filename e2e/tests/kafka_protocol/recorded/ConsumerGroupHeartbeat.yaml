@@ -339,6 +339,14 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
+    '1':
+    - 'join, empty-share-group: valid'
+  response:
+    ErrorCode: 69
+    then.Members: 0
+    then.StartOffset: 0
+    then.State: Empty
+- cases:
     0 1:
     - 'join, missing-group: MemberEpoch maximum'
     - 'join, missing-group: MemberEpoch negative'
@@ -351,6 +359,14 @@
     ErrorCode: 69
     then.Members: 0
     then.State: Dead
+- cases:
+    '1':
+    - 'join, share-group: valid'
+  response:
+    ErrorCode: 69
+    then.Members: 1
+    then.StartOffset: 0
+    then.State: Stable
 - cases:
     0 1:
     - 'leave, stable-group: valid'

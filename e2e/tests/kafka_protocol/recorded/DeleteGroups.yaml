@@ -38,6 +38,16 @@
     then.Members: 0
     then.State: Dead
 - cases:
+    '2':
+    - 'share-group: valid'
+  response:
+    Results.length: 1
+    Results[0].ErrorCode: 68
+    Results[0].GroupId: $group
+    then.Members: 1
+    then.StartOffset: 0
+    then.State: Stable
+- cases:
     0 1 2:
     - 'completing-group: GroupsNames repeated'
     - 'completing-group: valid'
@@ -178,6 +188,15 @@
     Results[0].ErrorCode: 69
     then.Members: 0
     then.State: Dead
+- cases:
+    '2':
+    - 'empty-share-group: valid'
+  response:
+    Results.length: 1
+    Results[0].GroupId: $group
+    then.Members: 0
+    then.StartOffset: -1
+    then.State: ''
 - cases:
     0 1 2:
     - 'abandoned-group: GroupsNames repeated'

@@ -136,9 +136,11 @@
 - cases:
     '6':
     - 'consumer-group: valid'
+    - 'empty-share-group: valid'
     - 'missing-group: IncludeAuthorizedOperations true'
     - 'missing-group: unknown tag'
     - 'missing-group: valid'
+    - 'share-group: valid'
   response:
     Groups.length: 1
     Groups[0].ErrorCode: 69
@@ -190,7 +192,9 @@
     - 'missing-group: valid'
     '5':
     - 'consumer-group: valid'
+    - 'empty-share-group: valid'
     - 'missing-group: unknown tag'
+    - 'share-group: valid'
   response:
     Groups.length: 1
     Groups[0].GroupId: $group

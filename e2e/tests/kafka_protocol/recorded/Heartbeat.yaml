@@ -141,7 +141,9 @@
     '4':
     - 'abandoned-group: unknown tag'
     - 'empty-group: unknown tag'
+    - 'empty-share-group: valid'
     - 'missing-group: unknown tag'
+    - 'share-group: valid'
   response:
     ErrorCode: 25
 - cases:

@@ -260,6 +260,14 @@
     then.Members: 0
     then.State: Empty
 - cases:
+    '3':
+    - 'new member, empty-share-group: valid'
+  response:
+    ErrorCode: 23
+    then.Members: 0
+    then.StartOffset: 0
+    then.State: Empty
+- cases:
     0 1 2 3 4 5 6:
     - 'new member, abandoned-group: ProtocolType empty'
     - 'new member, abandoned-group: Protocols empty'
@@ -282,6 +290,14 @@
     ErrorCode: 23
     then.Members: 0
     then.State: Empty
+- cases:
+    '3':
+    - 'new member, share-group: valid'
+  response:
+    ErrorCode: 23
+    then.Members: 1
+    then.StartOffset: 0
+    then.State: Stable
 - cases:
     3 4:
     - 'new member, consumer-group: ProtocolType = connect'

@@ -43,6 +43,14 @@
     then.Members: 0
     then.State: Dead
 - cases:
+    '2':
+    - 'empty-share-group: valid'
+  response:
+    ErrorCode: 25
+    then.Members: 0
+    then.StartOffset: 0
+    then.State: Empty
+- cases:
     0 1 2:
     - 'abandoned-group: GroupId maximum'
     - 'abandoned-group: GroupId unknown'
@@ -85,6 +93,14 @@
     then.Topics[0].Partitions.length: 1
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '2':
+    - 'share-group: valid'
+  response:
+    ErrorCode: 25
+    then.Members: 1
+    then.StartOffset: 0
+    then.State: Stable
 - cases:
     0 1 2:
     - 'completing-group: MemberId empty'

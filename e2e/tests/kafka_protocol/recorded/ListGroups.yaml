@@ -47,6 +47,15 @@
     Groups[0].GroupType: consumer
     Groups[0].ProtocolType: consumer
 - cases:
+    '5':
+    - 'empty-share-group: valid'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].GroupState: Empty
+    Groups[0].GroupType: share
+    Groups[0].ProtocolType: share
+- cases:
     '4':
     - 'abandoned-consumer-group: valid'
     - 'abandoned-group: unknown tag'
@@ -130,6 +139,16 @@
     Groups[0].GroupType: consumer
     Groups[0].ProtocolType: consumer
 - cases:
+    '5':
+    - 'share-group: TypesFilter = [share]'
+    - 'share-group: valid'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].GroupState: Stable
+    Groups[0].GroupType: share
+    Groups[0].ProtocolType: share
+- cases:
     '4':
     - 'consumer-group: valid'
     - 'stable-group: StatesFilter = [ Stable ]'
@@ -199,6 +218,7 @@
     - 'rebalancing-group: TypesFilter repeated'
     - 'rebalancing-group: TypesFilter[0] maximum'
     - 'rebalancing-group: TypesFilter[0] unknown'
+    - 'share-group: TypesFilter = [consumer]'
     - 'stable-group: TypesFilter = [consumer]'
     - 'stable-group: TypesFilter repeated'
     - 'stable-group: TypesFilter[0] maximum'

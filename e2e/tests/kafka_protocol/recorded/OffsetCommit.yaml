@@ -930,6 +930,17 @@
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
 - cases:
+    8 9:
+    - 'no member, empty-share-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 69
+    then.Members: 0
+    then.StartOffset: 0
+    then.State: Empty
+- cases:
     '9':
     - 'member, completing-group: GroupId empty'
     - 'member, completing-group: GroupId maximum'
@@ -984,6 +995,17 @@
     Topics[0].Partitions[0].ErrorCode: 69
     then.Members: 0
     then.State: Dead
+- cases:
+    8 9:
+    - 'no member, share-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 69
+    then.Members: 1
+    then.StartOffset: 0
+    then.State: Stable
 - cases:
     7 8 9:
     - 'member, static-group: MemberId empty'

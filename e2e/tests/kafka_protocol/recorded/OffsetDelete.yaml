@@ -40,6 +40,14 @@
     then.Topics[0].Partitions[0].Metadata: second
 - cases:
     '0':
+    - 'empty-share-group: valid'
+  response:
+    ErrorCode: 69
+    then.Members: 0
+    then.StartOffset: 0
+    then.State: Empty
+- cases:
+    '0':
     - 'abandoned-group: GroupId maximum'
     - 'abandoned-group: GroupId unknown'
     - 'completing-group: GroupId maximum'
@@ -70,6 +78,14 @@
     ErrorCode: 69
     then.Members: 0
     then.State: Dead
+- cases:
+    '0':
+    - 'share-group: valid'
+  response:
+    ErrorCode: 69
+    then.Members: 1
+    then.StartOffset: 0
+    then.State: Stable
 - cases:
     '0':
     - 'abandoned-group: Topics.Name maximum'

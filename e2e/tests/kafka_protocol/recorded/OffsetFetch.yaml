@@ -116,6 +116,17 @@
     Groups[0].Topics[0].Partitions[0].PartitionIndex: 1
     Groups[0].Topics[0].Partitions[1].CommittedOffset: -1
 - cases:
+    '9':
+    - 'empty-share-group: valid'
+    - 'share-group: valid'
+  response:
+    Groups.length: 1
+    Groups[0].GroupId: $group
+    Groups[0].Topics.length: 1
+    Groups[0].Topics[0].Name: $topic
+    Groups[0].Topics[0].Partitions.length: 1
+    Groups[0].Topics[0].Partitions[0].CommittedOffset: -1
+- cases:
     8 9:
     - 'empty-group: Groups.Topics null'
     - 'rebalancing-group: Groups.Topics null'

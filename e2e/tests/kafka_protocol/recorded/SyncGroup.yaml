@@ -292,6 +292,14 @@
     then.Members: 0
     then.State: Dead
 - cases:
+    '3':
+    - 'empty-share-group: valid'
+  response:
+    ErrorCode: 25
+    then.Members: 0
+    then.StartOffset: 0
+    then.State: Empty
+- cases:
     0 1 2 3 4 5:
     - 'completing-group: GroupId maximum'
     - 'completing-group: GroupId unknown'
@@ -380,6 +388,14 @@
     then.Topics[0].Partitions.length: 1
     then.Topics[0].Partitions[0].CommittedOffset: 1
     then.Topics[0].Partitions[0].Metadata: first
+- cases:
+    '3':
+    - 'share-group: valid'
+  response:
+    ErrorCode: 25
+    then.Members: 1
+    then.StartOffset: 0
+    then.State: Stable
 - cases:
     0 1 2 3 4 5:
     - 'completing-group: MemberId empty'

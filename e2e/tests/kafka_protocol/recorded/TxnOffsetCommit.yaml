@@ -369,6 +369,34 @@
     then.TransactionPartitions: 1
     then.TransactionState: Ongoing
 - cases:
+    '5':
+    - 'no member, empty-share-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 69
+    then.Members: 0
+    then.StartOffset: 0
+    then.State: Empty
+    then.TransactionEpoch: 0
+    then.TransactionPartitions: 1
+    then.TransactionState: Ongoing
+- cases:
+    '5':
+    - 'no member, share-group: valid'
+  response:
+    Topics.length: 1
+    Topics[0].Name: $topic
+    Topics[0].Partitions.length: 1
+    Topics[0].Partitions[0].ErrorCode: 69
+    then.Members: 1
+    then.StartOffset: 0
+    then.State: Stable
+    then.TransactionEpoch: 0
+    then.TransactionPartitions: 1
+    then.TransactionState: Ongoing
+- cases:
     3 4 5:
     - 'member, static-group: MemberId = '
     - 'member, static-group: MemberId = $unknown'

@@ -14,6 +14,14 @@ use crate::wire::{Field, read};
 use crate::writer::Writer;
 use crate::{ApiKey, Response, messages as ours};
 
+/// The share APIs' fields of versions that the reference lacks, with their defaults.
+const NEWER_FIELDS: [&str; 4] = [
+    "share_acquire_mode: 0,",
+    "is_renew_ack: false,",
+    "acquisition_lock_timeout_ms: 0,",
+    "lag: -1,",
+];
+
 /// Asserts that a message has the same bytes, fields and values as in the kafka-protocol crate, in
 /// both directions.
 fn compare<Ours, Reference>(api: ApiKey, version: i16, entropy: &[u8])
@@ -72,6 +80,11 @@ fn assert_same_fields(ours: &impl Debug, reference: &impl Debug) {
         [ours, reference].map(|it| it.replace("generation_id_or_member_epoch", "generation_id"));
     let mut rest = reference.lines();
     for line in ours.lines().filter(|line| !line.ends_with(": None,")) {
+        if NEWER_FIELDS.contains(&line.trim()) {
+            continue;
+        }
+        // The reference wraps ShareFetch's records in `Some`, which puts them on their own line.
+        let line = line.replace("records: b\"", "    b\"");
         assert!(
             rest.any(|reference| reference == line),
             "{line} is not in {reference}"
