@@ -154,7 +154,11 @@ pub(super) fn broker_settings(findings: &mut Findings, broker: &str, source: &[S
 
 pub(super) fn group(findings: &mut Findings, name: &str, kind: GroupKind) {
     let message = match (kind, GroupKey::new(NAMESPACE, name)) {
-        (GroupKind::Share, _) => "Headwater has no share groups; use a consumer group",
+        (GroupKind::Share, Ok(_)) => {
+            let message = "a mirror does not copy the state of share groups; set their start offsets \
+                           with `kafka-share-groups --reset-offsets` before their consumers move";
+            return findings.warn(Check::Groups, name, message);
+        }
         (GroupKind::Streams, _) => {
             "Headwater has no streams groups; restart the application with group.protocol=classic"
         }

@@ -105,7 +105,7 @@ fn equal_findings_are_listed_once_and_names_stay_in_their_line() {
         rules::group(findings, "a\npassed", GroupKind::Streams);
         rules::group(findings, "b", GroupKind::Consumer);
     };
-    check(groups, &["share", "and 2 more", "streams", r"a\npassed"]);
+    check(groups, &["streams", r"a\npassed", "share", "and 2 more"]);
 }
 
 #[test]
