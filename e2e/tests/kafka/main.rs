@@ -9,6 +9,7 @@ mod delivery;
 mod external;
 mod failover;
 mod fixture;
+mod jobs;
 mod kafkajs_offsets;
 mod login;
 mod long;
@@ -16,6 +17,7 @@ mod nearest;
 mod patterns;
 mod proxy;
 mod scenarios;
+mod share_groups;
 mod stopped_coordinator;
 mod tour;
 mod transactions;
@@ -76,6 +78,7 @@ matrix! {
         topics_can_be_administered a_lost_response_causes_no_duplicate
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator], runs_transactions;
     java: KafkaClient::named("java"), [
+        a_share_group_delivers_a_released_record_again
         topics_can_be_administered a_lost_response_causes_no_duplicate
         a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator], runs_transactions;

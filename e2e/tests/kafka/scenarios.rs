@@ -12,6 +12,7 @@ use tokio::task::JoinSet;
 use crate::client::{ConsumedRecord, Delivery, KafkaClient, TIMEOUT};
 use crate::fixture::{self, Fixture, PARTITIONS, TOPIC, sorted};
 use crate::proxy::{Fault, Proxy};
+pub(crate) use crate::share_groups::a_share_group_delivers_a_released_record_again;
 
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
 

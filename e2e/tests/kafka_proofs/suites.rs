@@ -34,6 +34,11 @@ const MISSING_TOPIC_TESTS: [&str; 4] = [
     "0107",
     "0111",
 ];
+/// librdkafka's tests of share groups that use real brokers.
+const SHARE_TESTS: [&str; 14] = [
+    "0170", "0171", "0172", "0173", "0174", "0175", "0176", "0177", "0178", "0179", "0180", "0181",
+    "0184", "0185",
+];
 /// The values of `group.protocol`.
 const GROUP_PROTOCOLS: [&str; 2] = ["classic", "consumer"];
 
@@ -138,7 +143,7 @@ fn librdkafka_tests() -> BTreeSet<String> {
     let mut tests: BTreeSet<String> = entries
         .filter(|entry| !is_flagged(entry) && !entry.contains("_mock,"))
         .map(|entry| entry[..4].to_owned())
-        // Those from 0155 on are for share groups or a mock broker.
+        // Those from 0155 on are in `SHARE_TESTS`, or use a mock broker.
         .filter(|number| number.as_str() < "0155")
         .collect();
     for test in [
@@ -204,12 +209,24 @@ fn librdkafka_with_missing_topics() {
     }
 }
 
+#[test]
+#[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
+fn librdkafka_with_share_groups() {
+    crate::require_installed();
+    run_librdkafka_completely(&SHARE_TESTS, "classic");
+}
+
 /// Also fails if a test skips one of its parts.
 fn run_librdkafka_completely(tests: &[&str], group_protocol: &str) {
     let tests = tests.iter().map(|it| (*it).to_owned()).collect();
     run_librdkafka(tests, group_protocol, |output| {
         librdkafka_has_passed(output) && !output.contains("SKIPPING")
     });
+}
+
+/// A skipped part appears only in the log, and its test still passes.
+fn has_skipped_share_part(test: &str, job: &Job) -> bool {
+    SHARE_TESTS.contains(&test) && job.read("stderr").contains(": SKIP:")
 }
 
 fn needs_scripts(test: &str) -> bool {
@@ -243,7 +260,7 @@ fn run_librdkafka(tests: BTreeSet<String>, group_protocol: &str, has_run: fn(&st
                     .args(["-p1", "-E", "-L"])
                     .env("LD_LIBRARY_PATH", "../src:../src-cpp")
                     .env("RDKAFKA_TEST_CONF", &file)
-                    .env("TEST_KAFKA_VERSION", "4.0.0")
+                    .env("TEST_KAFKA_VERSION", "4.2.0")
                     .env("TEST_CONSUMER_GROUP_PROTOCOL", group_protocol)
                     // Turns timing assertions into warnings.
                     .env("CI", "true")
@@ -305,7 +322,7 @@ fn run(
             let outcome = if !status.is_some_and(|status| status.success()) {
                 job.print_tail();
                 "failed"
-            } else if has_run(&job.read("stdout")) {
+            } else if has_run(&job.read("stdout")) && !has_skipped_share_part(&test, &job) {
                 "passed"
             } else {
                 "skipped"
