@@ -104,7 +104,7 @@ pub enum Reason {
     ClusterNotReady,
     /// The Cluster does not accept Topics and Users from this namespace.
     NamespaceNotAllowed,
-    /// Another, older Topic resource declares the same topic.
+    /// Another, older resource declares the same topic or queue.
     Conflict,
     /// The topic has more partitions than requested, and partitions cannot be removed.
     PartitionsCannotShrink,
@@ -126,6 +126,8 @@ pub enum Reason {
     GroupNotEmpty,
     /// The deadline of a reset has passed, and the status does not record the reset.
     ResetExpired,
+    /// A topic of a queue does not exist yet.
+    TopicNotFound,
 
     /// A mirror has not reached its source yet.
     Connecting,

@@ -15,6 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::limits::NAMES_PER_GRANT_MAX;
+use crate::queue::{QueueSpec, QueueStatus};
 use crate::settings::{AMOUNT_MAX, TIME};
 use crate::topic::ClusterRef;
 
@@ -32,7 +33,7 @@ pub const LAG_OBJECTIVE_MET: &str = "LagObjectiveMet";
     derive = "PartialEq",
     shortname = "hwg",
     category = "headwater",
-    doc = "A consumer group in a Headwater cluster: its members, its lag against an objective, and a one-time reset of its offsets. Consumers need no such resource, and deleting it keeps the group and its offsets.",
+    doc = "A consumer group in a Headwater cluster: its members, its lag against an objective, and a one-time reset of its offsets. It can declare the group as a queue. Consumers need no such resource, and deleting it keeps the group and its offsets.",
     printcolumn(
         name = "Cluster",
         type_ = "string",
@@ -94,6 +95,11 @@ pub struct ConsumerGroupSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 1024))]
     pub kafka_group_id: Option<String>,
+
+    /// Declares the group as a queue, whose workers acknowledge single records. Removing this field
+    /// or the resource keeps the queue and its records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub queue: Option<QueueSpec>,
 
     /// Resets the offsets once, as soon as the group has no members. Changing any of its fields
     /// requests another reset.
@@ -191,7 +197,7 @@ pub struct ConsumerGroupStatus {
     /// Name of the group in the cluster, as `namespace/name`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group_name: Option<String>,
-    /// `Stable`, `Reconciling`, `Empty`, or `Absent` if the group has neither members nor offsets.
+    /// `Stable`, `Reconciling`, `Empty`, `Queue`, or `Absent` if the group has neither members nor offsets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<String>,
     /// Number of members.
@@ -206,6 +212,9 @@ pub struct ConsumerGroupStatus {
     /// Age of the oldest of them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lag_seconds: Option<i64>,
+    /// The state of the queue that `spec.queue` declares.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub queue: Option<QueueStatus>,
     /// The last reset that was applied.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reset: Option<AppliedReset>,

@@ -16,6 +16,7 @@ mod mirror;
 mod names;
 mod pod;
 mod quantity;
+mod queue;
 mod recovery;
 mod security;
 mod settings;
@@ -48,6 +49,7 @@ pub use names::{
 };
 pub use pod::{PodSpec, VolumeSpec};
 pub use quantity::{ConfigText, Quantity};
+pub use queue::{DeadLetters, QueueSpec, QueueStatus};
 pub use recovery::{RecoveryStatus, RestoreSpec, RestoreStatus};
 pub use security::{
     ClusterGrant, ClusterQuota, ExternalSpec, IssuerSpec, Login, Quota, Role, SecuritySpec,

@@ -29,7 +29,12 @@ fn schema(
 
 #[test]
 fn every_field_has_a_description() {
-    for definition in [Cluster::crd(), Topic::crd(), Mirror::crd()] {
+    for definition in [
+        Cluster::crd(),
+        Topic::crd(),
+        ConsumerGroup::crd(),
+        Mirror::crd(),
+    ] {
         let schema = schema(&definition);
         let mut found = Vec::new();
         collect_properties(&schema, &definition.spec.names.kind, &mut found);
@@ -94,6 +99,7 @@ fn every_rule_has_a_message() {
         Cluster::crd(),
         Topic::crd(),
         crate::User::crd(),
+        ConsumerGroup::crd(),
         Mirror::crd(),
     ] {
         let mut found = Vec::new();

@@ -2,6 +2,7 @@
 
 mod channels;
 mod mirrors;
+mod queues;
 #[cfg(test)]
 mod tests;
 
@@ -36,6 +37,7 @@ use uuid::Uuid;
 use self::channels::Channels;
 pub use self::channels::Trust;
 pub(crate) use self::mirrors::{MirrorChange, MirrorService};
+pub(crate) use self::queues::QueueService;
 
 /// Timeout for one call. Long enough to create 10,000 partitions.
 const CALL_TIMEOUT: Duration = Duration::from_secs(15);

@@ -143,3 +143,29 @@ groups:
           description: >-
             Cluster {{ $labels.namespace }}/{{ $labels.headwater_cluster }} reports {{ $labels.reason }}. Run
             `headwater k8s status {{ $labels.headwater_cluster }} -n {{ $labels.namespace }}`.
+      - alert: HeadwaterQueueBlocked
+        expr: |-
+          sum by (namespace, headwater_cluster, reason) (
+            headwater_findings_by_reason{namespace=~".+", reason=~"DEAD_LETTERS_BLOCKED|QUEUE_FULL"}
+          ) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: A queue cannot write its dead letters, or failed records fill a partition.
+          description: >-
+            Cluster {{ $labels.namespace }}/{{ $labels.headwater_cluster }} reports {{ $labels.reason }}. Run
+            `headwater k8s status {{ $labels.headwater_cluster }} -n {{ $labels.namespace }}`.
+      - alert: HeadwaterQueueRecordsRemoved
+        expr: |-
+          sum by (namespace, headwater_cluster) (
+            headwater_findings_by_reason{namespace=~".+", reason="QUEUE_RECORDS_REMOVED"}
+          ) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Retention or compaction removed records that a queue had not finished.
+          description: >-
+            A queue of cluster {{ $labels.namespace }}/{{ $labels.headwater_cluster }} has missed records. Run
+            `headwater k8s status {{ $labels.headwater_cluster }} -n {{ $labels.namespace }}`.

@@ -1,12 +1,14 @@
-//! The ConsumerGroup controller: applies a requested reset, and reports members and lag. Brokers
-//! publish no changes of groups, so it polls them.
+//! The ConsumerGroup controller: declares a queue, applies a requested reset, and reports members
+//! and lag. Brokers publish no changes of groups, so it polls them.
 
+mod queue;
 mod reset;
 mod resolve;
 mod status;
 #[cfg(test)]
 mod tests;
 
+use std::fmt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -24,7 +26,7 @@ use kube::runtime::controller::{Action, Config, Controller};
 use kube::runtime::{PredicateConfig, WatchStreamExt as _, predicates, reflector, watcher};
 use tokio::sync::watch;
 
-use crate::brokers::{BrokerEndpoint, BrokerError};
+use crate::brokers::{BrokerEndpoint, BrokerError, GrpcBrokers, QueueService};
 use crate::context::{ClusterLookup, Context, cluster_not_ready};
 use crate::directory::Endpoints;
 use crate::{RECONCILE_TIMEOUT, apply, events, wait_for_stop};
@@ -41,11 +43,18 @@ struct Target {
     name: String,
 }
 
+impl fmt::Display for Target {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.namespace, self.name)
+    }
+}
+
 /// The result of a reconciliation.
 struct Outcome {
     readiness: Readiness,
     /// `namespace/name`, and the group's state if the brokers have responded.
     group: Option<(String, v1::GetGroupResponse)>,
+    queue: Option<v1::Queue>,
     reset: Option<AppliedReset>,
 }
 
@@ -59,6 +68,8 @@ pub(crate) async fn run(context: Arc<Context>, stopped: watch::Receiver<bool>) {
         .applied_objects();
     // The lag changes all the time, so a status update must not trigger the next.
     let changes = changes.predicate_filter(predicates::generation, PredicateConfig::default());
+    let queues: Arc<dyn QueueService> = Arc::new(GrpcBrokers::default());
+    let reconcile = move |group, context| reconcile(group, context, queues.clone());
     Controller::for_stream(changes, store)
         .with_config(Config::default().concurrency(CONCURRENCY))
         .graceful_shutdown_on(wait_for_stop(stopped))
@@ -76,16 +87,28 @@ fn error_policy(group: Arc<ConsumerGroup>, error: &kube::Error, _: Arc<Context>)
     Action::requeue(RETRY_AFTER)
 }
 
-async fn reconcile(group: Arc<ConsumerGroup>, context: Arc<Context>) -> kube::Result<Action> {
+async fn reconcile(
+    group: Arc<ConsumerGroup>,
+    context: Arc<Context>,
+    queues: Arc<dyn QueueService>,
+) -> kube::Result<Action> {
     let started = Instant::now();
-    let result = tokio::time::timeout(RECONCILE_TIMEOUT, reconcile_once(&group, &context)).await;
+    let result = tokio::time::timeout(
+        RECONCILE_TIMEOUT,
+        reconcile_once(&group, &context, &*queues),
+    )
+    .await;
     let result = result.unwrap_or_else(|elapsed| Err(kube::Error::Service(elapsed.into())));
     let metrics = &context.metrics;
     metrics.record_reconciliation("ConsumerGroup", result.is_ok(), started.elapsed());
     result
 }
 
-async fn reconcile_once(cached: &ConsumerGroup, context: &Context) -> kube::Result<Action> {
+async fn reconcile_once(
+    cached: &ConsumerGroup,
+    context: &Context,
+    queues: &dyn QueueService,
+) -> kube::Result<Action> {
     let api = Api::namespaced(
         context.client.clone(),
         &cached.namespace().unwrap_or_default(),
@@ -119,10 +142,11 @@ async fn reconcile_once(cached: &ConsumerGroup, context: &Context) -> kube::Resu
     let resolved =
         async { resolve::resolve(context, group, validate(group, &cluster, &brokers)?).await };
     let outcome = match resolved.await {
-        Ok(target) => converge(context, group, &target, &now).await,
+        Ok(target) => converge(context, queues, group, &target, &now).await,
         Err(readiness) => Outcome {
             readiness,
             group: None,
+            queue: None,
             reset: None,
         },
     };
@@ -190,22 +214,31 @@ fn validate(
 
 async fn converge(
     context: &Context,
+    queues: &dyn QueueService,
     group: &ConsumerGroup,
     target: &Target,
     now: &Time,
 ) -> Outcome {
+    let mut queue = queue::converge(context, queues, group, target).await;
     let mut observed = describe(context, target).await;
     let mut reset = Ok(None);
-    if let Ok(before) = &observed {
+    // A reset of a missing queue would create a consumer group with its name.
+    if let (Ok(_), Ok(before)) = (&queue, &observed) {
         reset = reset::apply(context, group, target, before, now).await;
     }
     if matches!(reset, Ok(Some(_))) {
+        queue = queue::converge(context, queues, group, target).await;
         observed = describe(context, target).await;
     }
-    let name = format!("{}/{}", target.namespace, target.name);
-    let readiness = match (&observed, &reset) {
-        (Err(readiness), _) | (_, Err(readiness)) => readiness.clone(),
-        (Ok(observed), Ok(_)) => {
+    let name = target.to_string();
+    let readiness = match (&queue, &observed, &reset) {
+        (Err(readiness), _, _) | (_, Err(readiness), _) | (_, _, Err(readiness)) => {
+            readiness.clone()
+        }
+        (Ok(Some(queue)), Ok(_), Ok(_)) => Readiness::Ready {
+            message: status::queue_summary(group, queue),
+        },
+        (Ok(None), Ok(observed), Ok(_)) => {
             let message = status::summary(&name, observed)
                 + &resolve::hint(group, target, observed).unwrap_or_default();
             Readiness::Ready { message }
@@ -214,6 +247,7 @@ async fn converge(
     Outcome {
         readiness,
         group: observed.ok().map(|observed| (name, observed)),
+        queue: queue.ok().flatten(),
         reset: reset.ok().flatten(),
     }
 }

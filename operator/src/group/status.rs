@@ -1,7 +1,7 @@
 //! Pure functions that compute a ConsumerGroup's status.
 
 use headwater_crds::{
-    ConsumerGroup, ConsumerGroupStatus, GroupMember, LAG_OBJECTIVE_MET, set_condition,
+    ConsumerGroup, ConsumerGroupStatus, GroupMember, LAG_OBJECTIVE_MET, QueueStatus, set_condition,
     set_conditions,
 };
 use headwater_proto::v1;
@@ -50,6 +50,40 @@ pub(super) fn summary(name: &str, observed: &v1::GetGroupResponse) -> String {
     }
 }
 
+pub(super) fn queue_summary(group: &ConsumerGroup, queue: &v1::Queue) -> String {
+    let mut parts = vec![format!(
+        "queue {}/{} is declared",
+        queue.namespace, queue.name
+    )];
+    let listed = group.spec.queue.as_ref().map_or(&[][..], |it| &it.topics);
+    let is_listed = |topic: &str| listed.iter().any(|it| topic.rsplit('/').next() == Some(it));
+    if let Some(topic) = queue.topics.iter().find(|it| !is_listed(it)) {
+        parts.push(format!(
+            "it also has topics that spec.queue.topics lacks, such as {topic}"
+        ));
+    }
+    let mut errors = queue.partitions.iter().map(|it| &it.dead_letter_error);
+    if let Some(error) = errors.find(|it| !it.is_empty()) {
+        parts.push(format!("its dead letters cannot be written: {error}"));
+    }
+    parts.join("; ")
+}
+
+pub(super) fn queue_status(queue: &v1::Queue) -> QueueStatus {
+    let sum = |count: fn(&v1::QueuePartition) -> i64| queue.partitions.iter().map(count).sum();
+    let topic = queue
+        .settings
+        .as_ref()
+        .and_then(|it| it.dead_letter_topic.clone());
+    QueueStatus {
+        backlog: queue.backlog,
+        locked: sum(|it| it.locked),
+        delayed: sum(|it| it.delayed),
+        pending_dead_letters: sum(|it| it.pending_dead_letters),
+        dead_letter_topic: topic.filter(|it| !it.is_empty()),
+    }
+}
+
 /// Leaves out members and lag while they are unknown, so that no stale value is shown.
 pub(super) fn status(
     old: &ConsumerGroupStatus,
@@ -91,6 +125,7 @@ pub(super) fn status(
             let known = it.ms.known / 1_000;
             LagTotal { known, ..it.ms }.value()?.try_into().ok()
         }),
+        queue: outcome.queue.as_ref().map(queue_status),
         reset: outcome.reset.clone().or_else(|| old.reset.clone()),
     }
 }
@@ -126,8 +161,12 @@ fn objective(
 }
 
 fn state(observed: &v1::GetGroupResponse) -> &'static str {
+    // The released `GroupKind` has no value for a queue. Its gRPC workers are not members.
+    let is_queue =
+        |it: &v1::Group| it.kind() == v1::GroupKind::Unspecified && it.protocol == "share";
     match observed.group.as_ref().map(v1::Group::state) {
         None => "Absent",
+        Some(_) if observed.group.as_ref().is_some_and(is_queue) => "Queue",
         Some(v1::GroupState::Empty) => "Empty",
         Some(v1::GroupState::Stable) => "Stable",
         Some(v1::GroupState::Reconciling | v1::GroupState::Unspecified) => "Reconciling",

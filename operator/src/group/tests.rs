@@ -5,13 +5,13 @@ use serde_json::{Value, json};
 use super::*;
 use crate::fake;
 
-fn group(namespace: &str, mut spec: Value) -> ConsumerGroup {
+pub(super) fn group(namespace: &str, mut spec: Value) -> ConsumerGroup {
     spec["clusterRef"] = json!({"name": "demo", "namespace": "headwater"});
     let metadata = json!({"name": "billing", "namespace": namespace});
     serde_json::from_value(json!({"metadata": metadata, "spec": spec})).unwrap()
 }
 
-fn target(group: &ConsumerGroup) -> Result<Target, Readiness> {
+pub(super) fn target(group: &ConsumerGroup) -> Result<Target, Readiness> {
     let mut cluster = fake::deleted_cluster();
     cluster.spec.topic_namespaces = vec!["headwater".to_owned(), "shop".to_owned()];
     let endpoint = BrokerEndpoint {
@@ -154,6 +154,7 @@ fn objective_status(group: &ConsumerGroup, observed: v1::GetGroupResponse) -> St
             message: String::new(),
         },
         group: Some((String::new(), observed)),
+        queue: None,
         reset: None,
     };
     let status = status::status(
@@ -186,6 +187,7 @@ fn records_without_a_committed_offset_are_an_unknown_lag() {
     let outcome = Outcome {
         readiness: invalid(String::new()),
         group: Some((String::new(), observed)),
+        queue: None,
         reset: None,
     };
     let status = status::status(

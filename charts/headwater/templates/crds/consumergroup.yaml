@@ -59,7 +59,7 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: 'A consumer group in a Headwater cluster: its members, its lag against an objective, and a one-time reset of its offsets. Consumers need no such resource, and deleting it keeps the group and its offsets.'
+        description: 'A consumer group in a Headwater cluster: its members, its lag against an objective, and a one-time reset of its offsets. It can declare the group as a queue. Consumers need no such resource, and deleting it keeps the group and its offsets.'
         properties:
           spec:
             description: The desired state of a consumer group.
@@ -120,6 +120,89 @@ spec:
                 x-kubernetes-validations:
                 - message: spec.lagObjective needs records, time or both
                   rule: has(self.records) || has(self.time)
+              queue:
+                description: |-
+                  Declares the group as a queue, whose workers acknowledge single records. Removing this field
+                  or the resource keeps the queue and its records.
+                nullable: true
+                properties:
+                  backoff:
+                    description: |-
+                      Delay after the first failed delivery, which doubles with each further one. At most `24h`.
+                      Defaults to `1s`.
+                    maxLength: 24
+                    nullable: true
+                    pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0)$
+                    type: string
+                  deadLetterTopic:
+                    description: |-
+                      A topic of this namespace, which is created if it is missing. Defaults to the resource's
+                      name followed by `.dlq`.
+                    maxLength: 249
+                    nullable: true
+                    pattern: ^[a-zA-Z0-9._-]+$
+                    type: string
+                  deadLetters:
+                    description: The handling of records that are rejected or reach the delivery limit.
+                    enum:
+                    - copy
+                    - reference
+                    - discard
+                    nullable: true
+                    type: string
+                  deliveryLimit:
+                    description: Number of deliveries after which a record has failed. Defaults to 5.
+                    format: int32
+                    maximum: 100.0
+                    minimum: 2.0
+                    nullable: true
+                    type: integer
+                  lockDuration:
+                    description: Time for which a delivery or a renewal locks a record, from `1s` to `1h`. Defaults to `30s`.
+                    maxLength: 24
+                    nullable: true
+                    pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0)$
+                    type: string
+                  maxBackoff:
+                    description: The delay stops doubling here. At most `24h`. Defaults to `5m`.
+                    maxLength: 24
+                    nullable: true
+                    pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0)$
+                    type: string
+                  maxUnfinished:
+                    description: Limit of locked, delayed and failed records per partition. Defaults to 2,000.
+                    format: int32
+                    maximum: 10000.0
+                    minimum: 100.0
+                    nullable: true
+                    type: integer
+                  readUncommitted:
+                    description: Also delivers the records of open and aborted transactions. Defaults to false.
+                    nullable: true
+                    type: boolean
+                  start:
+                    description: |-
+                      The start in a topic that is new to the queue: `earliest`, `latest`, or an ISO 8601 duration
+                      as in `by_duration:PT1H`. Defaults to `earliest`.
+                    maxLength: 64
+                    nullable: true
+                    pattern: ^(earliest|latest|by_duration:P[0-9DTHMS.]+)$
+                    type: string
+                  topics:
+                    description: Topics of this namespace. A topic that is removed from the list stays in the queue.
+                    items:
+                      maxLength: 249
+                      pattern: ^[a-zA-Z0-9._-]+$
+                      type: string
+                    maxItems: 64
+                    minItems: 1
+                    type: array
+                required:
+                - topics
+                type: object
+                x-kubernetes-validations:
+                - message: spec.queue.deadLetterTopic is not allowed if spec.queue.deadLetters is discard
+                  rule: '!has(self.deadLetterTopic) || !has(self.deadLetters) || self.deadLetters != ''discard'''
               reset:
                 description: |-
                   Resets the offsets once, as soon as the group has no members. Changing any of its fields
@@ -272,6 +355,36 @@ spec:
                 format: int64
                 nullable: true
                 type: integer
+              queue:
+                description: The state of the queue that `spec.queue` declares.
+                nullable: true
+                properties:
+                  backlog:
+                    description: Records that are not done, in any state. Unset while a partition cannot be read.
+                    format: int64
+                    nullable: true
+                    type: integer
+                  deadLetterTopic:
+                    description: The dead-letter topic, as `namespace/name`.
+                    nullable: true
+                    type: string
+                  delayed:
+                    description: Records that wait for their next delivery.
+                    format: int64
+                    type: integer
+                  locked:
+                    description: Records that workers hold.
+                    format: int64
+                    type: integer
+                  pendingDeadLetters:
+                    description: Failed records that wait for their dead letters.
+                    format: int64
+                    type: integer
+                required:
+                - delayed
+                - locked
+                - pendingDeadLetters
+                type: object
               reset:
                 description: The last reset that was applied.
                 nullable: true
@@ -298,7 +411,7 @@ spec:
                 - request
                 type: object
               state:
-                description: '`Stable`, `Reconciling`, `Empty`, or `Absent` if the group has neither members nor offsets.'
+                description: '`Stable`, `Reconciling`, `Empty`, `Queue`, or `Absent` if the group has neither members nor offsets.'
                 nullable: true
                 type: string
             type: object

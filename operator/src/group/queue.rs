@@ -1,0 +1,197 @@
+//! Applies `spec.queue`. The brokers allow the operator everything, and dead letters copy records
+//! between topics. So all topics of the queue must be in the resource's own namespace.
+
+#[cfg(test)]
+mod tests;
+
+use headwater_crds::{ConsumerGroup, DeadLetters, QueueSpec, Readiness, Reason};
+use headwater_proto::v1;
+use headwater_settings::reason::Reason as BrokerReason;
+use headwater_settings::{Form, format_time};
+use kube::ResourceExt as _;
+
+use super::{Target, invalid};
+use crate::brokers::{BrokerError, QueueService};
+use crate::context::Context;
+use crate::events;
+
+const LOCK_DURATION: Form = Form::Time(1_000, 3_600_000);
+const BACKOFF: Form = Form::Time(0, 24 * 3_600_000);
+
+/// Returns `None` if the resource declares no queue.
+pub(super) async fn converge(
+    context: &Context,
+    service: &dyn QueueService,
+    group: &ConsumerGroup,
+    target: &Target,
+) -> Result<Option<v1::Queue>, Readiness> {
+    let Some(spec) = &group.spec.queue else {
+        return Ok(None);
+    };
+    let desired = request(group, spec, target).map_err(invalid)?;
+    check_conflict(context, group, target)?;
+    let get = v1::GetQueueRequest {
+        namespace: target.namespace.clone(),
+        queue: target.name.clone(),
+    };
+    let (reason, note) = match service
+        .queue(&target.endpoint, get)
+        .await
+        .map_err(readiness)?
+    {
+        None => ("QueueCreated", format!("created queue {target}")),
+        Some(actual) => {
+            check_namespaces(group, &actual)?;
+            let has_topics = desired.topics.iter().all(|it| actual.topics.contains(it));
+            if has_topics && actual.settings == desired.settings {
+                // A declaration recreates a deleted dead-letter topic.
+                if actual
+                    .partitions
+                    .iter()
+                    .any(|it| !it.dead_letter_error.is_empty())
+                {
+                    let declared = service.declare_queue(&target.endpoint, desired).await;
+                    return declared.map(Some).map_err(readiness);
+                }
+                return Ok(Some(actual));
+            }
+            (
+                "QueueUpdated",
+                format!("applied spec.queue to queue {target}, which differed"),
+            )
+        }
+    };
+    let declared = service
+        .declare_queue(&target.endpoint, desired)
+        .await
+        .map_err(readiness)?;
+    events::normal(context, group, reason, note).await;
+    Ok(Some(declared))
+}
+
+/// Sets every setting, so that a comparison finds all drift. The brokers' default for the
+/// dead-letter topic of a `kafkaGroupId` would also be in the Cluster's namespace.
+fn request(
+    group: &ConsumerGroup,
+    spec: &QueueSpec,
+    target: &Target,
+) -> Result<v1::DeclareQueueRequest, String> {
+    let time = |field: &str, text: &Option<String>, default: &str, form: Form| {
+        let text = text.as_deref().unwrap_or(default);
+        let (min, max) = form.range();
+        match form.parse(text) {
+            Ok(ms) if (min..=max).contains(&ms.unsigned_abs()) => Ok(i32::try_from(ms).ok()),
+            Ok(_) => Err(format!(
+                "spec.queue.{field}: `{text}` is out of range; set it between {} and {}",
+                format_time(min),
+                format_time(max)
+            )),
+            Err(problem) => Err(format!("spec.queue.{field}: `{text}` {problem}")),
+        }
+    };
+    let dead_letters = spec.dead_letters.unwrap_or_default();
+    let dead_letter_topic = match (dead_letters, &spec.dead_letter_topic) {
+        (DeadLetters::Discard, _) => String::new(),
+        (_, Some(name)) => own_topic(group, "deadLetterTopic", name)?,
+        (_, None) => own_topic(
+            group,
+            "deadLetterTopic",
+            &format!("{}.dlq", group.name_any()),
+        )?,
+    };
+    let isolation = if spec.read_uncommitted == Some(true) {
+        v1::Isolation::Uncommitted
+    } else {
+        v1::Isolation::Committed
+    };
+    let topics = spec.topics.iter().map(|it| own_topic(group, "topics", it));
+    Ok(v1::DeclareQueueRequest {
+        namespace: target.namespace.clone(),
+        queue: target.name.clone(),
+        topics: topics.collect::<Result<_, _>>()?,
+        settings: Some(v1::QueueSettings {
+            lock_duration_ms: time("lockDuration", &spec.lock_duration, "30s", LOCK_DURATION)?,
+            delivery_limit: spec.delivery_limit.or(Some(5)),
+            max_unfinished: spec.max_unfinished.or(Some(2_000)),
+            backoff_ms: time("backoff", &spec.backoff, "1s", BACKOFF)?,
+            max_backoff_ms: time("maxBackoff", &spec.max_backoff, "5m", BACKOFF)?,
+            dead_letter_topic: Some(dead_letter_topic),
+            copy_records: Some(dead_letters != DeadLetters::Reference),
+            isolation: isolation.into(),
+            start: Some(spec.start.as_deref().unwrap_or("earliest").to_owned()),
+        }),
+        replace_settings: false,
+    })
+}
+
+fn own_topic(group: &ConsumerGroup, field: &str, name: &str) -> Result<String, String> {
+    let namespace = group.namespace().unwrap_or_default();
+    if name.contains('/') || name.starts_with("__headwater") {
+        return Err(format!(
+            "spec.queue.{field}: `{name}` has a namespace or is reserved; give the name of a topic in {namespace}"
+        ));
+    }
+    Ok(format!("{namespace}/{name}"))
+}
+
+/// Clients can add topics to a queue.
+fn check_namespaces(group: &ConsumerGroup, actual: &v1::Queue) -> Result<(), Readiness> {
+    let prefix = format!("{}/", group.namespace().unwrap_or_default());
+    if actual.topics.iter().all(|it| it.starts_with(&prefix)) {
+        return Ok(());
+    }
+    Err(invalid(
+        "spec.queue is not applied, because the queue has a topic of another namespace; remove \
+         spec.queue, and use `headwater queue edit`"
+            .to_owned(),
+    ))
+}
+
+/// The oldest resource wins, because two would revert each other's settings.
+fn check_conflict(
+    context: &Context,
+    group: &ConsumerGroup,
+    target: &Target,
+) -> Result<(), Readiness> {
+    let rank = |it: &ConsumerGroup| (it.creation_timestamp().map(|time| time.0), it.uid());
+    let name = Some(target.to_string());
+    let all = context
+        .groups
+        .get()
+        .map(|it| it.state())
+        .unwrap_or_default();
+    let older = all.iter().find(|other| {
+        other.spec.queue.is_some()
+            && other.cluster() == group.cluster()
+            && other.status.as_ref().is_some_and(|it| it.group_name == name)
+            // A status from a third namespace cannot claim the queue.
+            && [group.namespace(), Some(target.namespace.clone())].contains(&other.namespace())
+            && rank(other) < rank(group)
+    });
+    older.map_or(Ok(()), |other| {
+        Err(Readiness::Stalled {
+            reason: Reason::Conflict,
+            message: format!(
+                "ConsumerGroup {}/{} already declares queue {target}; remove spec.queue from one of them",
+                other.namespace().unwrap_or_default(),
+                other.name_any()
+            ),
+        })
+    })
+}
+
+fn readiness(error: BrokerError) -> Readiness {
+    match error {
+        error if error.has_reason(BrokerReason::TopicNotFound) => Readiness::Reconciling {
+            reason: Reason::TopicNotFound,
+            message: format!("the queue waits for the topics of spec.queue.topics: {error}"),
+        },
+        // An unknown service has no reason.
+        BrokerError::Rejected { reason, .. } if reason.is_empty() => Readiness::Stalled {
+            reason: Reason::VersionTooOld,
+            message: "the brokers' version has no queues; set a newer spec.version in the Cluster"
+                .to_owned(),
+        },
+        error => error.readiness(),
+    }
+}
