@@ -1,5 +1,8 @@
 //! Three brokers that all advertise themselves to Kafka clients, with a topic and a group.
 
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+
 use headwater_client::types::{Group, GroupState, TopicConfig};
 use headwater_client::{Client, ClientConfig, ProducerConfig, ProducerRecord};
 use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
@@ -82,6 +85,41 @@ impl Cluster {
             })
         })
         .await;
+    }
+
+    /// Returns the id of a group's coordinator, according to the first broker.
+    pub(crate) async fn coordinator(&self, group: &str) -> i32 {
+        // FindCoordinator, version 0.
+        let length = u8::try_from(group.len()).unwrap();
+        let head = [
+            0,
+            0,
+            0,
+            12 + length,
+            0,
+            10,
+            0,
+            0,
+            0,
+            0,
+            0,
+            1,
+            0,
+            0,
+            0,
+            length,
+        ];
+        let response = WAIT.until("the group has a coordinator", async || {
+            let mut stream = TcpStream::connect(self.brokers[0].setting("listen.kafka")).unwrap();
+            stream
+                .write_all(&[&head, group.as_bytes()].concat())
+                .unwrap();
+            // The length, the correlation id, the error code and the node id.
+            let mut response = [0; 14];
+            stream.read_exact(&mut response).unwrap();
+            observe(response, |it| it[8..10] == [0, 0])
+        });
+        i32::from_be_bytes(*response.await.last_chunk().unwrap())
     }
 
     /// Restarts all brokers after a simultaneous `kill -9`.

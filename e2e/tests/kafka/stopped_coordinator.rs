@@ -1,8 +1,5 @@
 //! Clients continue after their group's coordinator has stopped.
 
-use std::io::{Read as _, Write as _};
-use std::net::TcpStream;
-
 use headwater_e2e::Broker;
 use headwater_wait::observe;
 use serde_json::{Value, json};
@@ -27,18 +24,6 @@ async fn transact(job: &mut ClientProcess, offset: i64) {
     run(job, "commit").await;
 }
 
-/// Sends FindCoordinator, version 0, for the job's group.
-fn find_coordinator(broker: &Broker) -> i32 {
-    let mut stream = TcpStream::connect(broker.setting("listen.kafka")).unwrap();
-    let request = b"\0\0\0\x0d\0\x0a\0\0\0\0\0\x01\0\0\0\x01g";
-    stream.write_all(request).unwrap();
-    // The length, the correlation id, the error code and the node id.
-    let mut response = [0; 14];
-    stream.read_exact(&mut response).unwrap();
-    assert_eq!(response[8..10], [0, 0]);
-    i32::from_be_bytes(*response.last_chunk().unwrap())
-}
-
 async fn continues_after(stop: fn(&mut Broker)) {
     let mut cluster = Cluster::start().await;
     let admin = cluster.client.admin();
@@ -49,7 +34,7 @@ async fn continues_after(stop: fn(&mut Broker)) {
     transact(&mut job, 0).await;
 
     // The job must refresh its metadata before it sends offsets, so the coordinator leads its output.
-    let coordinator = find_coordinator(&cluster.brokers[0]);
+    let coordinator = cluster.coordinator(SOURCE).await;
     let [second, third] = [0, 1].map(|step| (coordinator + step) % 3 + 1);
     for partition in 0..PARTITIONS {
         cluster.brokers[0].run(&format!(
@@ -112,7 +97,7 @@ async fn kafkajs_keeps_its_membership_after_sigterm() {
     };
     cluster.produce(1, 1).await;
     let before = members_after_commit(1).await;
-    let coordinator = find_coordinator(&cluster.brokers[0]);
+    let coordinator = cluster.coordinator(SOURCE).await;
     assert!(cluster.brokers[coordinator as usize - 1].stop().success());
     cluster.produce(1, 1).await;
     assert_eq!(members_after_commit(2).await, before);

@@ -108,6 +108,11 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
                 .map(tests)
                 .collect()
         }
+        Proof::Queues => {
+            let mut install = script("e2e/clients/kafka/install");
+            install.arg("java");
+            vec![install, e2e("kafka", 1, "jobs::")]
+        }
         Proof::KafkaClients => {
             // The runs against three brokers skip these modules, because they start their own
             // brokers and the default run covers them.
@@ -115,13 +120,13 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
                 e2e(
                     "kafka",
                     4,
-                    "--skip failover:: --skip long:: --skip tour:: --skip logs_in_ --skip reads_a_compacted --skip external:: --skip delivery::",
+                    "--skip failover:: --skip long:: --skip tour:: --skip logs_in_ --skip reads_a_compacted --skip external:: --skip delivery:: --skip jobs::",
                 )
             };
             let on_three_brokers = |brokers| with_env(tests(), "HEADWATER_KAFKA_BROKERS", brokers);
             vec![
                 script("e2e/clients/kafka/install"),
-                e2e("kafka", 4, "--skip apache_kafka_"),
+                e2e("kafka", 4, "--skip apache_kafka_ --skip jobs::"),
                 on_three_brokers("all"),
                 on_three_brokers("one"),
             ]

@@ -69,6 +69,8 @@ pub(super) enum Proof {
     Upgrade,
     /// Compares a follower's CPU time per metadata command at 100 and at 12,000 topics.
     MetadataCost,
+    /// Gives 1,000,000 jobs to 50 workers of both protocols, while workers and brokers are killed.
+    Queues,
     /// Runs all Kafka clients against one broker, and against three with each value of listen.kafka_brokers.
     KafkaClients,
     /// Runs Kafka's tools, Connect, Streams, MirrorMaker 2 and Confluent's serializers.
@@ -136,6 +138,16 @@ impl Proof {
             Proof::Chaos => [
                 BROKER_PROCESS_SOURCES,
                 &["e2e/chaos", "e2e/clients/kafka/java"],
+            ]
+            .concat(),
+            Proof::Queues => [
+                BROKER_PROCESS_SOURCES,
+                &[
+                    "e2e/clients/kafka/java",
+                    "e2e/tests/kafka/cluster.rs",
+                    "e2e/tests/kafka/jobs",
+                    "e2e/tests/kafka/jobs.rs",
+                ],
             ]
             .concat(),
             Proof::KafkaClients => vec![
