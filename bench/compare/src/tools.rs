@@ -10,7 +10,9 @@ use anyhow::{Context, Result};
 use crate::process::output_within;
 
 /// Must match `peers/kafka/pom.xml`, which determines what Maven fetches.
-pub(crate) const KAFKA_VERSION: &str = "4.3.1";
+pub(crate) const KAFKA_VERSION: &str = "4.4.0";
+/// Maven does not find `connect-mirror` at [`KAFKA_VERSION`].
+const MIRROR_MAKER_VERSION: &str = "4.3.1";
 pub(crate) const NATS_SERVER_VERSION: &str = "v2.15.2";
 pub(crate) const VERSITYGW_VERSION: &str = "v1.8.0";
 const NATS_CLI_VERSION: &str = "v0.5.1";
@@ -28,7 +30,6 @@ pub(crate) struct Tools {
 
 pub(crate) struct NatsTools {
     pub(crate) server: PathBuf,
-    pub(crate) command: PathBuf,
     /// The custom load generator.
     pub(crate) load: PathBuf,
 }
@@ -37,28 +38,29 @@ impl Tools {
     /// Fetches Kafka if it is missing, and compiles its load generator.
     pub(crate) fn fetch(previous_broker: Option<PathBuf>) -> Result<Tools> {
         let cache = cache()?;
-        let jars = cache.join(format!("kafka-with-mirror-maker-{KAFKA_VERSION}"));
-        populate_once(&jars, |jars| {
-            let mut maven = Command::new("mvn");
-            maven
-                .args(["-q", "-B", "-f"])
-                .arg(peers().join("kafka/pom.xml"))
-                .arg("dependency:copy-dependencies")
-                .arg(format!("-DoutputDirectory={}", jars.display()));
-            output_within(TIMEOUT, &mut maven).map(drop)
-        })?;
+        let jars = cache.join(format!("kafka-{KAFKA_VERSION}"));
+        maven_download(&jars, &[])?;
         let classes = cache.join("kafka-load");
         let mut javac = Command::new("javac");
         javac
             .args(["-cp", &format!("{}/*", jars.display()), "-d"])
             .arg(&classes)
             .arg(peers().join("kafka/Load.java"))
-            .arg(peers().join("kafka/ClusterLoad.java"));
+            .arg(peers().join("kafka/ClusterLoad.java"))
+            .arg(peers().join("kafka/QueueLoad.java"));
         output_within(TIMEOUT, &mut javac)?;
         Ok(Tools {
             previous_broker,
             kafka_class_path: format!("{}/*:{}", jars.display(), classes.display()),
         })
+    }
+
+    /// Fetches MirrorMaker 2 if it is missing, and returns its class path.
+    pub(crate) fn mirror_maker() -> Result<String> {
+        let jars = cache()?.join(format!("kafka-with-mirror-maker-{MIRROR_MAKER_VERSION}"));
+        let version = format!("-Dkafka.version={MIRROR_MAKER_VERSION}");
+        maven_download(&jars, &["-Pmirror-maker", &version])?;
+        Ok(format!("{}/*", jars.display()))
     }
 
     /// Fetches NATS if it is missing, and compiles its load generator.
@@ -79,14 +81,18 @@ impl Tools {
                 "github.com/nats-io/nats-server/v2",
                 NATS_SERVER_VERSION,
             )?,
-            command: go_install(
-                &cache,
-                "nats",
-                "github.com/nats-io/natscli/nats",
-                NATS_CLI_VERSION,
-            )?,
             load,
         })
+    }
+
+    /// Fetches the `nats` command, which the queue scenarios do not need.
+    pub(crate) fn nats_command() -> Result<PathBuf> {
+        go_install(
+            &cache()?,
+            "nats",
+            "github.com/nats-io/natscli/nats",
+            NATS_CLI_VERSION,
+        )
     }
 
     /// Fetches a real S3 server, which only the tier scenarios need.
@@ -98,6 +104,19 @@ impl Tools {
             VERSITYGW_VERSION,
         )
     }
+}
+
+fn maven_download(jars: &Path, options: &[&str]) -> Result<()> {
+    populate_once(jars, |jars| {
+        let mut maven = Command::new("mvn");
+        maven
+            .args(["-q", "-B", "-f"])
+            .arg(peers().join("kafka/pom.xml"))
+            .args(options)
+            .arg("dependency:copy-dependencies")
+            .arg(format!("-DoutputDirectory={}", jars.display()));
+        output_within(TIMEOUT, &mut maven).map(drop)
+    })
 }
 
 fn go_install(cache: &Path, program: &str, module: &str, version: &str) -> Result<PathBuf> {

@@ -99,6 +99,9 @@ public final class Load {
       case "prime" -> new ClusterLoad(load).prime();
       case "probe" -> load.probe();
       case "producer-performance" -> load.producerPerformance();
+      case "queue-create" -> new QueueLoad(load).create();
+      case "queue-sync" -> new QueueLoad(load).setSync();
+      case "queue-work" -> new QueueLoad(load).work();
       case "quorum-leader" -> new ClusterLoad(load).quorumLeader();
       case "tail" -> new ClusterLoad(load).tail();
       case "transact" -> load.transact();

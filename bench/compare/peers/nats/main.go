@@ -40,6 +40,8 @@ type load struct {
 	rate        float64
 	readers     int
 	streams     int
+	replicas    int
+	batch       int
 	remove      bool
 }
 
@@ -52,8 +54,10 @@ func main() {
 	flags.IntVar(&l.warmUp, "warm-up", 0, "unmeasured records to send first")
 	flags.IntVar(&l.recordBytes, "record-bytes", 1024, "record size in bytes")
 	flags.Float64Var(&l.rate, "rate", 1000, "records per second")
-	flags.IntVar(&l.readers, "readers", 1, "tailing consumers")
+	flags.IntVar(&l.readers, "readers", 1, "tailing consumers, or workers")
 	flags.IntVar(&l.streams, "streams", 1, "streams to create; all but the first get a numeric suffix")
+	flags.IntVar(&l.replicas, "replicas", 1, "replicas of a queue")
+	flags.IntVar(&l.batch, "batch", 1, "jobs that a worker takes at once")
 	flags.BoolVar(&l.remove, "delete", false, "delete the stream afterwards")
 	must(flags.Parse(os.Args[2:]))
 
@@ -65,6 +69,12 @@ func main() {
 		l.create()
 	case "paced":
 		l.paced(*server)
+	case "queue-create":
+		l.createQueue()
+	case "queue-fill":
+		l.fillQueue()
+	case "queue-work":
+		l.workQueue(*server)
 	case "verify":
 		l.verify()
 	default:

@@ -444,4 +444,7 @@ pub(crate) const MORE: &[Scenario] = &[
     special::CLOUD_BESIDE,
     special::MIRROR_NEAR,
     special::MIRROR_FAR,
+    special::QUEUE_ONE_BROKER,
+    special::QUEUE_THREE_BROKERS,
+    special::QUEUE_BACKLOG,
 ];

@@ -18,6 +18,7 @@ use crate::rounds::{Outcome, Rounds, catch_panic};
 use crate::scenario::{Scenario, Target, Workload};
 use crate::slow_link::SlowLink;
 use crate::systems::{DurabilityClass, Headwater, Kafka, System as _, with_kafka_listener};
+use crate::tools::Tools;
 
 const MIRROR: &str = "Mirror";
 const MIRROR_MAKER: &str = "MirrorMaker 2";
@@ -144,7 +145,7 @@ impl Copier {
             (None, 1)
         } else {
             let addresses = [&source.bootstrap, headwater.broker.setting("listen.kafka")];
-            let process = start_mirror_maker(bench, directory.path(), addresses, &topic)?;
+            let process = start_mirror_maker(directory.path(), addresses, &topic)?;
             (Some(process), bench.effort.jvm_warm_up_runs.max(1))
         };
         let mut copier = Copier {
@@ -221,12 +222,7 @@ impl Copier {
     }
 }
 
-fn start_mirror_maker(
-    bench: &Bench,
-    directory: &Path,
-    [old, new]: [&str; 2],
-    topic: &str,
-) -> Result<Process> {
+fn start_mirror_maker(directory: &Path, [old, new]: [&str; 2], topic: &str) -> Result<Process> {
     let file = directory.join("mirror-maker.properties");
     let properties = format!(
         "clusters=old,new
@@ -257,7 +253,7 @@ fn start_mirror_maker(
         "-XX:+UseG1GC",
         "-XX:MaxGCPauseMillis=20",
     ])
-    .args(["-cp", &bench.tools().kafka_class_path])
+    .args(["-cp", &Tools::mirror_maker()?])
     .arg("org.apache.kafka.connect.mirror.MirrorMaker");
     start(java.arg(file), &directory.join("log"))
 }

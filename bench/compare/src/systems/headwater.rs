@@ -227,7 +227,7 @@ fn port_of(address: &str) -> Result<u16> {
 }
 
 /// Runs an SDK call with the same timeout as external programs.
-fn block_on_with_timeout(work: impl Future<Output = Result<()>>) -> Result<()> {
+pub(crate) fn block_on_with_timeout<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     runtime.enable_all().build()?.block_on(async {
         tokio::time::timeout(LOAD_TIMEOUT, work)

@@ -13,7 +13,7 @@ use serde::Deserialize;
 use crate::process::SERVER_CPU;
 use crate::tools::Tools;
 
-pub(crate) use headwater::{Headwater, with_kafka_listener};
+pub(crate) use headwater::{Headwater, block_on_with_timeout, with_kafka_listener};
 pub(crate) use kafka::{Kafka, parse_producer_performance};
 pub(crate) use nats::Nats;
 

@@ -23,7 +23,6 @@ pub(crate) struct Nats {
     port: u16,
     directory: tempfile::TempDir,
     server: PathBuf,
-    command: PathBuf,
     load: PathBuf,
     /// Whether to create a stream instead of a subject for each partition.
     pub(crate) streams_for_partitions: bool,
@@ -31,6 +30,29 @@ pub(crate) struct Nats {
 
 impl Nats {
     pub(crate) fn start(class: DurabilityClass) -> Result<Nats> {
+        Tools::nats_command()?;
+        Nats::start_with(class, "")
+    }
+
+    /// Starts unsynced servers, which form a cluster if there are several.
+    pub(crate) fn start_servers(count: usize) -> Result<Vec<Nats>> {
+        let addresses: Vec<_> = (0..count)
+            .map(|_| format!("127.0.0.1:{}", free_port()))
+            .collect();
+        let routes: Vec<_> = addresses.iter().map(|it| format!("nats://{it}")).collect();
+        let start = |(index, address)| {
+            let cluster = format!(
+                "server_name: n{index}\ncluster {{ name: compare, listen: {address:?}, routes: {routes:?} }}\n"
+            );
+            Nats::start_with(
+                DurabilityClass::Unsynced,
+                if count > 1 { &cluster } else { "" },
+            )
+        };
+        addresses.iter().enumerate().map(start).collect()
+    }
+
+    fn start_with(class: DurabilityClass, settings: &str) -> Result<Nats> {
         let tools = Tools::nats()?;
         let directory = tempfile::tempdir()?;
         let port = free_port();
@@ -44,7 +66,7 @@ impl Nats {
             directory.path().join("nats.conf"),
             format!(
                 "listen: \"127.0.0.1:{port}\"\n\
-                 jetstream {{ store_dir: \"{}\", sync_interval: \"{sync_interval}\" }}\n",
+                 jetstream {{ store_dir: \"{}\", sync_interval: \"{sync_interval}\" }}\n{settings}",
                 store.display()
             ),
         )?;
@@ -56,7 +78,6 @@ impl Nats {
             port,
             directory,
             server: tools.server,
-            command: tools.command,
             load: tools.load,
             streams_for_partitions: false,
         })
@@ -77,7 +98,7 @@ impl Nats {
         records: Records,
         extra_args: &[&str],
     ) -> Result<LoadReport> {
-        let mut nats = on_load_cpu(&self.command);
+        let mut nats = on_load_cpu(Tools::nats_command()?);
         nats.args(["--server", &format!("nats://{}", self.address())])
             .args(["bench", "js"])
             .args(subcommand.split(' '))
@@ -88,7 +109,12 @@ impl Nats {
         parse_bench_report(&output(&mut nats)?, records.count)
     }
 
-    fn load(&self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Result<String> {
+    pub(crate) fn load(
+        &self,
+        command: &str,
+        topic: &str,
+        arguments: &[(&str, u64)],
+    ) -> Result<String> {
         let mut load = on_load_cpu(&self.load);
         load.arg(command)
             .args(["-server", &self.address(), "-stream", topic]);
