@@ -8,13 +8,16 @@ use anyhow::{Result, bail};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
 use headwater_client::{
-    Client, ClientConfig, ConsumerBatch, ConsumerBuilder, Error, Position, ProducerConfig,
-    ProducerRecord,
+    Client, ClientConfig, ConsumerBatch, ConsumerBuilder, Error, Job, Position, ProducerConfig,
+    ProducerRecord, QueueSettings, RedriveOptions,
 };
+use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
 const SEND_INTERVAL: Duration = Duration::from_millis(20);
 const OUTSTANDING_MAX: usize = 500;
+const CONCURRENCY: usize = 16;
+const RELEASE_DELAY: Duration = Duration::from_secs(3600);
 
 fn main() -> Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -55,6 +58,9 @@ async fn run() -> Result<()> {
             .await
         }
         ["topics", name] => manage_topic(&client, name).await,
+        ["declare", queue, topic, ms] => declare(&client, queue, topic, ms.parse()?).await,
+        ["work", queue, ms] => work(&client, queue, ms.parse()?).await,
+        ["retire", queue] => retire(&client, queue).await,
         _ => bail!("unknown arguments: {arguments:?}"),
     }
 }
@@ -121,6 +127,74 @@ fn print_records(batch: ConsumerBatch) {
             record.offset
         );
     }
+}
+
+async fn declare(client: &Client, queue: &str, topic: &str, lock_ms: u64) -> Result<()> {
+    let mut settings = QueueSettings::default();
+    settings.lock_duration = Some(Duration::from_millis(lock_ms));
+    settings.delivery_limit = Some(2);
+    settings.backoff = Some(Duration::ZERO);
+    client
+        .admin()
+        .declare_queue(queue, &[topic], settings)
+        .await?;
+    Ok(())
+}
+
+async fn work(client: &Client, queue: &str, processing_ms_max: u64) -> Result<()> {
+    let builder = client
+        .worker(queue)
+        .processing_max(Duration::from_millis(processing_ms_max));
+    let (mut worker, mut handlers) = (builder.build().await?, JoinSet::<Result<(), Error>>::new());
+    let ended = end_of_input().boxed().shared();
+    loop {
+        tokio::select! {
+            () = ended.clone() => break,
+            Some(result) = handlers.join_next() => result??,
+            job = worker.next(), if handlers.len() < CONCURRENCY => {
+                handlers.spawn(handle(job?, ended.clone()));
+            }
+        }
+    }
+    for result in handlers.join_all().await {
+        result?;
+    }
+    Ok(worker.close().await?)
+}
+
+async fn handle(job: Job, ended: impl Future<Output = ()>) -> Result<(), Error> {
+    let value = job.record().value.as_deref().unwrap_or_default();
+    let value = value.escape_ascii().to_string();
+    println!("started {value} {}", job.delivery_count());
+    match value.as_str() {
+        "return" => return job.accept().await,
+        "fail" => return job.release("out of tea").await,
+        "reject" => return job.reject("not an order").await,
+        "delay" => return job.release_after(RELEASE_DELAY, "").await,
+        "hold" => ended.await,
+        _ => {}
+    }
+    match job.accept().await {
+        Ok(()) => println!("accepted {value}"),
+        Err(Error::LockLost { .. }) => println!("lost {value}"),
+        Err(error) => return Err(error),
+    }
+    Ok(())
+}
+
+async fn retire(client: &Client, name: &str) -> Result<()> {
+    let admin = client.admin();
+    let redrive = admin.redrive_queue(name, RedriveOptions::default()).await?;
+    println!("redriven {}", redrive.redriven);
+    let queue = admin.get_queue(name).await?;
+    println!("backlog {}", queue.backlog.unwrap_or(u64::MAX));
+    let listed = admin.list_queues(None).await?;
+    if listed.iter().any(|it| it.name == queue.name) {
+        println!("listed");
+    }
+    admin.delete_queue(name).await?;
+    println!("deleted");
+    Ok(())
 }
 
 async fn manage_topic(client: &Client, name: &str) -> Result<()> {

@@ -122,6 +122,18 @@ impl Driver {
         Driver { process, reader }
     }
 
+    /// Runs a command that must end and succeed.
+    pub(crate) fn run(sdk: Sdk, site: &Site, arguments: &str) -> Events {
+        let events = Events::default();
+        let has_succeeded = Driver::start(sdk, site, arguments, &events).wait();
+        assert!(
+            has_succeeded,
+            "{sdk:?}: {arguments}: {:?}",
+            events.take_errors()
+        );
+        events
+    }
+
     /// Asks the driver to finish.
     pub(crate) fn close_input(&mut self) {
         drop(self.process.take_stdin());

@@ -4,6 +4,7 @@
 
 mod driver;
 mod examples;
+mod queues;
 mod workload;
 
 use std::collections::BTreeSet;

@@ -139,17 +139,7 @@ impl Workload {
     /// Checks reads from an offset and from a time, and the calls for topics.
     pub(crate) fn check_other_calls(&self, site: &Site, log: &BTreeMap<Stored, i64>) {
         let name = self.sdk.name();
-        let run = |arguments: String| {
-            let events = Events::default();
-            let has_succeeded = Driver::start(self.sdk, site, &arguments, &events).wait();
-            assert!(
-                has_succeeded,
-                "{:?}: {arguments}: {:?}",
-                self.sdk,
-                events.take_errors()
-            );
-            events
-        };
+        let run = |arguments: String| Driver::run(self.sdk, site, &arguments);
         let from_offset = log.keys().filter(|it| it.partition == 1 && it.offset >= 10);
         let read = run(format!("read {name} offset 1 10")).records("record");
         assert!(read.iter().eq(from_offset), "{:?} from an offset", self.sdk);
