@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
 use headwater_client::{Client, ClientConfig, Job};
+use headwater_wait::Wait;
 
 const PREFETCH: u32 = 50;
 /// Lets most kills find a worker with jobs that it has not acknowledged.
@@ -19,12 +20,18 @@ async fn main() -> Result<()> {
         std::io::stdout().write_all(format!("{name} {event} {}\n", words.join(" ")).as_bytes())
     };
     report("started", &[PREFETCH.to_string()])?;
-    let client = Client::connect(ClientConfig::new(addresses.clone())).await?;
-    let mut worker = client
-        .worker(queue.as_str())
-        .prefetch(PREFETCH)
-        .build()
-        .await?;
+    let connect = async || {
+        let client = Client::connect(ClientConfig::new(addresses.clone())).await?;
+        client
+            .worker(queue.as_str())
+            .prefetch(PREFETCH)
+            .build()
+            .await
+    };
+    // A worker may start during a failover.
+    let mut worker = Wait::seconds(120)
+        .until("the worker connects", connect)
+        .await;
     loop {
         let mut jobs = vec![worker.next().await?];
         jobs.extend(std::iter::from_fn(|| worker.try_next()).take(PREFETCH as usize - 1));

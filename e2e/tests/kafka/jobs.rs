@@ -59,13 +59,14 @@ async fn run(jobs: usize, worker_count: usize, rounds: usize) {
             .map_err(|error| error.to_string())
     };
     let mut workers = Workers::new(History::new(jobs));
-    for _ in 0..teams {
+    // Many JVMs that start at once would starve the brokers.
+    for started in 1..=teams {
         workers.start_team(&cluster);
+        let joined = async || observe(queue().await?, |it| it.members as usize == started);
+        WAIT.every_ms(250)
+            .until("Kafka's client has joined", joined)
+            .await;
     }
-    let joined = async || observe(queue().await?, |it| it.members as usize == teams);
-    WAIT.every_ms(250)
-        .until("Kafka's clients have joined", joined)
-        .await;
 
     let share = jobs / rounds;
     for round in 0..rounds {
