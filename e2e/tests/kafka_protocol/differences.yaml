@@ -13,7 +13,7 @@
   matches:
     - {api: DescribeConfigs, case: "group, *", field: "*Configs[share.retry.backoff.*"}
 
-- reason: A dead letter waits for its topic, and a copy keeps the record's headers. Kafka drops both.
+- reason: A dead letter waits for its topic, and a copy keeps the record's headers. Kafka drops the record if the topic is missing, and never copies headers.
   matches:
     - {api: ShareAcknowledge, case: "reject, missing-dead-letter-*", field: "then.DeadLetters[0].*", headwater: "*[__dlq.errors.offset]=3"}
     - {api: ShareAcknowledge, case: "reject, copied-dead-letter-*", field: "*.Headers[trace]", headwater: "*.Headers[trace]=1"}
@@ -30,16 +30,10 @@
       kafka: "*ErrorCode=42"
       headwater: "*ErrorCode=121"
 
-- reason: A share group has a name, and its offsets are not negative. A negative limit counts as 0.
+- reason: A negative offset in a share group is rejected. Kafka confirms its acknowledgement, and stores any start offset unchecked.
   matches:
-    - {api: ShareAcknowledge, case: "*GroupId empty|*FirstOffset negative", field: "*ErrorCode", headwater: "*ErrorCode=42"}
+    - {api: ShareAcknowledge, case: "*FirstOffset negative", field: "*ErrorCode", headwater: "*ErrorCode=42"}
     - {api: AlterShareGroupOffsets, case: "*StartOffset negative|*StartOffset minimum", field: "*ErrorCode|then.StartOffset", headwater: "*ErrorCode=42"}
-    - {api: ShareFetch, case: "*MaxRecords negative|*MaxRecords minimum", field: "Responses.length|*.Partitions.length|*.TopicId"}
-
-- reason: Any broker describes all of a share group's offsets, as Kafka's do for named partitions. A reset responds to each entry separately.
-  matches:
-    - {api: DescribeShareGroupOffsets, case: "all, wrong-coordinator: valid", field: "*ErrorCode", kafka: "*ErrorCode=16"}
-    - {api: AlterShareGroupOffsets, case: "*Topics repeated", field: "*.length|Responses[1].Topic*"}
 
 - reason: Headwater declines fetch sessions for few partitions, as Kafka does when its session cache is full.
   matches:
@@ -60,10 +54,13 @@
     - {api: DescribeUserScramCredentials, case: "*Name maximum", headwater: "*ErrorCode=91", kafka: ErrorCode=-1}
     - {api: SaslAuthenticate, case: "new-connection: *", headwater: ErrorCode=34, kafka: outcome=connection closed}
     - {api: ConsumerGroupHeartbeat, case: "* maximum", field: ErrorCode, kafka: ErrorCode=-1}
-    - api: ShareFetch
-      case: "open, *GroupId *|open, *-group: valid|*Topics repeated|*Partitions repeated|*ShareAcquireMode *|*MaxBytes *"
-      kafka: "*ErrorCode=-1"
-    - {api: "*ShareGroupOffsets", case: "*GroupId empty|*Partitions empty|*Partitions[0] *|*PartitionIndex *", kafka: "*ErrorCode=-1"}
+    - {api: ShareFetch, case: "*GroupId empty|*ShareAcquireMode *", kafka: "*ErrorCode=-1", headwater: ErrorCode=42}
+    - {api: ShareFetch, case: "*GroupId unknown|open, *-group: valid", field: "*ErrorCode", kafka: "*ErrorCode=-1", headwater: "*ErrorCode=3"}
+    - {api: ShareFetch, case: "*Topics repeated|*Partitions repeated", kafka: ErrorCode=-1, headwater: "*.AcquiredRecords.length=1"}
+    - {api: ShareFetch, case: "*MaxBytes minimum|*MaxBytes negative", field: "*ErrorCode", kafka: "*ErrorCode=-1"}
+    - {api: DescribeShareGroupOffsets, case: "*GroupId empty", field: "*ErrorCode", kafka: "*ErrorCode=-1", headwater: "*ErrorCode=24"}
+    - {api: DescribeShareGroupOffsets, case: "*Partitions empty|*Partitions[0] *", kafka: "*ErrorCode=-1", headwater: "*.Topics.length=1"}
+    - {api: AlterShareGroupOffsets, case: "*PartitionIndex *", kafka: ErrorCode=-1, headwater: "*.ErrorCode=3"}
 
 - reason: Before its login, a connection gets no memory for a large request.
   matches:
@@ -109,7 +106,7 @@
 
 - reason: A group id has at most 1,024 bytes, because every stored record of the group repeats it.
   matches:
-    - api: "*Group|*Groups|*Heartbeat|*Offset*|*GroupDescribe|ShareAcknowledge"
+    - api: "*Group|*Groups|*Heartbeat|*Offset*|*GroupDescribe|ShareFetch"
       case: "*GroupId maximum|*GroupIds[0] maximum|*Groups[0] maximum|*GroupsNames[0] maximum"
       headwater: "*ErrorCode=24"
 

@@ -35,6 +35,12 @@ async fn try_acknowledge(
     caller: &Caller,
     request: ShareAcknowledgeRequest,
 ) -> Result<ShareAcknowledgeResponse, Failure> {
+    // Kafka only looks up the session, and an invalid group has none.
+    if let Some(id) = &request.group_id
+        && caller.non_empty_group(id).is_err()
+    {
+        return Err(ShareSession::not_found());
+    }
     let consumer = Consumer::parse(
         caller,
         request.group_id.as_deref(),

@@ -141,7 +141,7 @@ async fn acquire(caller: &Caller, session: &ShareSession, request: &ShareFetchRe
         }
     }
     drop(image);
-    if keys.is_empty() || request.max_records <= 0 || request.max_bytes <= 0 {
+    if keys.is_empty() || request.max_records == 0 || request.max_bytes == 0 {
         return results;
     }
     // Later responses omit idle partitions.
@@ -149,6 +149,9 @@ async fn acquire(caller: &Caller, session: &ShareSession, request: &ShareFetchRe
         for &key in &keys {
             results.partition(id_of(key));
         }
+    }
+    if request.max_records < 0 || request.max_bytes < 0 {
+        return results;
     }
     let fetch = QueueFetch {
         group: session.consumer.group.clone(),

@@ -68,6 +68,11 @@ async fn describe_topics(
             .map(|it| it.partitions.len())
             .sum(),
     )?;
+    // As in Kafka, only the coordinator lists a group's topics.
+    if requested.is_none() {
+        let topics = caller.queue_topics(&group).await;
+        topics.map_err(|error| group_failure(caller, &error))?;
+    }
     // The lag comes from the partitions' leaders.
     let principal = caller.principal.clone().with_direct(false);
     let partitions = match caller.broker.queue_view(&principal, &group).await {
@@ -147,9 +152,15 @@ async fn alter_topics(
     let group = authorized_group(caller, Action::Read, &request.group_id)?;
     check_count(request.topics.iter().map(|it| it.partitions.len()).sum())?;
     let (image, mut topics, mut offsets) = (caller.broker.image(), Vec::new(), Vec::new());
-    for requested in request.topics {
-        let topic =
-            names::topic(caller, &image, Action::Read, &requested.topic_name).map_err(to_failure);
+    let mut by_name: BTreeMap<Str, Vec<_>> = BTreeMap::new();
+    for topic in request.topics {
+        by_name
+            .entry(topic.topic_name)
+            .or_default()
+            .extend(topic.partitions);
+    }
+    for (topic_name, requested) in by_name {
+        let topic = names::topic(caller, &image, Action::Read, &topic_name).map_err(to_failure);
         let parse = |index, offset| -> Result<_, Failure> {
             let key = key_of(topic.clone()?, index).map_err(to_failure)?;
             let negative = || {
@@ -160,7 +171,7 @@ async fn alter_topics(
             };
             Ok((key, Offset::from_i64(offset).ok_or_else(negative)?))
         };
-        let partitions = requested.partitions.iter().map(|it| {
+        let partitions = requested.iter().map(|it| {
             let added = parse(it.partition_index, it.start_offset).map(|it| offsets.push(it));
             let (error_code, error_message) = added.err().unwrap_or_default();
             AlteredPartition {
@@ -172,7 +183,7 @@ async fn alter_topics(
         topics.push(AlteredTopic {
             partitions: partitions.collect(),
             topic_id: topic.map(|it| it.id.0).unwrap_or_default(),
-            topic_name: requested.topic_name,
+            topic_name,
         });
     }
     let reset = Request::Queue(queue::Request::Reset(offsets));

@@ -62,15 +62,19 @@ impl ShareSession {
                 session.next_epoch = session.next_epoch.checked_add(1).unwrap_or(1);
                 Ok(session)
             }
-            None if epoch != INITIAL_EPOCH => Err(failure(
-                ErrorCode::ShareSessionNotFound,
-                "this connection has no share session of the member; fetch with epoch 0",
-            )),
+            None if epoch != INITIAL_EPOCH => Err(ShareSession::not_found()),
             _ => Err(failure(
                 ErrorCode::InvalidShareSessionEpoch,
                 "share_session_epoch is not the session's next one; fetch with epoch 0",
             )),
         }
+    }
+
+    pub(super) fn not_found() -> Failure {
+        failure(
+            ErrorCode::ShareSessionNotFound,
+            "this connection has no share session of the member; fetch with epoch 0",
+        )
     }
 
     /// Ends the session if `epoch` is the final one, and waits for the release of its locks.
