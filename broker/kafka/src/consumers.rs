@@ -22,7 +22,7 @@ use super::error::{Failure, coordinator_failure, failure};
 use super::group_ids::new_instance_id;
 use super::members::client;
 use super::partition_lists::{by_topic_id, partition_keys};
-use super::{Caller, names};
+use super::{Caller, names, offsets_topic};
 
 /// From this version on, the client chooses its member id (KIP-1082).
 const CLIENT_MEMBER_ID_SINCE: i16 = 1;
@@ -286,6 +286,9 @@ pub(super) fn subscribed_topics(
     let default = &caller.settings.default_namespace;
     let mut topics = Vec::new();
     for name in names {
+        if offsets_topic::by_name(caller, &image, name).is_some() {
+            return Err(offsets_topic::access_error());
+        }
         let Ok(topic) = names::from_kafka(caller, &image, name) else {
             continue;
         };

@@ -11,7 +11,7 @@ use headwater_core::transaction::TransactionError;
 use headwater_kafka::{ErrorCode, Str};
 use headwater_record::{Compression, RecordError};
 
-use super::Caller;
+use super::{Caller, offsets_topic};
 
 /// Returns the Kafka error code for an error.
 pub(super) fn code(error: &BrokerError) -> ErrorCode {
@@ -167,6 +167,8 @@ fn field_code(error: &BrokerError) -> ErrorCode {
         (_, Some("group")) => ErrorCode::InvalidGroupId,
         (_, Some("assignments")) => ErrorCode::InvalidReplicaAssignment,
         (_, Some("topic.partitions")) => ErrorCode::PolicyViolation,
+        // Java's consumer retries ListOffsets after any other code.
+        (_, Some(offsets_topic::NAME)) => ErrorCode::TopicAuthorizationFailed,
         (_, Some("before_offset")) => ErrorCode::OffsetOutOfRange,
         _ => ErrorCode::InvalidRequest,
     }

@@ -32,6 +32,7 @@ mod members;
 mod metadata;
 mod names;
 mod offsets;
+mod offsets_topic;
 mod operations;
 mod partition_lists;
 mod pipeline;

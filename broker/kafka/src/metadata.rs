@@ -22,7 +22,7 @@ use super::assignments::broker_ids;
 use super::error::{failure, to_failure};
 use super::fetch::parse_epoch;
 use super::operations::{cluster_operations, topic_operations};
-use super::{Caller, distinct, names};
+use super::{Caller, distinct, names, offsets_topic};
 
 /// The node id of the single broker that clients see in proxy mode. Every real broker reports the
 /// same id, so a client notices no change when it reconnects to a different broker.
@@ -182,7 +182,11 @@ fn error_response(version: i16, requested: Vec<MetadataRequestTopic>) -> Metadat
 }
 
 fn by_id(caller: &Caller, topic_id: Uuid) -> MetadataResponseTopic {
-    match names::topic_by_id(caller, &caller.broker.image(), topic_id) {
+    let image = caller.broker.image();
+    if let Some(topic) = offsets_topic::by_id(caller, &image, topic_id) {
+        return describe_topic(caller, topic, offsets_topic::NAME.into());
+    }
+    match names::topic_by_id(caller, &image, topic_id) {
         Ok(topic) => describe_topic(caller, topic, names::to_kafka(caller, &topic.name).into()),
         Err(_) => MetadataResponseTopic {
             error_code: ErrorCode::UnknownTopicId.into(),
@@ -195,6 +199,9 @@ fn by_id(caller: &Caller, topic_id: Uuid) -> MetadataResponseTopic {
 /// Describes one topic, creating it first if it is missing and auto-creation applies.
 async fn by_name(caller: &Caller, name: Str, wants_creation: bool) -> MetadataResponseTopic {
     let (broker, image) = (&caller.broker, caller.broker.image());
+    if let Some(topic) = offsets_topic::by_name(caller, &image, &name) {
+        return describe_topic(caller, topic, name);
+    }
     let is_reserved = names::is_internal(&name) || &*name == names::METADATA_TOPIC;
     let topic = match names::topic(caller, &image, Action::Describe, &name) {
         Ok(topic) => Ok(topic.clone()),

@@ -13,8 +13,8 @@ use headwater_kafka::{ErrorCode, Str};
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
-use super::Caller;
 use super::error::{Failure, failure};
+use super::{Caller, offsets_topic};
 
 /// The name under which Kafka describes its metadata log.
 pub(super) const METADATA_TOPIC: &str = "__cluster_metadata";
@@ -24,7 +24,7 @@ pub(super) const METADATA_TOPIC: &str = "__cluster_metadata";
 pub(super) fn is_internal(name: &str) -> bool {
     matches!(
         name,
-        "__consumer_offsets" | "__transaction_state" | "__share_group_state"
+        offsets_topic::NAME | "__transaction_state" | "__share_group_state"
     )
 }
 
@@ -81,7 +81,7 @@ pub(super) fn topic_by_id<'a>(
 /// Looks up a topic by id, without checking a permission.
 pub(super) fn any_topic_by_id(image: &Image, id: Uuid) -> Result<&Topic, BrokerError> {
     let found = image.topic_by_id(TopicId(id));
-    // The groups topic has an id too, but is hidden from clients.
+    // The groups topic has an id too, but clients must not use it.
     found
         .filter(|topic| image.topic(&topic.name).is_some())
         .ok_or_else(|| unknown_id(id))
@@ -101,6 +101,9 @@ pub(super) fn topic<'a>(
     action: Action,
     name: &str,
 ) -> Result<&'a Topic, BrokerError> {
+    if offsets_topic::by_name(caller, image, name).is_some() {
+        return Err(offsets_topic::access_error());
+    }
     let name = from_kafka(caller, image, name)?;
     caller
         .broker

@@ -7,7 +7,7 @@ use headwater_kafka::{ErrorCode, Str};
 use uuid::Uuid;
 
 use super::error::{Failure, to_failure_or_unknown_topic};
-use super::{Caller, names};
+use super::{Caller, names, offsets_topic};
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum TopicRef {
@@ -36,6 +36,9 @@ impl TopicRef {
     ) -> Result<&'a Topic, BrokerError> {
         match self {
             TopicRef::Name(name) => names::topic(caller, image, action, name),
+            TopicRef::Id(id) if offsets_topic::by_id(caller, image, *id).is_some() => {
+                Err(offsets_topic::access_error())
+            }
             TopicRef::Id(id) => {
                 let topic = names::any_topic_by_id(image, *id)?;
                 let resource = Resource::Topic(&topic.name);

@@ -13,7 +13,7 @@ use headwater_kafka::{ErrorCode, Str};
 use regex::bytes::RegexBuilder;
 
 use super::error::coordinator_code;
-use super::{Caller, distinct, names};
+use super::{Caller, distinct, names, offsets_topic};
 
 /// Kafka's states. The last two never occur here.
 const STATES: [&str; 8] = [
@@ -26,8 +26,6 @@ const STATES: [&str; 8] = [
     "Dead",
     "PrepareEpochFence",
 ];
-/// The name under which the pending offsets of groups appear.
-const OFFSETS_TOPIC: &str = "__consumer_offsets";
 const PATTERN_COMPILED_BYTES_MAX: usize = 256 * 1024;
 
 fn state_name(phase: Phase) -> &'static str {
@@ -87,7 +85,7 @@ fn topics(caller: &Caller, participants: &[Participant]) -> Vec<describe_transac
     let (image, mut topics) = (caller.broker.image(), BTreeMap::<String, Vec<i32>>::new());
     for participant in participants {
         let (name, index) = match participant {
-            Participant::Offsets(partition) => (Some(OFFSETS_TOPIC.to_owned()), partition.0),
+            Participant::Offsets(partition) => (Some(offsets_topic::NAME.to_owned()), partition.0),
             Participant::Partition(key) => {
                 let topic = image.topic_by_id(TopicId(key.topic));
                 (topic.map(|it| names::to_kafka(caller, &it.name)), key.index)

@@ -19,6 +19,7 @@ mod keys;
 mod limits;
 mod nearest;
 mod next_offset;
+mod offsets_topic;
 mod pipelined;
 mod producers;
 mod raw;

@@ -1,0 +1,36 @@
+//! The groups topic under Kafka's name for it. `Metadata` describes it on request, but its records
+//! are not in Kafka's format, so clients can neither read nor write it.
+//!
+//! No list of topics has it, because existing pattern subscriptions would start to match it.
+
+use headwater_broker_service::runtime::auth::Resource;
+use headwater_broker_service::runtime::error::BrokerError;
+use headwater_core::metadata::{Image, Topic};
+use uuid::Uuid;
+
+use super::{Caller, names};
+
+pub(super) const NAME: &str = "__consumer_offsets";
+
+/// Returns the groups topic if the caller may describe it. An ordinary topic of that name hides it.
+pub(super) fn by_name<'a>(caller: &Caller, image: &'a Image, name: &str) -> Option<&'a Topic> {
+    let id = image.groups_topic().filter(|_| name == NAME)?;
+    let name = names::from_kafka(caller, image, name).ok()?;
+    let is_visible = image.topic(&name).is_none()
+        && caller
+            .broker
+            .may_describe(&caller.principal, Resource::Topic(&name));
+    image.topic_by_id(id).filter(|_| is_visible)
+}
+
+pub(super) fn by_id<'a>(caller: &Caller, image: &'a Image, id: Uuid) -> Option<&'a Topic> {
+    image.groups_topic().filter(|it| it.0 == id)?;
+    by_name(caller, image, NAME)
+}
+
+pub(super) fn access_error() -> BrokerError {
+    BrokerError::invalid(
+        NAME,
+        "this topic is internal, and not in Kafka's format; use the group APIs, as kafka-consumer-groups does",
+    )
+}
