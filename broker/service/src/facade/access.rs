@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{Image, Topic};
-use headwater_core::security::{Permission, Security};
+use headwater_core::security::{LoginError, Permission, Security};
 use headwater_log::PartitionKey;
 
 use super::Broker;
@@ -43,6 +43,10 @@ impl Broker {
         }
         if allowed {
             return Ok(());
+        }
+        // A user's rules end with the user, which may be after the caller has checked the session.
+        if let Err(revoked @ LoginError::Revoked) = self.check_identity(&identity) {
+            return Err(revoked.into());
         }
         Err(BrokerError::Denied {
             principal: principal.to_string(),

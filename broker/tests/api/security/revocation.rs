@@ -1,6 +1,9 @@
 //! A revoked user loses its open streams and connections on every broker.
 
 use futures::FutureExt as _;
+use headwater_broker_service::facade::Credential;
+use headwater_broker_service::runtime::auth::{ClientInfo, Resource};
+use headwater_core::reason::Reason;
 use prost::Message as _;
 
 use super::*;
@@ -115,6 +118,35 @@ async fn changing_a_password_ends_its_sessions() {
         set_password("alice", "second password"),
     )
     .await;
+}
+
+#[tokio::test]
+async fn a_deletion_between_the_checks_of_session_and_permission_ends_the_session() {
+    let cluster = start(1).await;
+    let broker = cluster.brokers[0].broker.facade();
+    let client = ClientInfo {
+        address: Some(([127, 0, 0, 1], 1).into()),
+        protocol: "grpc",
+        status: Default::default(),
+    };
+    let credential = Credential::Password {
+        user: "alice",
+        password: b"first password",
+    };
+    let identity = broker.authenticate(&client, credential).await.unwrap();
+    let alice = broker.start_session(identity, client);
+    let read = |topic| {
+        let topic = broker.topic_name("topic", topic).unwrap();
+        broker
+            .authorize(&alice, Action::Read, Resource::Topic(&topic))
+            .map_err(|it| it.reason())
+    };
+    assert_eq!([read("t"), read("u")], [Ok(()), Err(Reason::Denied)]);
+
+    cluster
+        .change([change("alice", PrincipalChange::Delete)])
+        .await;
+    assert_eq!(read("t"), Err(Reason::SessionEnded));
 }
 
 #[tokio::test]
