@@ -19,7 +19,7 @@ mod record;
 mod requests;
 mod state;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 pub use dead_letters::{DeadLetterCall, DeadLetterRange, DeadLetterResult, HEADER_PREFIX};
 pub use epochs::{RecentEpochs, recent_epochs};

@@ -45,7 +45,7 @@ fn settings(values: &[(&str, &str)]) -> Option<GroupSettings> {
     GroupSettings::default().altered(&alter).ok()
 }
 
-fn acquisition(worker: u64, batch: Range<u64>) -> Acquire {
+pub(crate) fn acquisition(worker: u64, batch: Range<u64>) -> Acquire {
     Acquire {
         partition: partition(1, 0),
         holder: Holder {

@@ -6,7 +6,7 @@ use headwater_record::{Batch, LeaderEpoch, Offset};
 
 use super::messages::{DriverContext, DriverOutput};
 use crate::coordinator::{Account, MemoryContext};
-use crate::group::{Rejection, Request, Response, Topology, classic};
+use crate::group::{Rejection, Request, Response, Topology, classic, queue};
 use crate::groups_topic::limits::MEMORY_WARNING_INTERVAL_MS;
 use crate::groups_topic::{Coordinator, GroupConfig, GroupMemory, Input, Output, Replay};
 use crate::limits::QUORUM_SESSION_MS;
@@ -55,17 +55,13 @@ impl ActiveCoordinator {
             is_restoring: context.is_restoring,
         });
         self.coordinator.rewrite.damage_end = context.damage_end;
-        // A predecessor serves its old offsets until its lease ends. A job outside the group
-        // could resume there and repeat a transaction, so its offsets must not advance until then.
         let may_have_rival = context.may_have_predecessor
             && context.step.now.monotonic_ms < self.loaded_at_ms + QUORUM_SESSION_MS;
         let mut rejections = Vec::new();
         let inputs = inputs.into_iter().filter(|input| match input {
             Input::Request {
-                ticket,
-                request: Request::CommitInTransaction(commit),
-                ..
-            } if may_have_rival && commit.member.is_none() => {
+                ticket, request, ..
+            } if may_have_rival && conflicts_with_predecessor(request) => {
                 rejections.push(super::reject(*ticket));
                 false
             }
@@ -133,6 +129,17 @@ impl ActiveCoordinator {
             self.next_memory_warning_ms = now_ms + MEMORY_WARNING_INTERVAL_MS;
             tracing::warn!(target: LOG_TARGET, %error, "rejected a group or transaction request");
         }
+    }
+}
+
+/// Whether a request must wait for the end of a predecessor's lease, during which that still serves its old state.
+fn conflicts_with_predecessor(request: &Request) -> bool {
+    match request {
+        // A job outside the group could resume at the old offsets, and repeat a transaction.
+        Request::CommitInTransaction(commit) => commit.member.is_none(),
+        // The predecessor could deliver a record after its accept was confirmed here.
+        Request::Queue(queue::Request::Acquire(_)) => true,
+        _ => false,
     }
 }
 

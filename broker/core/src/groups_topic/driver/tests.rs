@@ -179,6 +179,29 @@ fn transactional_offsets_without_a_member_wait_for_the_lease_of_a_predecessor() 
 }
 
 #[test]
+fn a_queue_delivers_nothing_during_the_lease_of_a_predecessor() {
+    for (may_have_predecessor, elapsed_ms, is_rejected) in [
+        (true, QUORUM_SESSION_MS - 1, true),
+        (true, QUORUM_SESSION_MS, false),
+        (false, 0, false),
+    ] {
+        let mut fixture = Fixture::follower();
+        fixture.context.may_have_predecessor = may_have_predecessor;
+        fixture.lead(1, 0);
+        fixture.step([]);
+        fixture.step([loaded()]);
+        fixture.advance(elapsed_ms);
+        let acquire = queue::Request::Acquire(Box::new(queue::tests::acquisition(1, 0..1)));
+        let outputs = fixture.step([DriverInput::Coordinator(Input::Request {
+            ticket: Ticket(1),
+            group: key("q"),
+            request: Request::Queue(acquire),
+        })]);
+        assert_eq!(outputs == ["reject 1"], is_rejected, "{outputs:?}");
+    }
+}
+
+#[test]
 fn a_request_waits_for_a_coordinator_until_it_times_out_or_is_cancelled() {
     let mut fixture = Fixture::follower();
     let cancel = DriverInput::Coordinator(Input::Cancelled(Ticket(2)));

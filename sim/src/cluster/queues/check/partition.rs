@@ -7,7 +7,6 @@ use headwater_core::group::queue::{
     Acknowledgement, Acquire, AcquiredRange, Align, DeadLetterRange, Outcome, QueueError,
 };
 use headwater_core::group::{MemberId, Rejection};
-use headwater_core::limits::QUORUM_SESSION_MS;
 use headwater_log::PartitionKey;
 use headwater_record::{Batch, Offset};
 
@@ -238,14 +237,10 @@ impl PartitionCheck {
                     && attempt.outcome == Outcome::Accept
                     && arrival == other.stamp.arrival
                 {
-                    // An acquisition writes nothing, so only the end of its lease stops a predecessor.
-                    if other.stamp.time_ms > own.stamp.time_ms + QUORUM_SESSION_MS {
-                        self.fail(
-                            offset,
-                            "is delivered by a deposed coordinator after its lease",
-                        );
-                    }
-                    counts.count("queues: accepted records that a deposed coordinator delivered");
+                    self.fail(
+                        offset,
+                        "is delivered by a deposed coordinator after its accept",
+                    );
                 }
             }
         }
