@@ -213,7 +213,7 @@ async fn a_stop_notifies_streams_and_finishes_within_the_grace_period() {
 }
 
 /// Returns the log file of partition 0 of the only topic.
-fn log_file(dir: &Path) -> std::path::PathBuf {
+pub(super) fn log_file(dir: &Path) -> std::path::PathBuf {
     std::fs::read_dir(dir.join("topics"))
         .unwrap()
         .next()

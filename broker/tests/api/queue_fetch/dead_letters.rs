@@ -61,6 +61,50 @@ async fn a_failed_record_waits_for_a_usable_dead_letter_topic() {
 }
 
 #[tokio::test]
+async fn a_record_that_reuses_the_offset_of_a_failed_one_is_no_dead_letter() {
+    let mut harness = Harness::start().await;
+    harness.create("t", 1).await;
+    harness.produce("t", 0, &["kept"]).await;
+    let log = crate::lifecycle::log_file(harness.dir.path());
+    let directories = [log.parent().unwrap(), &harness.dir.path().join("marks")];
+    harness.broker.stop().await.unwrap();
+    let files = directories
+        .iter()
+        .flat_map(|it| it.read_dir().unwrap())
+        .map(|it| it.unwrap().path());
+    let saved: Vec<_> = files
+        .map(|path| (std::fs::read(&path).unwrap(), path))
+        .collect();
+    let mut harness = Harness::start_on(harness.dir, &[]).await;
+    harness.declare_q().await;
+    let delete = message!(DeleteTopicRequest { name: "q.dlq" });
+    harness.topics.delete_topic(delete).await.unwrap();
+    harness.produce("t", 0, &["lost"]).await;
+    harness.process("q", 2, Reject).await;
+
+    harness.broker.stop().await.unwrap();
+    for (bytes, path) in saved {
+        std::fs::write(path, bytes).unwrap();
+    }
+    let mut harness = Harness::start_on(harness.dir, &[]).await;
+    harness.produce("t", 0, &["new"]).await;
+    assert_eq!(harness.values("t", 0).await, ["kept", "new"]);
+
+    harness
+        .declare("q", &[], dead_letters_in("failed"))
+        .await
+        .unwrap();
+    WAIT.until("the dead letters are written", async || {
+        observe(harness.queue("q").await, |it| {
+            it.partitions[0].pending_dead_letters == 0
+        })
+    })
+    .await;
+    assert_eq!(harness.values("failed", 0).await, ["kept"]);
+    assert_eq!(delivered_values(&harness.pull("q", 1).await), ["new"]);
+}
+
+#[tokio::test]
 async fn only_a_deleted_or_oversized_record_loses_its_payload() {
     let mut harness = Harness::start().await;
     harness.create_q(1).await;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
-use headwater_record::{Header, Offset, Record};
+use headwater_record::{Header, LeaderEpoch, Offset, Record};
 
 use super::limits::{DEAD_LETTER_RETRY_MS, DEAD_LETTER_TIMEOUT_MS, DEAD_LETTERS_PER_CALL_MAX};
 use super::partition::{Partition, RecordState};
@@ -20,6 +20,8 @@ pub const HEADER_PREFIX: &str = "__dlq.errors.";
 pub struct DeadLetterCall {
     pub group: GroupKey,
     pub partition: PartitionKey,
+    /// The offsets are those of this leader's log. A later one may have other records there.
+    pub leader_epoch: Option<LeaderEpoch>,
     /// Unique among the calls of one process for this partition and queue.
     pub attempt: u64,
     /// In ascending order, and never empty.

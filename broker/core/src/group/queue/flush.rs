@@ -96,6 +96,7 @@ impl GroupCoordinator<'_> {
         if !is_due(partition.due_ms) && !is_due(partition.dead_letters_due_ms()) {
             return None;
         }
+        let leader_epoch = partition.leader_epoch;
         // The time sets it apart from the attempts of an earlier coordinator in this process.
         let attempt = (self.state.queues.last_attempt + 1).max(now_ms << 16);
         self.state.queues.last_attempt = attempt;
@@ -112,6 +113,7 @@ impl GroupCoordinator<'_> {
         Some(DeadLetterCall {
             group: slot.0.clone(),
             partition: slot.1,
+            leader_epoch,
             attempt,
             ranges,
         })

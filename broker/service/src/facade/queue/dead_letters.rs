@@ -16,6 +16,7 @@ use headwater_record::{
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
+use super::fetch::{Leader, Preparation};
 use crate::facade::{
     Broker, FetchEntry, Payload, ProduceRequest, ReadFormat, Route, blocking_with_permit,
 };
@@ -126,6 +127,21 @@ impl Broker {
     ) -> Result<(), BrokerError> {
         let settings = self.queue_settings(&call.group);
         let target = self.route_dead_letters(call, &settings).await?;
+        let epoch = self
+            .image()
+            .partition(call.partition)
+            .map(|it| it.leader_epoch);
+        if let Some(epoch) = epoch.filter(|it| call.leader_epoch < Some(*it)) {
+            // The next call names only the records that the new leader has.
+            let leader = Leader {
+                route: self.route_to_leader(call.partition)?,
+                epoch,
+            };
+            let align = Preparation::Align {
+                previous: call.leader_epoch,
+            };
+            return leader.prepare(self, &call.group, align).await.map(drop);
+        }
         let call_end = call.ranges.last().map_or(Offset::ZERO, |it| it.offsets.end);
         let mut record_bytes = RECORD_BYTES_DEFAULT;
         while let Some(range) = call.ranges.iter().find(|it| it.offsets.end > *written_end) {
@@ -205,10 +221,7 @@ impl Broker {
         let entry = FetchEntry {
             partition: route.clone(),
             position: Position::Offset(from.to_i64()),
-            leader_epoch: self
-                .image()
-                .partition(call.partition)
-                .map(|it| it.leader_epoch),
+            leader_epoch: call.leader_epoch,
             bytes_max,
         };
         let tenant = self.owning_tenant(call.group.as_str());

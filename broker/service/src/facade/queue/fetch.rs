@@ -25,6 +25,7 @@ use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use self::dispatcher::{Dispatcher, Message};
+pub(super) use self::leader::{Leader, Preparation};
 pub use self::messages::{QueueFetch, QueueFetched, QueueRecords};
 use self::pending::PendingFetch;
 use crate::facade::Broker;

@@ -17,14 +17,14 @@ use crate::storage::partition::read::{Bounds, Position};
 
 /// A partition's leader in this broker's image.
 #[derive(Clone)]
-pub(super) struct Leader {
-    pub(super) route: Route,
-    pub(super) epoch: LeaderEpoch,
+pub(in crate::facade::queue) struct Leader {
+    pub(in crate::facade::queue) route: Route,
+    pub(in crate::facade::queue) epoch: LeaderEpoch,
 }
 
 /// A step that must precede the next read.
 #[derive(Clone, Copy)]
-pub(super) enum Preparation {
+pub(in crate::facade::queue) enum Preparation {
     FindBounds,
     Start { is_log_start: bool },
     Align { previous: Option<LeaderEpoch> },
@@ -32,7 +32,7 @@ pub(super) enum Preparation {
 
 /// The result of a step.
 #[derive(Default)]
-pub(super) struct Update {
+pub(in crate::facade::queue) struct Update {
     pub(super) bounds: Option<Bounds>,
     pub(super) position: Option<queue::Position>,
     pub(super) buffer: Option<Buffer>,
@@ -55,7 +55,7 @@ impl Leader {
         }
     }
 
-    pub(super) async fn prepare(
+    pub(in crate::facade::queue) async fn prepare(
         &self,
         broker: &Broker,
         group: &GroupKey,
