@@ -6057,7 +6057,8 @@ pub mod queue_service_client {
             let path = "/headwater.v1.QueueService/Pull";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Delivers records while the worker has credit. The end of the stream releases its locks.
+        /// Delivers records while the worker has credit. A worker that ends the stream releases its locks.
+        /// If the broker ends it, they last, and any broker takes their acknowledgements.
         pub async fn receive(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::ReceiveRequest>,
@@ -6173,7 +6174,8 @@ pub mod queue_service_server {
             >
             + std::marker::Send
             + 'static;
-        /// Delivers records while the worker has credit. The end of the stream releases its locks.
+        /// Delivers records while the worker has credit. A worker that ends the stream releases its locks.
+        /// If the broker ends it, they last, and any broker takes their acknowledgements.
         async fn receive(
             &self,
             request: tonic::Request<tonic::Streaming<super::ReceiveRequest>>,

@@ -49,7 +49,8 @@ type QueueServiceClient interface {
 	DeleteQueue(ctx context.Context, in *DeleteQueueRequest, opts ...grpc.CallOption) (*DeleteQueueResponse, error)
 	// Locks and returns available records.
 	Pull(ctx context.Context, in *PullRequest, opts ...grpc.CallOption) (*PullResponse, error)
-	// Delivers records while the worker has credit. The end of the stream releases its locks.
+	// Delivers records while the worker has credit. A worker that ends the stream releases its locks.
+	// If the broker ends it, they last, and any broker takes their acknowledgements.
 	Receive(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ReceiveRequest, ReceiveResponse], error)
 	// Ends or renews deliveries. It responds once the outcomes are replicated.
 	Acknowledge(ctx context.Context, in *AcknowledgeRequest, opts ...grpc.CallOption) (*AcknowledgeResponse, error)
@@ -169,7 +170,8 @@ type QueueServiceServer interface {
 	DeleteQueue(context.Context, *DeleteQueueRequest) (*DeleteQueueResponse, error)
 	// Locks and returns available records.
 	Pull(context.Context, *PullRequest) (*PullResponse, error)
-	// Delivers records while the worker has credit. The end of the stream releases its locks.
+	// Delivers records while the worker has credit. A worker that ends the stream releases its locks.
+	// If the broker ends it, they last, and any broker takes their acknowledgements.
 	Receive(grpc.BidiStreamingServer[ReceiveRequest, ReceiveResponse]) error
 	// Ends or renews deliveries. It responds once the outcomes are replicated.
 	Acknowledge(context.Context, *AcknowledgeRequest) (*AcknowledgeResponse, error)

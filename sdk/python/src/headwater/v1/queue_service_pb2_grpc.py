@@ -125,7 +125,8 @@ class QueueServiceServicer:
         raise NotImplementedError('Method not implemented!')
 
     def Receive(self, request_iterator, context):
-        """Delivers records while the worker has credit. The end of the stream releases its locks.
+        """Delivers records while the worker has credit. A worker that ends the stream releases its locks.
+        If the broker ends it, they last, and any broker takes their acknowledgements.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -2363,7 +2363,10 @@ export const QueueServiceService = {
     responseSerialize: (value: PullResponse): Buffer => Buffer.from(PullResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): PullResponse => PullResponse.decode(value),
   },
-  /** Delivers records while the worker has credit. The end of the stream releases its locks. */
+  /**
+   * Delivers records while the worker has credit. A worker that ends the stream releases its locks.
+   * If the broker ends it, they last, and any broker takes their acknowledgements.
+   */
   receive: {
     path: "/headwater.v1.QueueService/Receive" as const,
     requestStream: true as const,
@@ -2409,7 +2412,10 @@ export interface QueueServiceServer extends UntypedServiceImplementation {
   deleteQueue: handleUnaryCall<DeleteQueueRequest, DeleteQueueResponse>;
   /** Locks and returns available records. */
   pull: handleUnaryCall<PullRequest, PullResponse>;
-  /** Delivers records while the worker has credit. The end of the stream releases its locks. */
+  /**
+   * Delivers records while the worker has credit. A worker that ends the stream releases its locks.
+   * If the broker ends it, they last, and any broker takes their acknowledgements.
+   */
   receive: handleBidiStreamingCall<ReceiveRequest, ReceiveResponse>;
   /** Ends or renews deliveries. It responds once the outcomes are replicated. */
   acknowledge: handleUnaryCall<AcknowledgeRequest, AcknowledgeResponse>;
