@@ -143,7 +143,7 @@ fn librdkafka_tests() -> BTreeSet<String> {
     let mut tests: BTreeSet<String> = entries
         .filter(|entry| !is_flagged(entry) && !entry.contains("_mock,"))
         .map(|entry| entry[..4].to_owned())
-        // Those from 0155 on are in `SHARE_TESTS`, or use a mock broker.
+        // Those from 0155 on are in `SHARE_TESTS`, are manual, or use a mock broker.
         .filter(|number| number.as_str() < "0155")
         .collect();
     for test in [
@@ -220,13 +220,15 @@ fn librdkafka_with_share_groups() {
 fn run_librdkafka_completely(tests: &[&str], group_protocol: &str) {
     let tests = tests.iter().map(|it| (*it).to_owned()).collect();
     run_librdkafka(tests, group_protocol, |output| {
-        librdkafka_has_passed(output) && !output.contains("SKIPPING")
+        librdkafka_has_passed(output) && !output.lines().any(reports_skip)
     });
 }
 
 /// A skipped part appears only in the log, and its test still passes.
-fn has_skipped_share_part(test: &str, job: &Job) -> bool {
-    SHARE_TESTS.contains(&test) && job.read("stderr").contains(": SKIP:")
+fn reports_skip(line: &str) -> bool {
+    // `-L` filters out a test's variant for a mock broker, which has the same number.
+    let is_filtered = line.contains("Filtered due to negative test flags");
+    line.contains(": SKIP:") || (line.contains("SKIPPING TEST") && !is_filtered)
 }
 
 fn needs_scripts(test: &str) -> bool {
@@ -297,7 +299,7 @@ fn with_cluster(settings: &[&str], work: impl FnOnce(&str)) {
     work(&cluster.bootstrap);
 }
 
-/// Runs the tests concurrently, and asserts that all pass. `has_run` gets the output of a successful
+/// Runs the tests concurrently, and asserts that all pass. `has_run` gets both outputs of a successful
 /// test, and returns `false` if the test skipped itself. Tests listed as `variant:test` are skipped too.
 fn run(
     mut tests: BTreeSet<String>,
@@ -322,7 +324,7 @@ fn run(
             let outcome = if !status.is_some_and(|status| status.success()) {
                 job.print_tail();
                 "failed"
-            } else if has_run(&job.read("stdout")) && !has_skipped_share_part(&test, &job) {
+            } else if has_run(&(job.read("stdout") + &job.read("stderr"))) {
                 "passed"
             } else {
                 "skipped"
