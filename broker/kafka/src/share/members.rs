@@ -1,6 +1,6 @@
 //! The members of share groups: `ShareGroupHeartbeat` and `ShareGroupDescribe`.
 
-use headwater_broker_service::runtime::auth::Action;
+use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_core::group::consumer::{Heartbeat, MemberEpoch};
 use headwater_core::group::{GroupKind, MemberDescription, Request, Response, queue};
 use headwater_core::metadata::Image;
@@ -48,10 +48,26 @@ async fn try_heartbeat(
     let Consumer { group, member } =
         Consumer::parse(caller, Some(&request.group_id), Some(&request.member_id))?;
     let names = request.subscribed_topic_names.as_deref();
-    let topics = names
+    let mut topics = names
         .map(|it| subscribed_topics(caller, it))
         .transpose()
         .map_err(to_failure)?;
+    // Kafka asks only for `describe`. Here, a subscription also feeds the other workers and the dead-letter topic.
+    for name in names.unwrap_or_default() {
+        if let Ok(topic) = names::from_kafka(caller, &caller.broker.image(), name) {
+            caller
+                .broker
+                .authorize(&caller.principal, Action::Read, Resource::Topic(&topic))
+                .map_err(to_failure)?;
+        }
+    }
+    if let Some(topics) = &mut topics {
+        topics.retain(|it| {
+            caller
+                .broker
+                .allows(&caller.principal, Action::Read, Resource::Topic(it))
+        });
+    }
     validate(&request)?;
     let timeout_ms = caller.broker.queue_settings(&group).session_timeout_ms;
     let heartbeat = Request::Queue(queue::Request::Heartbeat(Box::new(Heartbeat {

@@ -165,10 +165,11 @@ fn kafka_needs(api: ApiKey) -> Forms {
         DescribeTransactions => &[(Plain, &[(Describe, Producer)])],
         ListTransactions => &[(Listing, &[(Describe, Producer)])],
         Fetch | DescribeProducers => &[(Plain, &[(Read, Topic)])],
-        ShareGroupHeartbeat => &[(Plain, &[(Read, Group), (Describe, Topic)])],
-        OffsetCommit | ShareFetch | ShareAcknowledge | AlterShareGroupOffsets => {
-            &[(Plain, &[(Read, Group), (Read, Topic)])]
-        }
+        OffsetCommit
+        | ShareGroupHeartbeat
+        | ShareFetch
+        | ShareAcknowledge
+        | AlterShareGroupOffsets => &[(Plain, &[(Read, Group), (Read, Topic)])],
         JoinGroup | SyncGroup | Heartbeat | LeaveGroup | ConsumerGroupHeartbeat => {
             &[(Plain, &[(Read, Group)])]
         }
