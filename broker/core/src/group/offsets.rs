@@ -180,6 +180,10 @@ impl GroupCoordinator<'_> {
     /// Returns the topic's partition count when the group first used it, or the current count if
     /// the topic is new to the group.
     fn initial_partitions(&self, key: &GroupKey, topic: TopicId) -> u32 {
+        // A backup lacks the count. With `latest`, the jobs in an added partition would be skipped.
+        if self.memory.context.is_restoring && self.is_queue(key) {
+            return 0;
+        }
         let tracked = self
             .state
             .groups

@@ -1,6 +1,7 @@
 //! A queue is restored with its settings and its start offsets.
 
 use headwater_broker::program::restore::{OffsetChoice, RestoreOptions, restore};
+use headwater_proto::v1;
 use headwater_proto::v1::DeliveryOutcome::Accept;
 use headwater_tier::keys;
 use uuid::Uuid;
@@ -29,6 +30,21 @@ async fn a_queue_delivers_everything_from_its_start_offset_again() {
     let mut deliveries = old.pull("q", 200).await;
     deliveries.remove(30);
     old.finish(&deliveries, Accept).await;
+    let latest = message!(QueueSettings {
+        start: "latest".to_owned()
+    });
+    old.declare("q", &[], latest).await.unwrap();
+    let topic = message!(Topic {
+        name: "t",
+        partitions: 2
+    });
+    let update_mask = prost_types::FieldMask {
+        paths: vec!["partitions".to_owned()],
+    };
+    old.topics
+        .update_topic(message!(UpdateTopicRequest { topic, update_mask }))
+        .await
+        .unwrap();
     let settings = old.queue("q").await.settings;
 
     // A backup that has this topic is newer than the acknowledgements.
@@ -53,7 +69,10 @@ async fn a_queue_delivers_everything_from_its_start_offset_again() {
     let new = TestBroker::start_on(new_dir.path().to_owned(), &bucket, &[]).await;
     let mut new = Harness::connect(new_dir, new.running).await;
     assert_eq!(new.queue("q").await.settings, settings);
-    let again = new.process("q", end as usize - 30, Accept).await;
+    new.produce("t", 1, &["added"]).await;
+    assert_eq!(new.queue("q").await.backlog, Some(end - 30 + 1));
+    let mut again = new.process("q", end as usize - 30 + 1, Accept).await;
+    again.retain(|it| it.record.as_ref().unwrap().partition == 0);
     assert_eq!(delivered_offsets(&again), Vec::from_iter(30..end));
 
     // The old cluster had accepted another record at this offset.
