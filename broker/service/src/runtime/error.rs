@@ -443,6 +443,19 @@ impl BrokerError {
         }
     }
 
+    /// Returns the offsets of a batch that is intact but cannot be decoded, and the cause.
+    pub(crate) fn undecodable_batch(&self) -> Option<(Range<Offset>, String)> {
+        let cause = match self {
+            BrokerError::UndecodableBatch { source, .. } => source.to_string(),
+            BrokerError::Remote { details, .. } => details.get("decode_error")?.clone(),
+            _ => return None,
+        };
+        Some((
+            self.lost_range().filter(|it| !it.is_empty())?.clone(),
+            cause,
+        ))
+    }
+
     /// Returns the machine-readable error details, by name.
     pub fn details(&self) -> ErrorDetails {
         let mut details = match self {
@@ -491,6 +504,9 @@ impl BrokerError {
                 cause.details().into_iter().chain(own).collect()
             }
             BrokerError::WrongEpoch { actual, .. } => vec![("leader_epoch", actual.0.to_string())],
+            BrokerError::UndecodableBatch { source, .. } => {
+                vec![("decode_error", source.to_string())]
+            }
             BrokerError::OffsetOutOfRange { start, end, .. } => vec![
                 ("log_start_offset", start.to_string()),
                 ("high_watermark", end.to_string()),

@@ -146,3 +146,54 @@ async fn only_a_deleted_or_oversized_record_loses_its_payload() {
     });
     assert_eq!(Vec::from_iter(letters), Vec::from_iter(expected));
 }
+
+direct_and_forwarded!(a_batch_that_is_too_large_to_decode_becomes_dead_letters);
+
+async fn a_batch_that_is_too_large_to_decode_becomes_dead_letters(mut harness: Harness) {
+    harness.create_q(1).await;
+    harness
+        .declare("q", &[], dead_letters_in(""))
+        .await
+        .unwrap();
+    let mut builder = BatchBuilder::new(Compression::Zstd);
+    let value = Some(Bytes::from(vec![0; 1 << 20]));
+    let record = Record {
+        value,
+        timestamp_ms: 1,
+        ..Record::default()
+    };
+    (0..17).for_each(|_| builder.push(&record).unwrap());
+    let batch = builder.build().unwrap().bytes().clone();
+    let request = message!(ProduceRequest {
+        topic: "t",
+        partition: 0,
+        batch
+    });
+    harness.producer.produce(request).await.unwrap();
+    harness.produce("t", 0, &["next"]).await;
+    WAIT.until(
+        "a queue without dead letters reports the batch",
+        async || {
+            let pulled = harness.pull_now(1).await;
+            assert_eq!(pulled.deliveries, []);
+            observe(pulled.warnings, |it| {
+                it.iter().any(|it| it.reason == "DATA_LOSS")
+            })
+        },
+    )
+    .await;
+
+    harness
+        .declare("q", &[], dead_letters_in("q.dlq"))
+        .await
+        .unwrap();
+    WAIT.until("the next record is delivered", async || {
+        observe(harness.pull_now(1).await.deliveries, |it| {
+            delivered_values(it) == ["next"]
+        })
+    })
+    .await;
+    harness.await_backlog("q", 1).await;
+    let letters = harness.fetch("q.dlq", 0, earliest()).await.unwrap().records;
+    assert!(letters.iter().map(source_offset).eq(0..17));
+}

@@ -232,7 +232,7 @@ impl Broker {
             Ok(Payload::Records(records)) => (records, fetched.next_offset),
             Ok(Payload::Batches(_)) => (Vec::new(), fetched.next_offset),
             Err(BrokerError::OffsetOutOfRange { start, .. }) if from < start => (Vec::new(), start),
-            Err(error) => return Err(error),
+            Err(error) => (Vec::new(), error.undecodable_batch().ok_or(error)?.0.end),
         };
         if end <= from {
             return Err(BrokerError::PartitionOffline {

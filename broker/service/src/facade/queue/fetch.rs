@@ -11,6 +11,7 @@ mod dispatcher;
 mod leader;
 mod messages;
 mod pending;
+mod undecodable;
 mod watches;
 
 use std::collections::BTreeMap;

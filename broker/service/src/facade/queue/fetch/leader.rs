@@ -108,6 +108,7 @@ impl Leader {
     pub(super) async fn read(
         &self,
         broker: &Broker,
+        group: &GroupKey,
         tenant: &Tenant,
         from: Offset,
         bytes_max: usize,
@@ -116,6 +117,20 @@ impl Leader {
         let (fetched, mut memory) = broker
             .read_partition(tenant, self.entry(from, bytes_max), format)
             .await;
+        // Without a dead-letter topic, a rejection would discard records that no worker has seen.
+        if let Err(error) = &fetched.result
+            && let Some((batch, cause)) = error.undecodable_batch()
+            && broker.queue_settings(group).dead_letter_topic.is_some()
+        {
+            let reason = format!("The broker cannot decode the batch: {cause}");
+            let position = self
+                .reject_batch(broker, group, from, batch, reason)
+                .await?;
+            return Ok(Update {
+                position: Some(position),
+                ..Update::default()
+            });
+        }
         let payload = match fetched.result {
             Ok(_) if fetched.next_offset <= from => {
                 return Err(BrokerError::MemoryFull { what: "responses" });

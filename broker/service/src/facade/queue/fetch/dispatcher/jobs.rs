@@ -163,8 +163,9 @@ impl Dispatcher {
             cursor.read_bytes(from, fetch.capacity()),
             fetch.request.format,
         );
-        let (broker, leader, tenant) = (
+        let (broker, group, leader, tenant) = (
             self.broker.clone(),
+            self.group.clone(),
             leader.clone(),
             fetch.principal.tenant().clone(),
         );
@@ -172,7 +173,9 @@ impl Dispatcher {
         self.jobs.push(Box::pin(async move {
             Completion::Step(
                 key,
-                leader.read(&broker, &tenant, from, bytes_max, format).await,
+                leader
+                    .read(&broker, &group, &tenant, from, bytes_max, format)
+                    .await,
             )
         }));
         Some(())
