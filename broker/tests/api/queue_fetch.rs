@@ -24,11 +24,15 @@ direct_and_forwarded!(
 impl Harness {
     /// Declares `q` without a backoff, and with locks that outlast the test.
     pub(super) async fn declare_q(&self) {
+        self.declare_q_on("t").await;
+    }
+
+    pub(super) async fn declare_q_on(&self, topic: &str) {
         let settings = message!(QueueSettings {
             backoff_ms: 0,
             lock_duration_ms: 600_000
         });
-        self.declare("q", &["t"], settings).await.unwrap();
+        self.declare("q", &[topic], settings).await.unwrap();
     }
 
     async fn create_q(&mut self, partitions: i32) {

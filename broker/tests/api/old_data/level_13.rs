@@ -16,6 +16,7 @@ use headwater_tier::{CacheLimits, Tier};
 use tempfile::TempDir;
 
 use super::{copy, fixture, flights, keyed_records};
+use crate::queue_fetch::delivered_offsets;
 use crate::transactions::{COMMIT, Committed, Till};
 use crate::{Harness, archive, mirror};
 
@@ -80,8 +81,11 @@ async fn verify_bucket(root: &Path) {
         (report.problems_total, report.unread_objects),
         (0, Vec::new())
     );
-    let repeated = &report.repeats.repeated_records[0];
-    assert_eq!((repeated.start_offset, repeated.committed_offset), (1, 2));
+    let repeated = report.repeats.repeated_records.iter();
+    let mut repeated =
+        Vec::from_iter(repeated.map(|it| (&*it.group, it.start_offset, it.committed_offset)));
+    repeated.sort_unstable();
+    assert_eq!(repeated, [("default/billing", 1, 2), ("default/q", 17, 17)]);
 
     let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
     let store = store::open(&bucket_url(root), None, root, &options, &metrics).unwrap();
@@ -129,8 +133,26 @@ async fn verify_broker(root: &Path, name: &str, committed: &[&str], group_offset
         harness.read_with(0, Committed).await,
         [committed, &["new"]].concat()
     );
+    verify_queue(&mut harness, name == "broker").await;
     verify_mirror(&mut harness, name == "broker").await;
     harness.broker.stop().await.unwrap();
+}
+
+/// The drill has only the start offsets.
+async fn verify_queue(harness: &mut Harness, has_states: bool) {
+    let (offsets, count, letters) = if has_states {
+        (17..18, 2, 39..40)
+    } else {
+        (17..20, 1, 0..0)
+    };
+    let offsets = Vec::from_iter(offsets);
+    harness.await_backlog("q", offsets.len() as i64).await;
+    let jobs = harness.pull("q", offsets.len()).await;
+    assert_eq!(
+        (delivered_offsets(&jobs), jobs[0].delivery_count),
+        (offsets, count)
+    );
+    assert_eq!(harness.values("q.dlq", 0).await, flights(40)[letters]);
 }
 
 /// The drill has the mirror without its record, which never reached the tier.

@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 use headwater_broker::config::Settings;
 use headwater_broker::program::restore::{RestoreOptions, RestoreReport, restore};
 use headwater_proto::v1;
+use headwater_proto::v1::DeliveryOutcome::{Accept, Reject, Release};
 use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 
@@ -33,6 +34,7 @@ pub(super) async fn write() -> TempDir {
     let settings = [&settings(&url)[..], &[sources.setting()]].concat();
     let harness = Harness::start_on(dir, &settings).await;
     write_transactions(&harness, root, "local", 2).await;
+    continue_queue(&harness).await;
     write_mirror(&mut source, &harness, root).await;
     harness.broker.stop().await.unwrap();
     copy(harness.dir.path(), &root.join("broker"));
@@ -58,6 +60,7 @@ async fn write_lost_cluster(root: &Path) -> i64 {
         let values = Vec::from_iter(values.iter().map(String::as_str));
         harness.produce("kept", partition, &values).await;
     }
+    start_queue(&harness).await;
     harness.create("t", 1).await;
     write_transactions(&harness, root, "tiered", 1).await;
     let now_ms = || SystemTime::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64;
@@ -74,7 +77,7 @@ async fn write_lost_cluster(root: &Path) -> i64 {
     let mut harness = Harness::start_with_overrides(harness.dir, &settings(&url), roll).await;
     wait_for_bucket(root, "all records are uploaded", |report| {
         let partitions = report.topics.iter().flat_map(|topic| &topic.partitions);
-        partitions.map(|it| it.end_offset).eq([21, 20, 3, 4])
+        partitions.map(|it| it.end_offset).eq([21, 20, 0, 3, 4])
     })
     .await;
     WAIT.until("the tier is compacted", async || {
@@ -119,13 +122,37 @@ async fn write_transactions(harness: &Harness, root: &Path, prefix: &str, offset
     till.add_offset(offset as i64).await;
     till.write(&format!("{prefix} commit"), COMMIT).await;
     wait_for_bucket(root, "the offset has a backup", |report| {
-        let lowered = report.lowered_offsets.iter().map(|it| it.from_offset);
-        let repeated = report.repeats.repeated_records.iter();
+        let lowered = report
+            .lowered_offsets
+            .iter()
+            .filter(|it| it.group.ends_with("billing"))
+            .map(|it| it.from_offset);
+        let repeated = report
+            .repeats
+            .repeated_records
+            .iter()
+            .filter(|it| it.group.ends_with("billing"));
         lowered
             .chain(repeated.map(|it| it.committed_offset))
             .eq([offset])
     })
     .await;
+}
+
+/// Accepts all jobs but the last three of partition 1.
+async fn start_queue(harness: &Harness) {
+    harness.declare_q_on("kept").await;
+    let mut jobs = harness.pull("q", 40).await;
+    jobs.sort_by_key(|it| it.record.as_ref().unwrap().partition);
+    harness.finish(&jobs[..37], Accept).await;
+}
+
+async fn continue_queue(harness: &Harness) {
+    let jobs = harness.pull("q", 3).await;
+    for (job, outcome) in jobs.into_iter().zip([Release, Accept, Reject]) {
+        harness.finish(&[job], outcome).await;
+    }
+    harness.await_backlog("q", 1).await;
 }
 
 /// Copies a record and a group's offset. The tier gets only the metadata.
