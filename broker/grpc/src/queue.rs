@@ -155,6 +155,7 @@ impl QueueService for Service {
             records_max: non_negative_or("max_records", request.max_records, usize::MAX)?,
             page_token: request.page_token,
             is_dry_run: request.dry_run,
+            skips_failed: request.skip_failed,
         };
         let result = self.broker.redrive(&principal, &key, request).await?;
         Ok(Response::new(v1::RedriveResponse {

@@ -18,6 +18,8 @@ pub struct RedriveOptions {
     pub records_max: Option<u64>,
     /// Counts the records, and changes nothing.
     pub dry_run: bool,
+    /// Permanently skips the dead letters that cannot be redriven, instead of failing at the first.
+    pub skip_failed: bool,
 }
 
 /// The result of [`Admin::redrive_queue`].
@@ -157,6 +159,7 @@ impl Admin {
                 max_records: remaining.map_or(0, wire_count),
                 page_token,
                 dry_run: options.dry_run,
+                skip_failed: options.skip_failed,
             });
             let mut service = self.transport().queue_service();
             let response = self.unwrap_response(service.redrive(request).await)?;

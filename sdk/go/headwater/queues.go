@@ -39,7 +39,7 @@ type RedriveOptions struct {
 	DryRun bool
 }
 
-// RedriveResult counts dead letters. One is skipped if its record or topic no longer exists.
+// RedriveResult counts dead letters. One is skipped if its record no longer exists.
 type RedriveResult struct {
 	Redriven int64
 	Skipped  int64

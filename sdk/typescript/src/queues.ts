@@ -13,7 +13,7 @@ export interface RedriveOptions {
 
 export interface RedriveResult {
   redriven: number;
-  /** The dead letters whose record or topic no longer exists. */
+  /** The dead letters whose record no longer exists. */
   skipped: number;
 }
 
@@ -70,7 +70,7 @@ export class Queues {
    */
   async redrive(name: string, { maxRecords, dryRun = false }: RedriveOptions = {}): Promise<RedriveResult> {
     integer("maxRecords", maxRecords, 1);
-    const request = { ...queueKey(this.#connection, name), dryRun, maxRecords: 0, pageToken: "" };
+    const request = { ...queueKey(this.#connection, name), dryRun, skipFailed: false, maxRecords: 0, pageToken: "" };
     const total = { redriven: 0, skipped: 0 };
     do {
       if (maxRecords !== undefined) request.maxRecords = maxRecords - total.redriven;

@@ -29,7 +29,7 @@ pub(super) fn redrive_result(call: &Call) -> Result<Markup, BrokerError> {
     Ok(
         html! { @if let Some(redriven) = call.number::<u64>("redriven")? { p .notice .good role="status" {
             "The redrive appended " (counted(redriven, "record")) "."
-            @if let Some(skipped) = skipped { " It skipped " (counted(skipped, "dead letter")) " whose record or topic no longer exists." }
+            @if let Some(skipped) = skipped { " It skipped " (counted(skipped, "dead letter")) " whose record no longer exists." }
         } } },
     )
 }

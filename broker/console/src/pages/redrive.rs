@@ -30,6 +30,7 @@ async fn redrive(
             records_max: usize::try_from(records_max - redriven).unwrap_or(usize::MAX),
             page_token,
             is_dry_run,
+            skips_failed: false,
         };
         let page = call.broker().redrive(&call.principal, key, request).await?;
         redriven += page.redriven;
@@ -57,7 +58,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
         h1 { "Redrive the dead letters of " a href=(queue_link(name)) { (qualified(name)) } }
         (redrive_result(call)?)
         @if !is_complete { p .notice .info { "The dead-letter topic has more records than this page reads at once. The command handles all." } }
-        @if preview.skipped > 0 { p { "A redrive skips " (counted(preview.skipped, "dead letter")) " whose record or topic no longer exists." } }
+        @if preview.skipped > 0 { p { "A redrive skips " (counted(preview.skipped, "dead letter")) " whose record no longer exists." } }
         @if preview.redriven > 0 {
             p .notice .warning {
                 "This appends " b { (counted(preview.redriven, "record")) } " to the queue's topics again, and cannot be undone. "

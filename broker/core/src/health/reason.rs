@@ -266,6 +266,9 @@ findings! {
     QueueRecordsRemoved "QUEUE_RECORDS_REMOVED" Warning,
         "Retention or compaction removed records before a queue had finished them.",
         "raise the topic's retention, or add workers; `headwater queue describe` shows the backlog";
+    QueueHasNoTopic "QUEUE_HAS_NO_TOPIC" Warning,
+        "A queue's topics were deleted. It does not read a new topic of the same name.",
+        "add a topic to the queue, or delete it; `headwater queue describe` shows its settings";
     QueueFull "QUEUE_FULL" Warning,
         "A partition of a queue delivers no new records, because delayed and failed ones fill its limit of unfinished records.",
         "fix the cause of the failures, or raise the limit with `headwater queue edit`";

@@ -106,7 +106,18 @@ impl Worker {
         if fetched.partitions.is_empty() && *broker.draining().borrow() {
             return Err(BrokerError::Draining);
         }
-        let errors = fetched.errors.iter().take(POLL_WARNINGS_MAX);
+        let no_topic = fetched.has_no_topics.then(|| {
+            BrokerError::invalid(
+                "queue",
+                "it has no topic; add one with `headwater queue edit --topic`",
+            )
+        });
+        let errors = fetched
+            .errors
+            .iter()
+            .map(|it| &it.1)
+            .chain(&no_topic)
+            .take(POLL_WARNINGS_MAX);
         let response = v1::PullResponse {
             deliveries: fetched
                 .partitions
@@ -114,7 +125,7 @@ impl Worker {
                 .flat_map(|it| deliveries(it, token))
                 .collect(),
             lock_duration_ms: fetched.lock_duration_ms as i32,
-            warnings: errors.map(|it| status::entry_error(&it.1)).collect(),
+            warnings: errors.map(status::entry_error).collect(),
         };
         let added_bytes = response
             .deliveries

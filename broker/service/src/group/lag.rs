@@ -68,6 +68,7 @@ impl From<GroupDescription> for Positions {
             queue: (group.summary.kind == GroupKind::Queue).then(|| QueueSample {
                 started: Statuses::from_iter(group.queue),
                 unstarted: Statuses::new(),
+                has_topics: true,
             }),
         }
     }

@@ -15,7 +15,8 @@ async fn redrive(
         queue: "jobs",
         max_records,
         page_token,
-        dry_run
+        dry_run,
+        skip_failed: true
     });
     let response = harness
         .queues()
@@ -150,6 +151,55 @@ async fn only_the_queues_own_letters_are_redriven_and_only_into_its_topics() {
     assert_eq!(redrive_all(&harness).await, (1, 1));
     assert_eq!(harness.values("jobs", 0).await, ["a", "a"]);
     assert!(harness.values("payments", 0).await.is_empty());
+}
+
+#[tokio::test]
+async fn a_recreated_topic_is_reported_and_forfeits_no_dead_letter() {
+    let mut harness = Harness::start().await;
+    let large: String = (0..300).map(|_| uuid::Uuid::new_v4().to_string()).collect();
+    harness
+        .create_jobs(&["a", &large, "b"], Default::default())
+        .await;
+    reject_all(&harness, "jobs", 3).await;
+    harness
+        .topics
+        .delete_topic(message!(DeleteTopicRequest { name: "jobs" }))
+        .await
+        .unwrap();
+    let config = message!(TopicConfig {
+        message_bytes_max: 2_000
+    });
+    harness.create_with("jobs", 1, config).await.unwrap();
+    let mut queues = harness.queues();
+    WAIT.until("a worker is warned", async || {
+        let pulled = queues
+            .pull(message!(PullRequest {
+                queue: "jobs",
+                max_wait_ms: 0
+            }))
+            .await;
+        observe(pulled.unwrap().into_inner().warnings, |it| {
+            it.iter().any(|it| it.message.contains("has no topic"))
+        })
+    })
+    .await;
+
+    let mut assert_stops = async |text: &str| {
+        let error = queues
+            .redrive(message!(RedriveRequest { queue: "jobs" }))
+            .await
+            .unwrap_err();
+        assert!(error.message().contains(text), "{error}");
+    };
+    assert_stops("offset 0 cannot be redriven: its topic is not in the queue").await;
+    harness
+        .declare("jobs", &["jobs"], Default::default())
+        .await
+        .unwrap();
+    redrive(&harness, 1, "", false).await;
+    assert_stops("offset 1 cannot be redriven").await;
+    assert_eq!(redrive_all(&harness).await, (1, 1));
+    assert_eq!(harness.values("jobs", 0).await, ["a", "b"]);
 }
 
 #[tokio::test]

@@ -17,6 +17,9 @@ pub(crate) struct Args {
     /// Stop after this many records
     #[arg(short = 'c', long, value_name = "N", value_parser = parse_count)]
     max: Option<u64>,
+    /// Permanently skip the dead letters that cannot be redriven
+    #[arg(long)]
+    skip_failed: bool,
     #[command(flatten)]
     confirm: ConfirmArgs,
     #[command(flatten)]
@@ -36,6 +39,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let redrive = async |records_max, dry_run| {
         let mut options = RedriveOptions::default();
         (options.records_max, options.dry_run) = (records_max, dry_run);
+        options.skip_failed = args.skip_failed;
         let result = admin.redrive_queue(&name, options).await;
         result.map_err(failed("redrive", &name))
     };
@@ -52,7 +56,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     if result.skipped > 0 {
         let letters = pluralize(result.skipped, "dead letter");
         session.ui.warn(format!(
-            "skipped {letters} whose record no longer exists, or whose topic is not in the queue"
+            "skipped {letters} whose record no longer exists or cannot be redriven"
         ));
     }
     let view = RedriveView {

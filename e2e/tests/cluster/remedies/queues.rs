@@ -6,13 +6,16 @@ use crate::no_loss::produce;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a broker process, and two samples of the groups, 15 seconds apart"]
-async fn a_blocked_a_full_and_an_overtaken_queue_recover() {
+async fn each_finding_about_a_queue_clears() {
     let broker = start_single(&[]);
     broker.run("topic create t --partitions 1");
     produce(&broker, "one", 101, "");
     broker.run("queue create failing --topic t --max-unfinished 100");
     broker.run("queue create idle --topic t");
     broker.run("topic delete failing.dlq --yes");
+    broker.run("topic create gone");
+    broker.run("queue create orphan --topic gone");
+    broker.run("topic delete gone --yes");
     let client = broker.client().await;
     let mut worker = client.worker("failing").build().await.unwrap();
     for _ in 0..100 {
@@ -26,10 +29,12 @@ async fn a_blocked_a_full_and_an_overtaken_queue_recover() {
         remedies.printed("QUEUE_FULL", "queue edit"),
         remedies.printed("DEAD_LETTERS_BLOCKED", "queue edit"),
         remedies.printed("QUEUE_RECORDS_REMOVED", "queue describe"),
+        remedies.printed("QUEUE_HAS_NO_TOPIC", "queue describe"),
     ];
     for commands in &printed {
         commands.run(0);
     }
+    broker.run("queue edit orphan --topic t");
     broker.run("group reset idle --to begin --yes");
     for commands in printed {
         commands.wait_until_cleared();

@@ -55,7 +55,7 @@ class Queue:
 
 
 class RedriveResult(NamedTuple):
-    """Counts of dead letters. One is skipped if its record or topic no longer exists."""
+    """Counts of dead letters. One is skipped if its record no longer exists."""
 
     redriven: int
     skipped: int

@@ -39,12 +39,13 @@ pub struct RedriveRequest {
     pub records_max: usize,
     pub page_token: String,
     pub is_dry_run: bool,
+    pub skips_failed: bool,
 }
 
 #[derive(Default)]
 pub struct Redriven {
     pub redriven: u64,
-    /// The letters whose record no longer exists, or whose topic is not in the queue.
+    /// The letters whose record no longer exists, and those of `skips_failed`.
     pub skipped: u64,
     /// Empty once all letters are handled.
     pub next_page_token: String,
@@ -82,6 +83,7 @@ impl Broker {
                     max => REDRIVE_RECORDS_MAX.min(max as u64),
                 },
                 is_dry_run: request.is_dry_run,
+                skips_failed: request.skips_failed,
                 deadline: None,
                 counts: Redriven::default(),
             };
@@ -105,6 +107,7 @@ struct RedriveCall<'a> {
     topics: Vec<TopicId>,
     records_max: u64,
     is_dry_run: bool,
+    skips_failed: bool,
     /// Set after the first read, so that every call makes progress.
     deadline: Option<Instant>,
     counts: Redriven,
@@ -173,7 +176,15 @@ impl RedriveCall<'_> {
             if self.is_over() {
                 return Ok(());
             }
-            rest = &rest[self.handle_first(rest).await?..];
+            let count = match self.handle_first(rest).await {
+                Err(error)
+                    if matches!(error.reason(), Reason::RecordTooLarge | Reason::DataLoss) =>
+                {
+                    self.fail_letter(first, &error.message())?
+                }
+                count => count?,
+            };
+            rest = &rest[count..];
         }
         range.start = read.next_offset.min(range.end);
         Ok(())
@@ -185,8 +196,10 @@ impl RedriveCall<'_> {
         let name = self.broker.dead_letter_topic_name(&first.topic).ok();
         let topic = name.and_then(|it| image.topic(&it));
         let Some(topic) = topic.filter(|it| self.topics.contains(&it.id)) else {
-            self.counts.skipped += 1;
-            return Ok(1);
+            return self.fail_letter(
+                first,
+                "its topic is not in the queue; add it with `headwater queue edit --topic`",
+            );
         };
         self.broker
             .authorize(&self.principal, Action::Write, Resource::Topic(&topic.name))?;
@@ -208,6 +221,21 @@ impl RedriveCall<'_> {
         let count = records.len();
         self.append(topic, first.partition, records).await?;
         Ok(count)
+    }
+
+    /// No redrive returns to a skipped letter, so only the caller may decide that.
+    fn fail_letter(&mut self, letter: &DeadLetter, problem: &str) -> Result<usize, BrokerError> {
+        if !self.skips_failed {
+            let offset = letter.offset;
+            return Err(BrokerError::invalid(
+                "skip_failed",
+                format!(
+                    "is not set, and the dead letter at offset {offset} cannot be redriven: {problem}. `headwater queue redrive --skip-failed` skips it"
+                ),
+            ));
+        }
+        self.counts.skipped += 1;
+        Ok(1)
     }
 
     /// Returns `None` if the log no longer has the record.

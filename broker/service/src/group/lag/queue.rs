@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_core::group::{Rejection, Request};
+use headwater_core::group::{Rejection, Request, Response, queue};
 use headwater_core::groups_topic::Input;
 use headwater_core::ids::TopicId;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
@@ -17,6 +17,7 @@ use crate::runtime::metrics::GroupLag;
 pub(super) struct QueueSample {
     pub(super) started: Statuses,
     pub(super) unstarted: Statuses,
+    pub(super) has_topics: bool,
 }
 
 impl Positions {
@@ -38,6 +39,7 @@ impl Positions {
             };
             coordinators.query_partition(key.partition(GROUPS_TOPIC_PARTITIONS), input)
         };
+        queue.has_topics = !matches!(call(queue::Request::Topics).await?, Response::Queue(queue::Response::Topics(it)) if it.is_empty());
         queue.unstarted = unstarted_partitions(image, key, &queue.started, call).await?;
         self.offsets
             .extend(queue.unstarted.iter().map(|(key, it)| (*key, it.start)));

@@ -49,9 +49,18 @@ impl QueueFindings {
     ) -> Vec<Finding> {
         let (mut findings, mut previous) = (Vec::new(), std::mem::take(&mut self.removals));
         for Positions { key, queue, .. } in groups {
-            let Some(statuses) = queue.as_ref().map(|it| &it.started) else {
+            let Some(queue) = queue else {
                 continue;
             };
+            let statuses = &queue.started;
+            if !queue.has_topics {
+                let finding = Finding::new(
+                    FindingReason::QueueHasNoTopic,
+                    key.as_str(),
+                    "the queue reads no topic",
+                );
+                findings.push(finding.with_arguments([key.as_str()]));
+            }
             let settings = image.group_settings(key).queue();
             findings.extend(blocked(key, &settings, statuses));
             findings.extend(statuses.iter().find_map(|(partition, status)| {

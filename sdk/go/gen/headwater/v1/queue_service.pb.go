@@ -1495,7 +1495,10 @@ type RedriveRequest struct {
 	// after the first call, so that a record that fails again does not loop.
 	PageToken string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Counts the records, and changes nothing.
-	DryRun        bool `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	DryRun bool `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// Skips the dead letters whose topic is not in the queue, or whose record is too large or cannot be
+	// read. No later call returns to them. Otherwise the first of them fails the call.
+	SkipFailed    bool `protobuf:"varint,6,opt,name=skip_failed,json=skipFailed,proto3" json:"skip_failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1565,12 +1568,19 @@ func (x *RedriveRequest) GetDryRun() bool {
 	return false
 }
 
+func (x *RedriveRequest) GetSkipFailed() bool {
+	if x != nil {
+		return x.SkipFailed
+	}
+	return false
+}
+
 // Response for `Redrive`.
 type RedriveResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The number of records that this call has appended.
 	Redriven int64 `protobuf:"varint,1,opt,name=redriven,proto3" json:"redriven,omitempty"`
-	// The number of the queue's dead letters whose record or topic no longer exists.
+	// The number of the queue's dead letters whose record no longer exists, and those of `skip_failed`.
 	Skipped int64 `protobuf:"varint,2,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	// Empty once all are handled.
 	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
@@ -1749,7 +1759,7 @@ const file_headwater_v1_queue_service_proto_rawDesc = "" +
 	"\x05error\x18\x02 \x01(\v2\x13.headwater.v1.ErrorR\x05error\"\x81\x01\n" +
 	"\x13AcknowledgeResponse\x12@\n" +
 	"\bfailures\x18\x01 \x03(\v2$.headwater.v1.AcknowledgementFailureR\bfailures\x12(\n" +
-	"\x10lock_duration_ms\x18\x02 \x01(\x05R\x0elockDurationMs\"\x9d\x01\n" +
+	"\x10lock_duration_ms\x18\x02 \x01(\x05R\x0elockDurationMs\"\xbe\x01\n" +
 	"\x0eRedriveRequest\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x14\n" +
 	"\x05queue\x18\x02 \x01(\tR\x05queue\x12\x1f\n" +
@@ -1757,7 +1767,9 @@ const file_headwater_v1_queue_service_proto_rawDesc = "" +
 	"maxRecords\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x04 \x01(\tR\tpageToken\x12\x17\n" +
-	"\adry_run\x18\x05 \x01(\bR\x06dryRun\"o\n" +
+	"\adry_run\x18\x05 \x01(\bR\x06dryRun\x12\x1f\n" +
+	"\vskip_failed\x18\x06 \x01(\bR\n" +
+	"skipFailed\"o\n" +
 	"\x0fRedriveResponse\x12\x1a\n" +
 	"\bredriven\x18\x01 \x01(\x03R\bredriven\x12\x18\n" +
 	"\askipped\x18\x02 \x01(\x03R\askipped\x12&\n" +

@@ -248,18 +248,20 @@ class AcknowledgeResponse(_message.Message):
     def __init__(self, failures: _Optional[_Iterable[_Union[AcknowledgementFailure, _Mapping]]] = ..., lock_duration_ms: _Optional[int] = ...) -> None: ...
 
 class RedriveRequest(_message.Message):
-    __slots__ = ("namespace", "queue", "max_records", "page_token", "dry_run")
+    __slots__ = ("namespace", "queue", "max_records", "page_token", "dry_run", "skip_failed")
     NAMESPACE_FIELD_NUMBER: _ClassVar[int]
     QUEUE_FIELD_NUMBER: _ClassVar[int]
     MAX_RECORDS_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     DRY_RUN_FIELD_NUMBER: _ClassVar[int]
+    SKIP_FAILED_FIELD_NUMBER: _ClassVar[int]
     namespace: str
     queue: str
     max_records: int
     page_token: str
     dry_run: bool
-    def __init__(self, namespace: _Optional[str] = ..., queue: _Optional[str] = ..., max_records: _Optional[int] = ..., page_token: _Optional[str] = ..., dry_run: _Optional[bool] = ...) -> None: ...
+    skip_failed: bool
+    def __init__(self, namespace: _Optional[str] = ..., queue: _Optional[str] = ..., max_records: _Optional[int] = ..., page_token: _Optional[str] = ..., dry_run: _Optional[bool] = ..., skip_failed: _Optional[bool] = ...) -> None: ...
 
 class RedriveResponse(_message.Message):
     __slots__ = ("redriven", "skipped", "next_page_token")

@@ -327,6 +327,8 @@ impl Dispatcher {
     fn finish(&self, mut fetch: PendingFetch) {
         if fetch.acquired.records == 0 {
             fetch.acquired.response.lock_duration_ms = self.settings.lock_duration_ms;
+            fetch.acquired.response.has_no_topics =
+                matches!(self.status, Status::Serving) && self.topics.is_empty();
             if matches!(self.status, Status::NoCoordinator) {
                 fetch.fail(Rejection::NotCoordinator.into());
             }

@@ -36,6 +36,7 @@ pub struct QueueFetched {
     pub partitions: Vec<QueueRecords>,
     /// The other partitions that cannot be read now.
     pub errors: Vec<(PartitionKey, BrokerError)>,
+    pub has_no_topics: bool,
     pub lock_duration_ms: u32,
     pub memory: ResponseMemory,
 }

@@ -326,13 +326,18 @@ export interface RedriveRequest {
   pageToken: string;
   /** Counts the records, and changes nothing. */
   dryRun: boolean;
+  /**
+   * Skips the dead letters whose topic is not in the queue, or whose record is too large or cannot be
+   * read. No later call returns to them. Otherwise the first of them fails the call.
+   */
+  skipFailed: boolean;
 }
 
 /** Response for `Redrive`. */
 export interface RedriveResponse {
   /** The number of records that this call has appended. */
   redriven: bigint;
-  /** The number of the queue's dead letters whose record or topic no longer exists. */
+  /** The number of the queue's dead letters whose record no longer exists, and those of `skip_failed`. */
   skipped: bigint;
   /** Empty once all are handled. */
   nextPageToken: string;
@@ -2116,7 +2121,7 @@ export const AcknowledgeResponse: MessageFns<AcknowledgeResponse> = {
 };
 
 function createBaseRedriveRequest(): RedriveRequest {
-  return { namespace: "", queue: "", maxRecords: 0, pageToken: "", dryRun: false };
+  return { namespace: "", queue: "", maxRecords: 0, pageToken: "", dryRun: false, skipFailed: false };
 }
 
 export const RedriveRequest: MessageFns<RedriveRequest> = {
@@ -2135,6 +2140,9 @@ export const RedriveRequest: MessageFns<RedriveRequest> = {
     }
     if (message.dryRun !== false) {
       writer.uint32(40).bool(message.dryRun);
+    }
+    if (message.skipFailed !== false) {
+      writer.uint32(48).bool(message.skipFailed);
     }
     return writer;
   },
@@ -2192,6 +2200,14 @@ export const RedriveRequest: MessageFns<RedriveRequest> = {
             message.dryRun = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.skipFailed = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2214,6 +2230,7 @@ export const RedriveRequest: MessageFns<RedriveRequest> = {
     message.maxRecords = object.maxRecords ?? 0;
     message.pageToken = object.pageToken ?? "";
     message.dryRun = object.dryRun ?? false;
+    message.skipFailed = object.skipFailed ?? false;
     return message;
   },
 };
