@@ -151,8 +151,8 @@ async fn no_sdk_loses_duplicates_or_skips_a_record() {
         .administer(&format!("user delete {USER} --yes"));
     for workload in &mut workloads {
         let errors = workload.wait_for_failures();
-        // A call in flight finds that the user's rules are gone, or ends without a response.
-        let reasons = ["LOGIN_FAILED", "DENIED", "OUTCOME_UNKNOWN"];
+        // A call in flight finds that its session has ended, or ends without a response.
+        let reasons = ["LOGIN_FAILED", "SESSION_ENDED", "OUTCOME_UNKNOWN"];
         let is_about_login = |it: &String| reasons.iter().any(|reason| it.ends_with(reason));
         assert!(
             errors.len() >= 2 && errors.iter().all(is_about_login),
