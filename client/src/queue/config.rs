@@ -12,6 +12,7 @@ use crate::limits;
 
 /// A builder for a [`Worker`], created by [`Client::worker`].
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct WorkerBuilder {
     client: Client,
     queue: String,

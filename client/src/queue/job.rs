@@ -21,6 +21,7 @@ use crate::wire::wire_millis;
 ///
 /// A reason becomes the message of the dead letter, if one follows. It is truncated to 256 bytes.
 #[must_use = "a dropped job is released"]
+#[non_exhaustive]
 pub struct Job {
     record: ConsumerRecord,
     delivery_count: u32,
@@ -38,6 +39,7 @@ pub struct Job {
 ///
 /// After [`Error::LockLost`] the record may be delivered again, and the worker remains usable.
 #[derive(Debug)]
+#[non_exhaustive]
 pub struct Confirmation {
     result: oneshot::Receiver<Result<(), Unconfirmed>>,
     topic: Arc<str>,

@@ -45,6 +45,7 @@ use crate::error::Error;
 /// # }
 /// ```
 #[derive(Debug)]
+#[non_exhaustive]
 pub struct Worker {
     shared: Arc<Shared>,
 }
