@@ -86,8 +86,10 @@ pub struct Error {
     pub message: ::prost::alloc::string::String,
     /// Structured details, such as the limit, the actual offset or the valid range.
     #[prost(map = "string, string", tag = "4")]
-    pub metadata:
-        ::std::collections::HashMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
+    pub metadata: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
     /// True if the same request may succeed when retried.
     #[prost(bool, tag = "5")]
     pub retriable: bool,
@@ -647,7 +649,8 @@ pub struct Finding {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetQuorumRequest {}
 /// Response for `GetQuorum`.
-#[derive(Eq, Hash, Clone, PartialEq, ::prost::Message)]
+#[derive(Eq, Hash)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetQuorumResponse {
     /// The broker id of the quorum leader, or -1 if none is known.
     #[prost(int32, tag = "1")]
@@ -1109,10 +1112,10 @@ pub mod cluster_service_client {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
-    use tonic::codegen::http::Uri;
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Describes the cluster, and manages its brokers, replica placement and partition leadership.
     ///
     /// Changes are asynchronous: a call returns once the change is accepted. Use `ListBrokers` and
@@ -1155,13 +1158,14 @@ pub mod cluster_service_client {
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<
-                        <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                    >,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             ClusterServiceClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -1200,8 +1204,10 @@ pub mod cluster_service_client {
         pub async fn get_cluster(
             &mut self,
             request: impl tonic::IntoRequest<super::GetClusterRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetClusterResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetClusterResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/GetCluster";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1209,8 +1215,10 @@ pub mod cluster_service_client {
         pub async fn list_brokers(
             &mut self,
             request: impl tonic::IntoRequest<super::ListBrokersRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListBrokersResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListBrokersResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/ListBrokers";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1218,8 +1226,10 @@ pub mod cluster_service_client {
         pub async fn get_broker_settings(
             &mut self,
             request: impl tonic::IntoRequest<super::GetBrokerSettingsRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetBrokerSettingsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetBrokerSettingsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/GetBrokerSettings";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1228,8 +1238,10 @@ pub mod cluster_service_client {
         pub async fn get_metadata(
             &mut self,
             request: impl tonic::IntoRequest<super::GetMetadataRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetMetadataResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetMetadataResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/GetMetadata";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1241,17 +1253,21 @@ pub mod cluster_service_client {
             tonic::Response<tonic::codec::Streaming<super::WatchMetadataResponse>>,
             tonic::Status,
         > {
-            self.inner.ready().await.map_err(|e| {
-                tonic::Status::unknown(format!("Service was not ready: {}", e.into()))
-            })?;
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path =
-                http::uri::PathAndQuery::from_static("/headwater.v1.ClusterService/WatchMetadata");
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.ClusterService/WatchMetadata",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new(
-                "headwater.v1.ClusterService",
-                "WatchMetadata",
-            ));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("headwater.v1.ClusterService", "WatchMetadata"));
             self.inner.server_streaming(req, path, codec).await
         }
         /// Returns the findings (health problems) of all brokers. With the `headwater-direct` header,
@@ -1259,7 +1275,10 @@ pub mod cluster_service_client {
         pub async fn get_health(
             &mut self,
             request: impl tonic::IntoRequest<super::GetHealthRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetHealthResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetHealthResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/GetHealth";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1268,8 +1287,10 @@ pub mod cluster_service_client {
         pub async fn get_overview(
             &mut self,
             request: impl tonic::IntoRequest<super::GetOverviewRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetOverviewResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetOverviewResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/GetOverview";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1277,7 +1298,10 @@ pub mod cluster_service_client {
         pub async fn get_quorum(
             &mut self,
             request: impl tonic::IntoRequest<super::GetQuorumRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetQuorumResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetQuorumResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/GetQuorum";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1286,8 +1310,10 @@ pub mod cluster_service_client {
         pub async fn drain_broker(
             &mut self,
             request: impl tonic::IntoRequest<super::DrainBrokerRequest>,
-        ) -> std::result::Result<tonic::Response<super::DrainBrokerResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DrainBrokerResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/DrainBroker";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1295,8 +1321,10 @@ pub mod cluster_service_client {
         pub async fn undrain_broker(
             &mut self,
             request: impl tonic::IntoRequest<super::UndrainBrokerRequest>,
-        ) -> std::result::Result<tonic::Response<super::UndrainBrokerResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::UndrainBrokerResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/UndrainBroker";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1304,8 +1332,10 @@ pub mod cluster_service_client {
         pub async fn decommission_broker(
             &mut self,
             request: impl tonic::IntoRequest<super::DecommissionBrokerRequest>,
-        ) -> std::result::Result<tonic::Response<super::DecommissionBrokerResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DecommissionBrokerResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/DecommissionBroker";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1314,8 +1344,10 @@ pub mod cluster_service_client {
         pub async fn replace_broker(
             &mut self,
             request: impl tonic::IntoRequest<super::ReplaceBrokerRequest>,
-        ) -> std::result::Result<tonic::Response<super::ReplaceBrokerResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ReplaceBrokerResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/ReplaceBroker";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1323,8 +1355,10 @@ pub mod cluster_service_client {
         pub async fn rebalance_partitions(
             &mut self,
             request: impl tonic::IntoRequest<super::RebalancePartitionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::RebalancePartitionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::RebalancePartitionsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/RebalancePartitions";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1332,8 +1366,10 @@ pub mod cluster_service_client {
         pub async fn move_partition(
             &mut self,
             request: impl tonic::IntoRequest<super::MovePartitionRequest>,
-        ) -> std::result::Result<tonic::Response<super::MovePartitionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::MovePartitionResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/MovePartition";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1342,8 +1378,10 @@ pub mod cluster_service_client {
         pub async fn elect_leader(
             &mut self,
             request: impl tonic::IntoRequest<super::ElectLeaderRequest>,
-        ) -> std::result::Result<tonic::Response<super::ElectLeaderResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ElectLeaderResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/ElectLeader";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1352,8 +1390,10 @@ pub mod cluster_service_client {
         pub async fn upgrade_cluster(
             &mut self,
             request: impl tonic::IntoRequest<super::UpgradeClusterRequest>,
-        ) -> std::result::Result<tonic::Response<super::UpgradeClusterResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::UpgradeClusterResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/UpgradeCluster";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1362,8 +1402,10 @@ pub mod cluster_service_client {
         pub async fn resume_cleanup(
             &mut self,
             request: impl tonic::IntoRequest<super::ResumeCleanupRequest>,
-        ) -> std::result::Result<tonic::Response<super::ResumeCleanupResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ResumeCleanupResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ClusterService/ResumeCleanup";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -1376,7 +1418,7 @@ pub mod cluster_service_server {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with ClusterServiceServer.
@@ -1386,24 +1428,30 @@ pub mod cluster_service_server {
         async fn get_cluster(
             &self,
             request: tonic::Request<super::GetClusterRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetClusterResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetClusterResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetCluster"))
         }
         /// Lists the brokers of the cluster.
         async fn list_brokers(
             &self,
             request: tonic::Request<super::ListBrokersRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListBrokersResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListBrokersResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ListBrokers"))
         }
         /// Returns the settings with which a broker runs. Credentials in URLs are masked.
         async fn get_broker_settings(
             &self,
             request: tonic::Request<super::GetBrokerSettingsRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetBrokerSettingsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetBrokerSettingsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetBrokerSettings"))
         }
         /// Returns the brokers, and the leader and replicas of each partition. Broker addresses belong to
@@ -1411,21 +1459,26 @@ pub mod cluster_service_server {
         async fn get_metadata(
             &self,
             request: tonic::Request<super::GetMetadataRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetMetadataResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetMetadataResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetMetadata"))
         }
         /// Server streaming response type for the WatchMetadata method.
         type WatchMetadataStream: tonic::codegen::tokio_stream::Stream<
                 Item = std::result::Result<super::WatchMetadataResponse, tonic::Status>,
-            > + std::marker::Send
+            >
+            + std::marker::Send
             + 'static;
         /// Streams the same metadata as `GetMetadata`, initially and after every change.
         async fn watch_metadata(
             &self,
             request: tonic::Request<super::WatchMetadataRequest>,
-        ) -> std::result::Result<tonic::Response<Self::WatchMetadataStream>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<Self::WatchMetadataStream>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("WatchMetadata"))
         }
         /// Returns the findings (health problems) of all brokers. With the `headwater-direct` header,
@@ -1433,7 +1486,10 @@ pub mod cluster_service_server {
         async fn get_health(
             &self,
             request: tonic::Request<super::GetHealthRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetHealthResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetHealthResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetHealth"))
         }
         /// Returns the health in one sentence, and each broker's disk and recent traffic. With the
@@ -1441,15 +1497,20 @@ pub mod cluster_service_server {
         async fn get_overview(
             &self,
             request: tonic::Request<super::GetOverviewRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetOverviewResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetOverviewResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetOverview"))
         }
         /// Returns the state of the Raft quorum that stores the cluster metadata.
         async fn get_quorum(
             &self,
             request: tonic::Request<super::GetQuorumRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetQuorumResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetQuorumResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetQuorum"))
         }
         /// Transfers a broker's partition leaderships to other brokers, and excludes it from new replica
@@ -1457,24 +1518,30 @@ pub mod cluster_service_server {
         async fn drain_broker(
             &self,
             request: tonic::Request<super::DrainBrokerRequest>,
-        ) -> std::result::Result<tonic::Response<super::DrainBrokerResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DrainBrokerResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("DrainBroker"))
         }
         /// Ends a drain, or cancels an unfinished decommission.
         async fn undrain_broker(
             &self,
             request: tonic::Request<super::UndrainBrokerRequest>,
-        ) -> std::result::Result<tonic::Response<super::UndrainBrokerResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::UndrainBrokerResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("UndrainBroker"))
         }
         /// Moves all replicas of a broker to other brokers, then removes it from the cluster permanently.
         async fn decommission_broker(
             &self,
             request: tonic::Request<super::DecommissionBrokerRequest>,
-        ) -> std::result::Result<tonic::Response<super::DecommissionBrokerResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DecommissionBrokerResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("DecommissionBroker"))
         }
         /// Reassigns the replicas of a broker that lost its disk to a replacement, then removes the old
@@ -1482,24 +1549,30 @@ pub mod cluster_service_server {
         async fn replace_broker(
             &self,
             request: tonic::Request<super::ReplaceBrokerRequest>,
-        ) -> std::result::Result<tonic::Response<super::ReplaceBrokerResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ReplaceBrokerResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ReplaceBroker"))
         }
         /// Balances replicas and leaders across the brokers.
         async fn rebalance_partitions(
             &self,
             request: tonic::Request<super::RebalancePartitionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::RebalancePartitionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::RebalancePartitionsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("RebalancePartitions"))
         }
         /// Reassigns one partition to other brokers, or cancels its reassignment.
         async fn move_partition(
             &self,
             request: tonic::Request<super::MovePartitionRequest>,
-        ) -> std::result::Result<tonic::Response<super::MovePartitionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::MovePartitionResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("MovePartition"))
         }
         /// Forces the election of a replica in a partition that has no leader (an unclean leader
@@ -1507,8 +1580,10 @@ pub mod cluster_service_server {
         async fn elect_leader(
             &self,
             request: tonic::Request<super::ElectLeaderRequest>,
-        ) -> std::result::Result<tonic::Response<super::ElectLeaderResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ElectLeaderResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ElectLeader"))
         }
         /// Raises the cluster's feature level. This cannot be undone, and brokers of versions without the
@@ -1516,8 +1591,10 @@ pub mod cluster_service_server {
         async fn upgrade_cluster(
             &self,
             request: tonic::Request<super::UpgradeClusterRequest>,
-        ) -> std::result::Result<tonic::Response<super::UpgradeClusterResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::UpgradeClusterResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("UpgradeCluster"))
         }
         /// Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
@@ -1525,8 +1602,10 @@ pub mod cluster_service_server {
         async fn resume_cleanup(
             &self,
             request: tonic::Request<super::ResumeCleanupRequest>,
-        ) -> std::result::Result<tonic::Response<super::ResumeCleanupResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ResumeCleanupResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ResumeCleanup"))
         }
     }
@@ -1555,7 +1634,10 @@ pub mod cluster_service_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -1654,14 +1736,16 @@ pub mod cluster_service_server {
                 "/headwater.v1.ClusterService/WatchMetadata" => {
                     #[allow(non_camel_case_types)]
                     struct WatchMetadataSvc<T: ClusterService>(pub Arc<T>);
-                    impl<T: ClusterService>
-                        tonic::server::ServerStreamingService<super::WatchMetadataRequest>
-                        for WatchMetadataSvc<T>
-                    {
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::ServerStreamingService<super::WatchMetadataRequest>
+                    for WatchMetadataSvc<T> {
                         type Response = super::WatchMetadataResponse;
                         type ResponseStream = T::WatchMetadataStream;
-                        type Future =
-                            BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
                         fn call(
                             &mut self,
                             request: tonic::Request<super::WatchMetadataRequest>,
@@ -1827,19 +1911,25 @@ pub mod cluster_service_server {
                         <T as ClusterService>::resume_cleanup(inner, request)
                     })
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(
-                        tonic::Status::GRPC_STATUS,
-                        (tonic::Code::Unimplemented as i32).into(),
-                    );
-                    headers.insert(
-                        http::header::CONTENT_TYPE,
-                        tonic::metadata::GRPC_CONTENT_TYPE,
-                    );
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -2307,10 +2397,10 @@ pub mod group_service_client {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
-    use tonic::codegen::http::Uri;
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Administers consumer groups and their committed offsets. Group members use
     /// `ConsumerService.Consume` instead.
     ///
@@ -2354,13 +2444,14 @@ pub mod group_service_client {
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<
-                        <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                    >,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             GroupServiceClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -2399,8 +2490,10 @@ pub mod group_service_client {
         pub async fn list_groups(
             &mut self,
             request: impl tonic::IntoRequest<super::ListGroupsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListGroupsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListGroupsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.GroupService/ListGroups";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -2408,7 +2501,10 @@ pub mod group_service_client {
         pub async fn get_group(
             &mut self,
             request: impl tonic::IntoRequest<super::GetGroupRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetGroupResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetGroupResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.GroupService/GetGroup";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -2416,8 +2512,10 @@ pub mod group_service_client {
         pub async fn delete_group(
             &mut self,
             request: impl tonic::IntoRequest<super::DeleteGroupRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteGroupResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteGroupResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.GroupService/DeleteGroup";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -2425,8 +2523,10 @@ pub mod group_service_client {
         pub async fn fetch_offsets(
             &mut self,
             request: impl tonic::IntoRequest<super::FetchOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::FetchOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::FetchOffsetsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.GroupService/FetchOffsets";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -2434,8 +2534,10 @@ pub mod group_service_client {
         pub async fn commit_offsets(
             &mut self,
             request: impl tonic::IntoRequest<super::CommitOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::CommitOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::CommitOffsetsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.GroupService/CommitOffsets";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -2443,8 +2545,10 @@ pub mod group_service_client {
         pub async fn delete_offsets(
             &mut self,
             request: impl tonic::IntoRequest<super::DeleteOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteOffsetsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.GroupService/DeleteOffsets";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -2452,8 +2556,10 @@ pub mod group_service_client {
         pub async fn reset_offsets(
             &mut self,
             request: impl tonic::IntoRequest<super::ResetOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ResetOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ResetOffsetsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.GroupService/ResetOffsets";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -2466,7 +2572,7 @@ pub mod group_service_server {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with GroupServiceServer.
@@ -2476,55 +2582,70 @@ pub mod group_service_server {
         async fn list_groups(
             &self,
             request: tonic::Request<super::ListGroupsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListGroupsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListGroupsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ListGroups"))
         }
         /// Returns a group with its members, their assignments, and the lag of each partition.
         async fn get_group(
             &self,
             request: tonic::Request<super::GetGroupRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetGroupResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetGroupResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetGroup"))
         }
         /// Deletes a group and its committed offsets. Fails if the group has members.
         async fn delete_group(
             &self,
             request: tonic::Request<super::DeleteGroupRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteGroupResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteGroupResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("DeleteGroup"))
         }
         /// Returns the committed offsets of a group.
         async fn fetch_offsets(
             &self,
             request: tonic::Request<super::FetchOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::FetchOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::FetchOffsetsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("FetchOffsets"))
         }
         /// Commits offsets for a group that has no members. Members commit on their `Consume` stream.
         async fn commit_offsets(
             &self,
             request: tonic::Request<super::CommitOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::CommitOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::CommitOffsetsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("CommitOffsets"))
         }
         /// Deletes committed offsets. Fails for topics to which a member of the group subscribes.
         async fn delete_offsets(
             &self,
             request: tonic::Request<super::DeleteOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteOffsetsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("DeleteOffsets"))
         }
         /// Resets the committed offsets of a group that has no members, or previews the reset.
         async fn reset_offsets(
             &self,
             request: tonic::Request<super::ResetOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ResetOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ResetOffsetsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ResetOffsets"))
         }
     }
@@ -2554,7 +2675,10 @@ pub mod group_service_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -2683,19 +2807,25 @@ pub mod group_service_server {
                         <T as GroupService>::reset_offsets(inner, request)
                     })
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(
-                        tonic::Status::GRPC_STATUS,
-                        (tonic::Code::Unimplemented as i32).into(),
-                    );
-                    headers.insert(
-                        http::header::CONTENT_TYPE,
-                        tonic::metadata::GRPC_CONTENT_TYPE,
-                    );
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -3328,10 +3458,10 @@ pub mod consumer_service_client {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
-    use tonic::codegen::http::Uri;
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Reads records, either standalone or as a member of a consumer group.
     #[derive(Debug, Clone)]
     pub struct ConsumerServiceClient<T> {
@@ -3371,13 +3501,14 @@ pub mod consumer_service_client {
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<
-                        <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                    >,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             ConsumerServiceClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -3429,12 +3560,18 @@ pub mod consumer_service_client {
             tonic::Response<tonic::codec::Streaming<super::SubscribeResponse>>,
             tonic::Status,
         > {
-            self.inner.ready().await.map_err(|e| {
-                tonic::Status::unknown(format!("Service was not ready: {}", e.into()))
-            })?;
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path =
-                http::uri::PathAndQuery::from_static("/headwater.v1.ConsumerService/Subscribe");
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.ConsumerService/Subscribe",
+            );
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("headwater.v1.ConsumerService", "Subscribe"));
@@ -3466,12 +3603,18 @@ pub mod consumer_service_client {
             tonic::Response<tonic::codec::Streaming<super::ConsumeResponse>>,
             tonic::Status,
         > {
-            self.inner.ready().await.map_err(|e| {
-                tonic::Status::unknown(format!("Service was not ready: {}", e.into()))
-            })?;
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path =
-                http::uri::PathAndQuery::from_static("/headwater.v1.ConsumerService/Consume");
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.ConsumerService/Consume",
+            );
             let mut req = request.into_streaming_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("headwater.v1.ConsumerService", "Consume"));
@@ -3486,7 +3629,7 @@ pub mod consumer_service_server {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with ConsumerServiceServer.
@@ -3502,7 +3645,8 @@ pub mod consumer_service_server {
         /// Server streaming response type for the Subscribe method.
         type SubscribeStream: tonic::codegen::tokio_stream::Stream<
                 Item = std::result::Result<super::SubscribeResponse, tonic::Status>,
-            > + std::marker::Send
+            >
+            + std::marker::Send
             + 'static;
         /// Streams records from the given positions until the client cancels the call. HTTP/2 flow control
         /// provides back-pressure, so a slow consumer does not delay others.
@@ -3526,7 +3670,8 @@ pub mod consumer_service_server {
         /// Server streaming response type for the Consume method.
         type ConsumeStream: tonic::codegen::tokio_stream::Stream<
                 Item = std::result::Result<super::ConsumeResponse, tonic::Status>,
-            > + std::marker::Send
+            >
+            + std::marker::Send
             + 'static;
         /// Reads as a member of a consumer group, on a stream. The broker assigns each partition of the
         /// subscribed topics to one member at a time. Prefer `Poll`, which needs no heartbeats and no credit.
@@ -3564,7 +3709,10 @@ pub mod consumer_service_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -3630,14 +3778,16 @@ pub mod consumer_service_server {
                 "/headwater.v1.ConsumerService/Subscribe" => {
                     #[allow(non_camel_case_types)]
                     struct SubscribeSvc<T: ConsumerService>(pub Arc<T>);
-                    impl<T: ConsumerService>
-                        tonic::server::ServerStreamingService<super::SubscribeRequest>
-                        for SubscribeSvc<T>
-                    {
+                    impl<
+                        T: ConsumerService,
+                    > tonic::server::ServerStreamingService<super::SubscribeRequest>
+                    for SubscribeSvc<T> {
                         type Response = super::SubscribeResponse;
                         type ResponseStream = T::SubscribeStream;
-                        type Future =
-                            BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
                         fn call(
                             &mut self,
                             request: tonic::Request<super::SubscribeRequest>,
@@ -3685,14 +3835,21 @@ pub mod consumer_service_server {
                 "/headwater.v1.ConsumerService/Consume" => {
                     #[allow(non_camel_case_types)]
                     struct ConsumeSvc<T: ConsumerService>(pub Arc<T>);
-                    impl<T: ConsumerService> tonic::server::StreamingService<super::ConsumeRequest> for ConsumeSvc<T> {
+                    impl<
+                        T: ConsumerService,
+                    > tonic::server::StreamingService<super::ConsumeRequest>
+                    for ConsumeSvc<T> {
                         type Response = super::ConsumeResponse;
                         type ResponseStream = T::ConsumeStream;
-                        type Future =
-                            BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
                         fn call(
                             &mut self,
-                            request: tonic::Request<tonic::Streaming<super::ConsumeRequest>>,
+                            request: tonic::Request<
+                                tonic::Streaming<super::ConsumeRequest>,
+                            >,
                         ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
                             let fut = async move {
@@ -3723,19 +3880,25 @@ pub mod consumer_service_server {
                     };
                     Box::pin(fut)
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(
-                        tonic::Status::GRPC_STATUS,
-                        (tonic::Code::Unimplemented as i32).into(),
-                    );
-                    headers.insert(
-                        http::header::CONTENT_TYPE,
-                        tonic::metadata::GRPC_CONTENT_TYPE,
-                    );
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -3780,8 +3943,10 @@ pub struct MirrorConfig {
     pub copy_acls: bool,
     /// Maps a principal of the source, such as `User:shop`, to one of this cluster.
     #[prost(map = "string, string", tag = "7")]
-    pub principals:
-        ::std::collections::HashMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
+    pub principals: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
     /// The rate at which each broker may fetch, or 0 for no limit.
     #[prost(int64, tag = "8")]
     pub bytes_per_second_max: i64,
@@ -4088,10 +4253,10 @@ pub mod mirror_service_client {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
-    use tonic::codegen::http::Uri;
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Copies topics from Kafka or from another Headwater cluster, with the same offsets.
     #[derive(Debug, Clone)]
     pub struct MirrorServiceClient<T> {
@@ -4131,13 +4296,14 @@ pub mod mirror_service_client {
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<
-                        <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                    >,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             MirrorServiceClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -4176,8 +4342,10 @@ pub mod mirror_service_client {
         pub async fn create_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::CreateMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::CreateMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::CreateMirrorResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.MirrorService/CreateMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4185,8 +4353,10 @@ pub mod mirror_service_client {
         pub async fn update_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::UpdateMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::UpdateMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::UpdateMirrorResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.MirrorService/UpdateMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4194,7 +4364,10 @@ pub mod mirror_service_client {
         pub async fn get_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::GetMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetMirrorResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetMirrorResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.MirrorService/GetMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4202,8 +4375,10 @@ pub mod mirror_service_client {
         pub async fn list_mirrors(
             &mut self,
             request: impl tonic::IntoRequest<super::ListMirrorsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListMirrorsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListMirrorsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.MirrorService/ListMirrors";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4211,8 +4386,10 @@ pub mod mirror_service_client {
         pub async fn pause_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::PauseMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::PauseMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::PauseMirrorResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.MirrorService/PauseMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4220,8 +4397,10 @@ pub mod mirror_service_client {
         pub async fn resume_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::ResumeMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::ResumeMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ResumeMirrorResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.MirrorService/ResumeMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4229,8 +4408,10 @@ pub mod mirror_service_client {
         pub async fn verify_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::VerifyMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::VerifyMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::VerifyMirrorResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.MirrorService/VerifyMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4239,8 +4420,10 @@ pub mod mirror_service_client {
         pub async fn promote_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::PromoteMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::PromoteMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::PromoteMirrorResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.MirrorService/PromoteMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4248,8 +4431,10 @@ pub mod mirror_service_client {
         pub async fn delete_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::DeleteMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteMirrorResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.MirrorService/DeleteMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4257,8 +4442,10 @@ pub mod mirror_service_client {
         pub async fn get_topic_read_only(
             &mut self,
             request: impl tonic::IntoRequest<super::GetTopicReadOnlyRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetTopicReadOnlyResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetTopicReadOnlyResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.MirrorService/GetTopicReadOnly";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4266,8 +4453,10 @@ pub mod mirror_service_client {
         pub async fn set_topic_read_only(
             &mut self,
             request: impl tonic::IntoRequest<super::SetTopicReadOnlyRequest>,
-        ) -> std::result::Result<tonic::Response<super::SetTopicReadOnlyResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::SetTopicReadOnlyResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.MirrorService/SetTopicReadOnly";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4280,7 +4469,7 @@ pub mod mirror_service_server {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with MirrorServiceServer.
@@ -4290,55 +4479,70 @@ pub mod mirror_service_server {
         async fn create_mirror(
             &self,
             request: tonic::Request<super::CreateMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::CreateMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::CreateMirrorResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("CreateMirror"))
         }
         /// Replaces a mirror's configuration. Unpromoted topics that no longer match stay read-only.
         async fn update_mirror(
             &self,
             request: tonic::Request<super::UpdateMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::UpdateMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::UpdateMirrorResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("UpdateMirror"))
         }
         /// Returns a mirror with its progress.
         async fn get_mirror(
             &self,
             request: tonic::Request<super::GetMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetMirrorResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetMirrorResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetMirror"))
         }
         /// Lists all mirrors in name order, with their progress.
         async fn list_mirrors(
             &self,
             request: tonic::Request<super::ListMirrorsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListMirrorsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListMirrorsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ListMirrors"))
         }
         /// Stops copying.
         async fn pause_mirror(
             &self,
             request: tonic::Request<super::PauseMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::PauseMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::PauseMirrorResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("PauseMirror"))
         }
         /// Resumes copying.
         async fn resume_mirror(
             &self,
             request: tonic::Request<super::ResumeMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::ResumeMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ResumeMirrorResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ResumeMirror"))
         }
         /// Compares one partition with its source. It reads all records of both, so allow it enough time.
         async fn verify_mirror(
             &self,
             request: tonic::Request<super::VerifyMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::VerifyMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::VerifyMirrorResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("VerifyMirror"))
         }
         /// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned promotion
@@ -4346,32 +4550,40 @@ pub mod mirror_service_server {
         async fn promote_mirror(
             &self,
             request: tonic::Request<super::PromoteMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::PromoteMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::PromoteMirrorResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("PromoteMirror"))
         }
         /// Deletes a mirror. Its topics stay, and those that were not promoted stay read-only.
         async fn delete_mirror(
             &self,
             request: tonic::Request<super::DeleteMirrorRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteMirrorResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteMirrorResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("DeleteMirror"))
         }
         /// Returns whether a topic is read-only, and which mirror writes it.
         async fn get_topic_read_only(
             &self,
             request: tonic::Request<super::GetTopicReadOnlyRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetTopicReadOnlyResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetTopicReadOnlyResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetTopicReadOnly"))
         }
         /// Rejects or allows writes to a topic that no mirror writes.
         async fn set_topic_read_only(
             &self,
             request: tonic::Request<super::SetTopicReadOnlyRequest>,
-        ) -> std::result::Result<tonic::Response<super::SetTopicReadOnlyResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::SetTopicReadOnlyResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("SetTopicReadOnly"))
         }
     }
@@ -4397,7 +4609,10 @@ pub mod mirror_service_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -4570,19 +4785,25 @@ pub mod mirror_service_server {
                         <T as MirrorService>::set_topic_read_only(inner, request)
                     })
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(
-                        tonic::Status::GRPC_STATUS,
-                        (tonic::Code::Unimplemented as i32).into(),
-                    );
-                    headers.insert(
-                        http::header::CONTENT_TYPE,
-                        tonic::metadata::GRPC_CONTENT_TYPE,
-                    );
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -4886,10 +5107,10 @@ pub mod producer_service_client {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
-    use tonic::codegen::http::Uri;
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Appends records to topics.
     #[derive(Debug, Clone)]
     pub struct ProducerServiceClient<T> {
@@ -4929,13 +5150,14 @@ pub mod producer_service_client {
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<
-                        <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                    >,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             ProducerServiceClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -4979,8 +5201,10 @@ pub mod producer_service_client {
         pub async fn produce_records(
             &mut self,
             request: impl tonic::IntoRequest<super::ProduceRecordsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ProduceRecordsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ProduceRecordsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ProducerService/ProduceRecords";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4990,7 +5214,10 @@ pub mod producer_service_client {
         pub async fn produce(
             &mut self,
             request: impl tonic::IntoRequest<super::ProduceRequest>,
-        ) -> std::result::Result<tonic::Response<super::ProduceResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::ProduceResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ProducerService/Produce";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -4998,30 +5225,40 @@ pub mod producer_service_client {
         /// partition. Byte credits provide flow control.
         pub async fn produce_stream(
             &mut self,
-            request: impl tonic::IntoStreamingRequest<Message = super::ProduceStreamRequest>,
+            request: impl tonic::IntoStreamingRequest<
+                Message = super::ProduceStreamRequest,
+            >,
         ) -> std::result::Result<
             tonic::Response<tonic::codec::Streaming<super::ProduceStreamResponse>>,
             tonic::Status,
         > {
-            self.inner.ready().await.map_err(|e| {
-                tonic::Status::unknown(format!("Service was not ready: {}", e.into()))
-            })?;
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path =
-                http::uri::PathAndQuery::from_static("/headwater.v1.ProducerService/ProduceStream");
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.ProducerService/ProduceStream",
+            );
             let mut req = request.into_streaming_request();
-            req.extensions_mut().insert(GrpcMethod::new(
-                "headwater.v1.ProducerService",
-                "ProduceStream",
-            ));
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("headwater.v1.ProducerService", "ProduceStream"),
+                );
             self.inner.streaming(req, path, codec).await
         }
         /// Allocates a producer id and epoch, which make retries idempotent.
         pub async fn init_producer(
             &mut self,
             request: impl tonic::IntoRequest<super::InitProducerRequest>,
-        ) -> std::result::Result<tonic::Response<super::InitProducerResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::InitProducerResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.ProducerService/InitProducer";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -5034,7 +5271,7 @@ pub mod producer_service_server {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with ProducerServiceServer.
@@ -5049,8 +5286,10 @@ pub mod producer_service_server {
         async fn produce_records(
             &self,
             request: tonic::Request<super::ProduceRecordsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ProduceRecordsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ProduceRecordsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ProduceRecords"))
         }
         /// Appends records or one encoded batch, and responds as `acks` specifies. If the records go to
@@ -5065,23 +5304,28 @@ pub mod producer_service_server {
         /// Server streaming response type for the ProduceStream method.
         type ProduceStreamStream: tonic::codegen::tokio_stream::Stream<
                 Item = std::result::Result<super::ProduceStreamResponse, tonic::Status>,
-            > + std::marker::Send
+            >
+            + std::marker::Send
             + 'static;
         /// Appends a pipelined stream of batches. Acknowledgements are coalesced, and ordered within each
         /// partition. Byte credits provide flow control.
         async fn produce_stream(
             &self,
             request: tonic::Request<tonic::Streaming<super::ProduceStreamRequest>>,
-        ) -> std::result::Result<tonic::Response<Self::ProduceStreamStream>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<Self::ProduceStreamStream>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ProduceStream"))
         }
         /// Allocates a producer id and epoch, which make retries idempotent.
         async fn init_producer(
             &self,
             request: tonic::Request<super::InitProducerRequest>,
-        ) -> std::result::Result<tonic::Response<super::InitProducerResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::InitProducerResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("InitProducer"))
         }
     }
@@ -5107,7 +5351,10 @@ pub mod producer_service_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -5184,21 +5431,26 @@ pub mod producer_service_server {
                 "/headwater.v1.ProducerService/ProduceStream" => {
                     #[allow(non_camel_case_types)]
                     struct ProduceStreamSvc<T: ProducerService>(pub Arc<T>);
-                    impl<T: ProducerService>
-                        tonic::server::StreamingService<super::ProduceStreamRequest>
-                        for ProduceStreamSvc<T>
-                    {
+                    impl<
+                        T: ProducerService,
+                    > tonic::server::StreamingService<super::ProduceStreamRequest>
+                    for ProduceStreamSvc<T> {
                         type Response = super::ProduceStreamResponse;
                         type ResponseStream = T::ProduceStreamStream;
-                        type Future =
-                            BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
                         fn call(
                             &mut self,
-                            request: tonic::Request<tonic::Streaming<super::ProduceStreamRequest>>,
+                            request: tonic::Request<
+                                tonic::Streaming<super::ProduceStreamRequest>,
+                            >,
                         ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
                             let fut = async move {
-                                <T as ProducerService>::produce_stream(&inner, request).await
+                                <T as ProducerService>::produce_stream(&inner, request)
+                                    .await
                             };
                             Box::pin(fut)
                         }
@@ -5236,19 +5488,25 @@ pub mod producer_service_server {
                         <T as ProducerService>::init_producer(inner, request)
                     })
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(
-                        tonic::Status::GRPC_STATUS,
-                        (tonic::Code::Unimplemented as i32).into(),
-                    );
-                    headers.insert(
-                        http::header::CONTENT_TYPE,
-                        tonic::metadata::GRPC_CONTENT_TYPE,
-                    );
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -5662,10 +5920,10 @@ pub mod queue_service_client {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
-    use tonic::codegen::http::Uri;
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Delivers the records of a queue's topics to any number of workers, at least once and in no order.
     /// Each delivery locks its record until the worker acknowledges it, or the lock expires.
     ///
@@ -5709,13 +5967,14 @@ pub mod queue_service_client {
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<
-                        <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                    >,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             QueueServiceClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -5754,8 +6013,10 @@ pub mod queue_service_client {
         pub async fn declare_queue(
             &mut self,
             request: impl tonic::IntoRequest<super::DeclareQueueRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeclareQueueResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeclareQueueResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.QueueService/DeclareQueue";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -5763,7 +6024,10 @@ pub mod queue_service_client {
         pub async fn get_queue(
             &mut self,
             request: impl tonic::IntoRequest<super::GetQueueRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetQueueResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetQueueResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.QueueService/GetQueue";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -5771,8 +6035,10 @@ pub mod queue_service_client {
         pub async fn list_queues(
             &mut self,
             request: impl tonic::IntoRequest<super::ListQueuesRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListQueuesResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListQueuesResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.QueueService/ListQueues";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -5780,8 +6046,10 @@ pub mod queue_service_client {
         pub async fn delete_queue(
             &mut self,
             request: impl tonic::IntoRequest<super::DeleteQueueRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteQueueResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteQueueResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.QueueService/DeleteQueue";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -5802,11 +6070,18 @@ pub mod queue_service_client {
             tonic::Response<tonic::codec::Streaming<super::ReceiveResponse>>,
             tonic::Status,
         > {
-            self.inner.ready().await.map_err(|e| {
-                tonic::Status::unknown(format!("Service was not ready: {}", e.into()))
-            })?;
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/headwater.v1.QueueService/Receive");
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.QueueService/Receive",
+            );
             let mut req = request.into_streaming_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("headwater.v1.QueueService", "Receive"));
@@ -5816,8 +6091,10 @@ pub mod queue_service_client {
         pub async fn acknowledge(
             &mut self,
             request: impl tonic::IntoRequest<super::AcknowledgeRequest>,
-        ) -> std::result::Result<tonic::Response<super::AcknowledgeResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::AcknowledgeResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.QueueService/Acknowledge";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -5826,7 +6103,10 @@ pub mod queue_service_client {
         pub async fn redrive(
             &mut self,
             request: impl tonic::IntoRequest<super::RedriveRequest>,
-        ) -> std::result::Result<tonic::Response<super::RedriveResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::RedriveResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.QueueService/Redrive";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -5839,7 +6119,7 @@ pub mod queue_service_server {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with QueueServiceServer.
@@ -5849,31 +6129,40 @@ pub mod queue_service_server {
         async fn declare_queue(
             &self,
             request: tonic::Request<super::DeclareQueueRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeclareQueueResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeclareQueueResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("DeclareQueue"))
         }
         /// Returns a queue with its settings and the state of each partition.
         async fn get_queue(
             &self,
             request: tonic::Request<super::GetQueueRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetQueueResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetQueueResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetQueue"))
         }
         /// Lists queues in name order, with pagination.
         async fn list_queues(
             &self,
             request: tonic::Request<super::ListQueuesRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListQueuesResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListQueuesResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ListQueues"))
         }
         /// Deletes a queue with its state and settings, but no topic. Fails if Kafka clients are members.
         async fn delete_queue(
             &self,
             request: tonic::Request<super::DeleteQueueRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteQueueResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteQueueResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("DeleteQueue"))
         }
         /// Locks and returns available records.
@@ -5886,7 +6175,8 @@ pub mod queue_service_server {
         /// Server streaming response type for the Receive method.
         type ReceiveStream: tonic::codegen::tokio_stream::Stream<
                 Item = std::result::Result<super::ReceiveResponse, tonic::Status>,
-            > + std::marker::Send
+            >
+            + std::marker::Send
             + 'static;
         /// Delivers records while the worker has credit. A worker that ends the stream releases its locks.
         /// If the broker ends it, they last, and any broker takes their acknowledgements.
@@ -5900,8 +6190,10 @@ pub mod queue_service_server {
         async fn acknowledge(
             &self,
             request: tonic::Request<super::AcknowledgeRequest>,
-        ) -> std::result::Result<tonic::Response<super::AcknowledgeResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::AcknowledgeResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("Acknowledge"))
         }
         /// Appends the queue's dead letters to their topics again, where other groups see them too. Each
@@ -5939,7 +6231,10 @@ pub mod queue_service_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -6049,18 +6344,26 @@ pub mod queue_service_server {
                 "/headwater.v1.QueueService/Receive" => {
                     #[allow(non_camel_case_types)]
                     struct ReceiveSvc<T: QueueService>(pub Arc<T>);
-                    impl<T: QueueService> tonic::server::StreamingService<super::ReceiveRequest> for ReceiveSvc<T> {
+                    impl<
+                        T: QueueService,
+                    > tonic::server::StreamingService<super::ReceiveRequest>
+                    for ReceiveSvc<T> {
                         type Response = super::ReceiveResponse;
                         type ResponseStream = T::ReceiveStream;
-                        type Future =
-                            BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
                         fn call(
                             &mut self,
-                            request: tonic::Request<tonic::Streaming<super::ReceiveRequest>>,
+                            request: tonic::Request<
+                                tonic::Streaming<super::ReceiveRequest>,
+                            >,
                         ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut =
-                                async move { <T as QueueService>::receive(&inner, request).await };
+                            let fut = async move {
+                                <T as QueueService>::receive(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -6108,19 +6411,25 @@ pub mod queue_service_server {
                         <T as QueueService>::redrive(inner, request)
                     })
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(
-                        tonic::Status::GRPC_STATUS,
-                        (tonic::Code::Unimplemented as i32).into(),
-                    );
-                    headers.insert(
-                        http::header::CONTENT_TYPE,
-                        tonic::metadata::GRPC_CONTENT_TYPE,
-                    );
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -6779,10 +7088,10 @@ pub mod security_service_client {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
-    use tonic::codegen::http::Uri;
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Manages users, rules, quotas and token issuers. A call to any service logs in with the header
     /// `authorization: Basic` or `Bearer`, or with a client certificate.
     #[derive(Debug, Clone)]
@@ -6823,13 +7132,14 @@ pub mod security_service_client {
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<
-                        <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                    >,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             SecurityServiceClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -6868,8 +7178,10 @@ pub mod security_service_client {
         pub async fn get_identity(
             &mut self,
             request: impl tonic::IntoRequest<super::GetIdentityRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetIdentityResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetIdentityResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.SecurityService/GetIdentity";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -6877,8 +7189,10 @@ pub mod security_service_client {
         pub async fn create_console_link(
             &mut self,
             request: impl tonic::IntoRequest<super::CreateConsoleLinkRequest>,
-        ) -> std::result::Result<tonic::Response<super::CreateConsoleLinkResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::CreateConsoleLinkResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.SecurityService/CreateConsoleLink";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -6886,8 +7200,10 @@ pub mod security_service_client {
         pub async fn check_permission(
             &mut self,
             request: impl tonic::IntoRequest<super::CheckPermissionRequest>,
-        ) -> std::result::Result<tonic::Response<super::CheckPermissionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::CheckPermissionResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.SecurityService/CheckPermission";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -6896,8 +7212,10 @@ pub mod security_service_client {
         pub async fn get_security(
             &mut self,
             request: impl tonic::IntoRequest<super::GetSecurityRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetSecurityResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetSecurityResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.SecurityService/GetSecurity";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -6905,8 +7223,10 @@ pub mod security_service_client {
         pub async fn list_principals(
             &mut self,
             request: impl tonic::IntoRequest<super::ListPrincipalsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListPrincipalsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListPrincipalsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.SecurityService/ListPrincipals";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -6915,8 +7235,10 @@ pub mod security_service_client {
         pub async fn change_security(
             &mut self,
             request: impl tonic::IntoRequest<super::ChangeSecurityRequest>,
-        ) -> std::result::Result<tonic::Response<super::ChangeSecurityResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeSecurityResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.SecurityService/ChangeSecurity";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -6924,8 +7246,10 @@ pub mod security_service_client {
         pub async fn get_security_options(
             &mut self,
             request: impl tonic::IntoRequest<super::GetSecurityOptionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetSecurityOptionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetSecurityOptionsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.SecurityService/GetSecurityOptions";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -6934,8 +7258,10 @@ pub mod security_service_client {
         pub async fn change_security_options(
             &mut self,
             request: impl tonic::IntoRequest<super::ChangeSecurityOptionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ChangeSecurityOptionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeSecurityOptionsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.SecurityService/ChangeSecurityOptions";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -6948,7 +7274,7 @@ pub mod security_service_server {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with SecurityServiceServer.
@@ -6958,24 +7284,30 @@ pub mod security_service_server {
         async fn get_identity(
             &self,
             request: tonic::Request<super::GetIdentityRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetIdentityResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetIdentityResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetIdentity"))
         }
         /// Returns a link that logs the caller in to this broker's web console, once and within a minute.
         async fn create_console_link(
             &self,
             request: tonic::Request<super::CreateConsoleLinkRequest>,
-        ) -> std::result::Result<tonic::Response<super::CreateConsoleLinkResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::CreateConsoleLinkResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("CreateConsoleLink"))
         }
         /// Tells whether a principal may perform an action, and which rule decides.
         async fn check_permission(
             &self,
             request: tonic::Request<super::CheckPermissionRequest>,
-        ) -> std::result::Result<tonic::Response<super::CheckPermissionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::CheckPermissionResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("CheckPermission"))
         }
         /// Returns the login switch, the issuers, and the clients that have not logged in. With the
@@ -6983,16 +7315,20 @@ pub mod security_service_server {
         async fn get_security(
             &self,
             request: tonic::Request<super::GetSecurityRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetSecurityResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetSecurityResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetSecurity"))
         }
         /// Lists the principals that have a password, a rule or a quota, in name order.
         async fn list_principals(
             &self,
             request: tonic::Request<super::ListPrincipalsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListPrincipalsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListPrincipalsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ListPrincipals"))
         }
         /// Applies changes in order, all or none. Repeating the call is safe. The first change raises the
@@ -7000,16 +7336,20 @@ pub mod security_service_server {
         async fn change_security(
             &self,
             request: tonic::Request<super::ChangeSecurityRequest>,
-        ) -> std::result::Result<tonic::Response<super::ChangeSecurityResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeSecurityResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ChangeSecurity"))
         }
         /// Returns the claim mappings of issuers, and the storage quotas.
         async fn get_security_options(
             &self,
             request: tonic::Request<super::GetSecurityOptionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetSecurityOptionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetSecurityOptionsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetSecurityOptions"))
         }
         /// Like `ChangeSecurity`, with claim mappings and storage quotas. These raise the cluster to feature
@@ -7017,8 +7357,10 @@ pub mod security_service_server {
         async fn change_security_options(
             &self,
             request: tonic::Request<super::ChangeSecurityOptionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ChangeSecurityOptionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ChangeSecurityOptionsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ChangeSecurityOptions"))
         }
     }
@@ -7045,7 +7387,10 @@ pub mod security_service_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -7185,19 +7530,25 @@ pub mod security_service_server {
                         <T as SecurityService>::change_security_options(inner, request)
                     })
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(
-                        tonic::Status::GRPC_STATUS,
-                        (tonic::Code::Unimplemented as i32).into(),
-                    );
-                    headers.insert(
-                        http::header::CONTENT_TYPE,
-                        tonic::metadata::GRPC_CONTENT_TYPE,
-                    );
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -7489,10 +7840,10 @@ pub mod tier_service_client {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
-    use tonic::codegen::http::Uri;
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Reports on and verifies tiered storage. The tier is the object store to which brokers upload
     /// sealed segments.
     #[derive(Debug, Clone)]
@@ -7533,13 +7884,14 @@ pub mod tier_service_client {
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<
-                        <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                    >,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             TierServiceClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -7580,8 +7932,10 @@ pub mod tier_service_client {
         pub async fn get_tier_status(
             &mut self,
             request: impl tonic::IntoRequest<super::GetTierStatusRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetTierStatusResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetTierStatusResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TierService/GetTierStatus";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -7595,11 +7949,18 @@ pub mod tier_service_client {
             tonic::Response<tonic::codec::Streaming<super::VerifyTierResponse>>,
             tonic::Status,
         > {
-            self.inner.ready().await.map_err(|e| {
-                tonic::Status::unknown(format!("Service was not ready: {}", e.into()))
-            })?;
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/headwater.v1.TierService/VerifyTier");
+            let path = http::uri::PathAndQuery::from_static(
+                "/headwater.v1.TierService/VerifyTier",
+            );
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("headwater.v1.TierService", "VerifyTier"));
@@ -7614,7 +7975,7 @@ pub mod tier_service_server {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with TierServiceServer.
@@ -7626,14 +7987,17 @@ pub mod tier_service_server {
         async fn get_tier_status(
             &self,
             request: tonic::Request<super::GetTierStatusRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetTierStatusResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::GetTierStatusResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetTierStatus"))
         }
         /// Server streaming response type for the VerifyTier method.
         type VerifyTierStream: tonic::codegen::tokio_stream::Stream<
                 Item = std::result::Result<super::VerifyTierResponse, tonic::Status>,
-            > + std::marker::Send
+            >
+            + std::marker::Send
             + 'static;
         /// Checks the objects in the tier against the partitions' manifests, without changing anything.
         /// Streams progress and problems, and ends with a summary. Fails with `FAILED_PRECONDITION` and
@@ -7668,7 +8032,10 @@ pub mod tier_service_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -7734,14 +8101,16 @@ pub mod tier_service_server {
                 "/headwater.v1.TierService/VerifyTier" => {
                     #[allow(non_camel_case_types)]
                     struct VerifyTierSvc<T: TierService>(pub Arc<T>);
-                    impl<T: TierService>
-                        tonic::server::ServerStreamingService<super::VerifyTierRequest>
-                        for VerifyTierSvc<T>
-                    {
+                    impl<
+                        T: TierService,
+                    > tonic::server::ServerStreamingService<super::VerifyTierRequest>
+                    for VerifyTierSvc<T> {
                         type Response = super::VerifyTierResponse;
                         type ResponseStream = T::VerifyTierStream;
-                        type Future =
-                            BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
                         fn call(
                             &mut self,
                             request: tonic::Request<super::VerifyTierRequest>,
@@ -7775,19 +8144,25 @@ pub mod tier_service_server {
                     };
                     Box::pin(fut)
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(
-                        tonic::Status::GRPC_STATUS,
-                        (tonic::Code::Unimplemented as i32).into(),
-                    );
-                    headers.insert(
-                        http::header::CONTENT_TYPE,
-                        tonic::metadata::GRPC_CONTENT_TYPE,
-                    );
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -8226,10 +8601,10 @@ pub mod topic_service_client {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
-    use tonic::codegen::http::Uri;
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Manages topics and looks up offsets in their partitions.
     #[derive(Debug, Clone)]
     pub struct TopicServiceClient<T> {
@@ -8269,13 +8644,14 @@ pub mod topic_service_client {
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<
-                        <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                    >,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             TopicServiceClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -8314,8 +8690,10 @@ pub mod topic_service_client {
         pub async fn create_topic(
             &mut self,
             request: impl tonic::IntoRequest<super::CreateTopicRequest>,
-        ) -> std::result::Result<tonic::Response<super::CreateTopicResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::CreateTopicResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TopicService/CreateTopic";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -8323,7 +8701,10 @@ pub mod topic_service_client {
         pub async fn get_topic(
             &mut self,
             request: impl tonic::IntoRequest<super::GetTopicRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetTopicResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetTopicResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TopicService/GetTopic";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -8331,8 +8712,10 @@ pub mod topic_service_client {
         pub async fn list_topics(
             &mut self,
             request: impl tonic::IntoRequest<super::ListTopicsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListTopicsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListTopicsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TopicService/ListTopics";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -8340,8 +8723,10 @@ pub mod topic_service_client {
         pub async fn update_topic(
             &mut self,
             request: impl tonic::IntoRequest<super::UpdateTopicRequest>,
-        ) -> std::result::Result<tonic::Response<super::UpdateTopicResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::UpdateTopicResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TopicService/UpdateTopic";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -8349,8 +8734,10 @@ pub mod topic_service_client {
         pub async fn preview_retention(
             &mut self,
             request: impl tonic::IntoRequest<super::PreviewRetentionRequest>,
-        ) -> std::result::Result<tonic::Response<super::PreviewRetentionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::PreviewRetentionResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TopicService/PreviewRetention";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -8358,8 +8745,10 @@ pub mod topic_service_client {
         pub async fn delete_topic(
             &mut self,
             request: impl tonic::IntoRequest<super::DeleteTopicRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteTopicResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteTopicResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TopicService/DeleteTopic";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -8367,8 +8756,10 @@ pub mod topic_service_client {
         pub async fn list_partitions(
             &mut self,
             request: impl tonic::IntoRequest<super::ListPartitionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListPartitionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListPartitionsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TopicService/ListPartitions";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -8376,8 +8767,10 @@ pub mod topic_service_client {
         pub async fn list_offsets(
             &mut self,
             request: impl tonic::IntoRequest<super::ListOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListOffsetsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TopicService/ListOffsets";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -8386,8 +8779,10 @@ pub mod topic_service_client {
         pub async fn delete_records(
             &mut self,
             request: impl tonic::IntoRequest<super::DeleteRecordsRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteRecordsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteRecordsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TopicService/DeleteRecords";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -8400,7 +8795,7 @@ pub mod topic_service_server {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with TopicServiceServer.
@@ -8410,63 +8805,80 @@ pub mod topic_service_server {
         async fn create_topic(
             &self,
             request: tonic::Request<super::CreateTopicRequest>,
-        ) -> std::result::Result<tonic::Response<super::CreateTopicResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::CreateTopicResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("CreateTopic"))
         }
         /// Returns a topic by name.
         async fn get_topic(
             &self,
             request: tonic::Request<super::GetTopicRequest>,
-        ) -> std::result::Result<tonic::Response<super::GetTopicResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::GetTopicResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("GetTopic"))
         }
         /// Lists topics in name order, with pagination.
         async fn list_topics(
             &self,
             request: tonic::Request<super::ListTopicsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListTopicsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListTopicsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ListTopics"))
         }
         /// Changes a topic's settings or replication factor, or increases its partition count.
         async fn update_topic(
             &self,
             request: tonic::Request<super::UpdateTopicRequest>,
-        ) -> std::result::Result<tonic::Response<super::UpdateTopicResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::UpdateTopicResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("UpdateTopic"))
         }
         /// Counts the records that the given retention would delete now. Changes nothing.
         async fn preview_retention(
             &self,
             request: tonic::Request<super::PreviewRetentionRequest>,
-        ) -> std::result::Result<tonic::Response<super::PreviewRetentionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::PreviewRetentionResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("PreviewRetention"))
         }
         /// Deletes a topic and all its records. This cannot be undone.
         async fn delete_topic(
             &self,
             request: tonic::Request<super::DeleteTopicRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteTopicResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteTopicResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("DeleteTopic"))
         }
         /// Returns the leader, replicas, offsets and size of each partition of a topic.
         async fn list_partitions(
             &self,
             request: tonic::Request<super::ListPartitionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListPartitionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListPartitionsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ListPartitions"))
         }
         /// Resolves positions, such as a timestamp or the latest offset, to offsets.
         async fn list_offsets(
             &self,
             request: tonic::Request<super::ListOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListOffsetsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ListOffsets"))
         }
         /// Advances the log start offset of partitions. Earlier records become unreadable, and their space
@@ -8474,8 +8886,10 @@ pub mod topic_service_server {
         async fn delete_records(
             &self,
             request: tonic::Request<super::DeleteRecordsRequest>,
-        ) -> std::result::Result<tonic::Response<super::DeleteRecordsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DeleteRecordsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("DeleteRecords"))
         }
     }
@@ -8501,7 +8915,10 @@ pub mod topic_service_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -8652,19 +9069,25 @@ pub mod topic_service_server {
                         <T as TopicService>::delete_records(inner, request)
                     })
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(
-                        tonic::Status::GRPC_STATUS,
-                        (tonic::Code::Unimplemented as i32).into(),
-                    );
-                    headers.insert(
-                        http::header::CONTENT_TYPE,
-                        tonic::metadata::GRPC_CONTENT_TYPE,
-                    );
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -8931,10 +9354,10 @@ pub mod transaction_service_client {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
-    use tonic::codegen::http::Uri;
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Atomic writes to several partitions, together with a group's offsets. A transaction starts with the
     /// first Produce or AddTransactionOffsets that has its transactional id. Each end gives the producer a
     /// new epoch, in which sequences start at 0 again.
@@ -8978,13 +9401,14 @@ pub mod transaction_service_client {
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<
-                        <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                    >,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             TransactionServiceClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -9023,8 +9447,10 @@ pub mod transaction_service_client {
         pub async fn init_transactions(
             &mut self,
             request: impl tonic::IntoRequest<super::InitTransactionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::InitTransactionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::InitTransactionsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TransactionService/InitTransactions";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -9032,8 +9458,10 @@ pub mod transaction_service_client {
         pub async fn add_transaction_offsets(
             &mut self,
             request: impl tonic::IntoRequest<super::AddTransactionOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::AddTransactionOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::AddTransactionOffsetsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TransactionService/AddTransactionOffsets";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -9042,8 +9470,10 @@ pub mod transaction_service_client {
         pub async fn end_transaction(
             &mut self,
             request: impl tonic::IntoRequest<super::EndTransactionRequest>,
-        ) -> std::result::Result<tonic::Response<super::EndTransactionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::EndTransactionResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TransactionService/EndTransaction";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -9051,8 +9481,10 @@ pub mod transaction_service_client {
         pub async fn list_transactions(
             &mut self,
             request: impl tonic::IntoRequest<super::ListTransactionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListTransactionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListTransactionsResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TransactionService/ListTransactions";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -9060,8 +9492,10 @@ pub mod transaction_service_client {
         pub async fn describe_transaction(
             &mut self,
             request: impl tonic::IntoRequest<super::DescribeTransactionRequest>,
-        ) -> std::result::Result<tonic::Response<super::DescribeTransactionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DescribeTransactionResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TransactionService/DescribeTransaction";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -9069,8 +9503,10 @@ pub mod transaction_service_client {
         pub async fn abort_transaction(
             &mut self,
             request: impl tonic::IntoRequest<super::AbortTransactionRequest>,
-        ) -> std::result::Result<tonic::Response<super::AbortTransactionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::AbortTransactionResponse>,
+            tonic::Status,
+        > {
             let path = "/headwater.v1.TransactionService/AbortTransaction";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
@@ -9083,7 +9519,7 @@ pub mod transaction_service_server {
         dead_code,
         missing_docs,
         clippy::wildcard_imports,
-        clippy::let_unit_value
+        clippy::let_unit_value,
     )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with TransactionServiceServer.
@@ -9093,16 +9529,20 @@ pub mod transaction_service_server {
         async fn init_transactions(
             &self,
             request: tonic::Request<super::InitTransactionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::InitTransactionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::InitTransactionsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("InitTransactions"))
         }
         /// Adds offsets, which the group gets if the transaction commits.
         async fn add_transaction_offsets(
             &self,
             request: tonic::Request<super::AddTransactionOffsetsRequest>,
-        ) -> std::result::Result<tonic::Response<super::AddTransactionOffsetsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::AddTransactionOffsetsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("AddTransactionOffsets"))
         }
         /// Commits or aborts. Commit only after all records are acknowledged. If a commit fails with an
@@ -9110,32 +9550,40 @@ pub mod transaction_service_server {
         async fn end_transaction(
             &self,
             request: tonic::Request<super::EndTransactionRequest>,
-        ) -> std::result::Result<tonic::Response<super::EndTransactionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::EndTransactionResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("EndTransaction"))
         }
         /// Lists transactional ids in order.
         async fn list_transactions(
             &self,
             request: tonic::Request<super::ListTransactionsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListTransactionsResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::ListTransactionsResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("ListTransactions"))
         }
         /// Describes a transactional id and its transaction.
         async fn describe_transaction(
             &self,
             request: tonic::Request<super::DescribeTransactionRequest>,
-        ) -> std::result::Result<tonic::Response<super::DescribeTransactionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::DescribeTransactionResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("DescribeTransaction"))
         }
         /// Aborts an open transaction, as its timeout would. Its producer can start another.
         async fn abort_transaction(
             &self,
             request: tonic::Request<super::AbortTransactionRequest>,
-        ) -> std::result::Result<tonic::Response<super::AbortTransactionResponse>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<super::AbortTransactionResponse>,
+            tonic::Status,
+        > {
             Err(tonic::Status::unimplemented("AbortTransaction"))
         }
     }
@@ -9165,7 +9613,10 @@ pub mod transaction_service_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -9283,19 +9734,25 @@ pub mod transaction_service_server {
                         <T as TransactionService>::abort_transaction(inner, request)
                     })
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(
-                        tonic::Status::GRPC_STATUS,
-                        (tonic::Code::Unimplemented as i32).into(),
-                    );
-                    headers.insert(
-                        http::header::CONTENT_TYPE,
-                        tonic::metadata::GRPC_CONTENT_TYPE,
-                    );
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
