@@ -66,25 +66,25 @@ pub(crate) const REPLICAS: Scenario = Scenario {
         kafka_to(
             HEADWATER,
             Metric::BulkCpuUs,
-            6.0,
+            4.0,
             "three replicas, bulk: CPU of Kafka to ours, `replicated`",
         ),
         kafka_to(
             HEADWATER,
             Metric::PacedCpuUs,
-            3.0,
+            2.5,
             "three replicas, 5,000/s: CPU of Kafka to ours, `replicated`",
         ),
         kafka_to(
             HEADWATER_SYNCED,
             Metric::BulkCpuUs,
-            3.0,
+            2.0,
             "three replicas, bulk: CPU of Kafka to ours, `fsync`",
         ),
         kafka_to(
             HEADWATER_SYNCED,
             Metric::PacedCpuUs,
-            2.0,
+            1.5,
             "three replicas, 5,000/s: CPU of Kafka to ours, `fsync`",
         ),
         kafka_to(
