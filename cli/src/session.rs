@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use headwater_client::{Admin, Client, ClientConfig, Error};
+use headwater_client::{Admin, Client, ClientConfig, Error, RACK_ENV};
 use headwater_settings::shell_word;
 
 use crate::contexts::{Contexts, Selection, Target};
@@ -33,6 +33,7 @@ pub(crate) struct Session {
     tunnel: Tunnel,
     /// Minimum lifetime of the token with which a Cluster in Kubernetes is called.
     token_lifetime: Duration,
+    rack: Option<String>,
 }
 
 impl Session {
@@ -50,12 +51,21 @@ impl Session {
             },
             tunnel: Tunnel::default(),
             token_lifetime: Duration::ZERO,
+            rack: std::env::var(RACK_ENV).ok(),
         }
     }
 
     pub(crate) fn with_token_lifetime(&self, token_lifetime: Duration) -> Session {
         Session {
             token_lifetime,
+            ..self.clone()
+        }
+    }
+
+    /// Replaces the environment's rack with that of a flag.
+    pub(crate) fn with_rack(&self, rack: Option<&str>) -> Session {
+        Session {
+            rack: rack.or(self.rack.as_deref()).map(str::to_owned),
             ..self.clone()
         }
     }
@@ -160,6 +170,7 @@ impl Session {
         endpoint: &str,
     ) -> Outcome<ClientConfig> {
         let mut config = self.client_config(endpoint);
+        config.rack.clone_from(&self.rack);
         config.ca_file.clone_from(&target.ca_file);
         target.login.apply(&mut config)?;
         if target.login.is_empty() {

@@ -25,6 +25,9 @@ pub const PASSWORD_FILE_ENV: &str = "HEADWATER_PASSWORD_FILE";
 /// The environment variable that holds the path of a file with a token.
 pub const TOKEN_FILE_ENV: &str = "HEADWATER_TOKEN_FILE";
 
+/// The environment variable that holds [`ClientConfig::rack`](ClientConfig#structfield.rack).
+pub const RACK_ENV: &str = "HEADWATER_CLIENT_RACK";
+
 /// The endpoint used if [`ENDPOINT_ENV`] is not set.
 pub const ENDPOINT_DEFAULT: &str = "localhost:7650";
 
@@ -60,7 +63,8 @@ pub struct ClientConfig {
     /// An identifier sent with every request, for the broker's logs. Default: `headwater-rust`.
     pub client_id: String,
     /// The client's rack or zone. Consumers then read from an in-sync replica on a broker with this
-    /// `rack`, and from the leader if there is none. Default: none.
+    /// `rack`, and from the leader if there is none. Producers use it only if they are
+    /// [rack-aware](crate::ProducerConfig#structfield.rack_aware). Default: none.
     pub rack: Option<String>,
     /// Whether consumers also read the records of open and aborted transactions. Default: `false`.
     pub read_uncommitted: bool,
@@ -104,6 +108,7 @@ impl ClientConfig {
     /// Creates a configuration with default settings and the endpoint from `HEADWATER_ENDPOINT`, or
     /// [`ENDPOINT_DEFAULT`] if that is unset or empty. `HEADWATER_CA_FILE` sets the CA file.
     /// `HEADWATER_USER` with `HEADWATER_PASSWORD_FILE`, or else `HEADWATER_TOKEN_FILE`, set the credentials.
+    /// `HEADWATER_CLIENT_RACK` sets the rack.
     pub fn from_env() -> ClientConfig {
         let mut config = match std::env::var(ENDPOINT_ENV) {
             Ok(endpoint) if !endpoint.is_empty() => ClientConfig::new(endpoint),
@@ -111,6 +116,7 @@ impl ClientConfig {
         };
         let variable = |name| std::env::var_os(name).filter(|it| !it.is_empty());
         config.ca_file = variable(CA_FILE_ENV).map(PathBuf::from);
+        config.rack = variable(RACK_ENV).map(|it| it.to_string_lossy().into_owned());
         config.credentials = match (variable(USER_ENV), variable(PASSWORD_FILE_ENV)) {
             (None, None) => variable(TOKEN_FILE_ENV).map(Credentials::token_file),
             // With only one of the two, the login fails instead of being anonymous.

@@ -149,6 +149,7 @@ mod group;
 mod limits;
 mod producer;
 mod queue;
+mod rack;
 mod record;
 mod status;
 mod table;
@@ -158,15 +159,16 @@ mod transport;
 mod wire;
 
 pub use admin::{
-    Admin, BrokerSettings, ClaimMapping, EffectiveSetting, Mirror, MirrorConfig, MirrorState,
-    MirrorVerification, MirroredPartition, MirroredTopic, PromoteOptions, Promotion, Queue,
-    QueuePartition, QueueSettings, Redrive, RedriveOptions, ResetTo, ResumedCleanup,
-    RetentionPreview, SecurityOptions, TopicReadOnly,
+    Admin, BrokerSettings, ClaimMapping, EffectiveSetting, ExtendedTopic, ExtendedTopicConfig,
+    Mirror, MirrorConfig, MirrorState, MirrorVerification, MirroredPartition, MirroredTopic,
+    PromoteOptions, Promotion, Queue, QueuePartition, QueueSettings, Redrive, RedriveOptions,
+    ReplicationTransport, ResetTo, ResumedCleanup, RetentionPreview, SecurityOptions,
+    TopicReadOnly,
 };
 pub use client::Client;
 pub use config::{
-    CA_FILE_ENV, ClientConfig, ENDPOINT_DEFAULT, ENDPOINT_ENV, PASSWORD_FILE_ENV, TOKEN_FILE_ENV,
-    USER_ENV,
+    CA_FILE_ENV, ClientConfig, ENDPOINT_DEFAULT, ENDPOINT_ENV, PASSWORD_FILE_ENV, RACK_ENV,
+    TOKEN_FILE_ENV, USER_ENV,
 };
 pub use consumer::{
     Consumer, ConsumerBatch, ConsumerBuilder, OnOutOfRange, PartitionProgress, RawBatches,

@@ -80,6 +80,7 @@ impl Transport {
             client_id: config.client_id.parse().map_err(|_| {
                 Error::invalid_config("the client id may only hold visible ASCII characters")
             })?,
+            rack: config.rack.as_ref().and_then(|it| it.parse().ok()),
             is_direct: true,
             credentials: config.credentials.clone(),
             is_internal: config.internal_listener,
@@ -295,6 +296,8 @@ fn connector(
 #[derive(Clone, Debug)]
 pub(crate) struct ClientMetadata {
     client_id: MetadataValue<Ascii>,
+    /// Only the broker's metrics need it, so a rack that is no valid header is omitted.
+    rack: Option<MetadataValue<Ascii>>,
     /// If true, a broker that does not lead the partition rejects the request with an error that
     /// names the leader, instead of forwarding it.
     is_direct: bool,
@@ -314,6 +317,9 @@ impl Interceptor for ClientMetadata {
                 "authorization",
                 header.map_err(|it| Status::unauthenticated(it.to_string()))?,
             );
+        }
+        if let Some(rack) = &self.rack {
+            metadata.insert("headwater-rack", rack.clone());
         }
         if self.is_internal {
             metadata.insert("headwater-role", MetadataValue::from_static("operator"));

@@ -3,6 +3,7 @@
 //! The client keeps the state in a [`ProduceCursor`]. A request with the same cursor and keys has the
 //! same batches on any broker, so the leaders recognise those that they have stored (ADR 49).
 
+mod rack;
 #[cfg(test)]
 mod tests;
 
@@ -13,6 +14,7 @@ use headwater_log::planted::{self, Bug};
 use headwater_record::{ProducerIdentity, partition_for_key};
 use prost::Message;
 
+pub use self::rack::{nearest_broker, rack_partition};
 use crate::cursor::{self, CursorKind, InvalidCursor};
 use crate::ids::{ProducerId, TopicId};
 use crate::limits::TOPIC_PARTITIONS_MAX;
@@ -75,6 +77,10 @@ pub struct ProduceCursor {
     /// The next sequence in each partition. It is 0 in the partitions after the last entry.
     #[prost(uint32, repeated, tag = "6")]
     sequences: Vec<u32>,
+    /// The partition of a rack-aware request's keyless records. It is chosen before the request, so
+    /// that a new leader does not move a repeated record.
+    #[prost(uint32, optional, tag = "7")]
+    keyless_partition: Option<u32>,
 }
 
 /// The reason why a cursor does not fit a broker's metadata.
@@ -105,7 +111,14 @@ impl ProduceCursor {
             partition_count: topic.partitions.len() as u32,
             request_count: 0,
             sequences: Vec::new(),
+            keyless_partition: None,
         }
+    }
+
+    /// Directs the keyless records of this cursor's request to a leader in `rack`. Call it only on a
+    /// cursor that the client has not received, with the topic that it was made from.
+    pub fn prefer_rack(&mut self, image: &Image, topic: &Topic, rack: &str) {
+        self.keyless_partition = rack_partition(image, topic, rack, self.turn());
     }
 
     pub fn to_bytes(&self) -> Bytes {
@@ -157,7 +170,7 @@ impl ProduceCursor {
                 self.partition_count,
                 next.partition_count,
             ),
-            turn: self.request_count.wrapping_add_signed(self.producer_id),
+            turn: self.keyless_partition.map_or(self.turn(), u64::from),
         };
         let split = partition.map_or(by_key, Partitioner::Fixed).split(keys);
         let part = |(partition, indexes): (u32, Vec<usize>)| Part {
@@ -166,6 +179,10 @@ impl ProduceCursor {
             indexes,
         };
         (split.into_iter().map(part).collect(), next)
+    }
+
+    fn turn(&self) -> u64 {
+        self.request_count.wrapping_add_signed(self.producer_id)
     }
 
     fn take_sequences(&mut self, partition: u32, count: usize) -> ProducerIdentity {

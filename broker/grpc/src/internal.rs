@@ -18,6 +18,7 @@ use headwater_broker_service::peer::quorum_service::QuorumServer;
 use headwater_broker_service::peer::replica_service::ReplicaServer;
 use headwater_broker_service::peer::replication::Leaders;
 use headwater_broker_service::peer::rpc::ZeroCopyService;
+use headwater_broker_service::peer::traffic_service::TrafficServer;
 use headwater_broker_service::peer::{Peers, TrafficClass};
 use headwater_broker_service::runtime::auth::Principal;
 use headwater_broker_service::runtime::findings::Findings;
@@ -48,6 +49,7 @@ use headwater_proto::internal::v1::peer_service_server::PeerServiceServer;
 use headwater_proto::internal::v1::quorum_service_server::QuorumServiceServer;
 use headwater_proto::internal::v1::replica_service_server::ReplicaServiceServer;
 use headwater_proto::internal::v1::resource_service_server::ResourceServiceServer;
+use headwater_proto::internal::v1::traffic_service_server::TrafficServiceServer;
 use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
 use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
 use headwater_proto::v1::group_service_server::GroupServiceServer;
@@ -244,6 +246,7 @@ fn serving_routes(serving: ServingHandles, stopped_serving: watch::Receiver<bool
     let findings = FindingServer(findings);
     let replicas = ReplicaServer(broker.clone());
     let mirror_reports = MirrorReportServer(broker.clone());
+    let traffic = TrafficServer(broker.clone());
     let service = Service { broker };
     let reads = ZeroCopyRoutes {
         service: service.clone(),
@@ -259,6 +262,7 @@ fn serving_routes(serving: ServingHandles, stopped_serving: watch::Receiver<bool
         .add_service(SecurityServiceServer::new(service.clone()))
         .add_service(FindingServiceServer::new(findings))
         .add_service(ReplicaServiceServer::new(replicas))
+        .add_service(TrafficServiceServer::new(traffic))
         .add_service(
             ResourceServiceServer::new(service.clone()).max_decoding_message_size(REPORT_BYTES_MAX),
         )

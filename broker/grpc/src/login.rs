@@ -30,6 +30,7 @@ use super::transport::ConnectionInfo;
 /// Header sent by clients that connect to other brokers themselves. Their requests are not
 /// forwarded, but rejected with the address of the responsible broker.
 pub(super) const DIRECT_HEADER: &str = "headwater-direct";
+const RACK_HEADER: &str = "headwater-rack";
 const CLIENT_ID_HEADER: &str = "headwater-client-id";
 
 /// A connection's last login. Further calls with the same header skip the password check.
@@ -74,9 +75,9 @@ where
         let busy = BusyReader::new(&connection.status);
         async move {
             let principal = match authenticate(&broker, &connection, request.headers()).await {
-                Ok(principal) => {
-                    principal.with_direct(request.headers().contains_key(DIRECT_HEADER))
-                }
+                Ok(principal) => principal
+                    .with_direct(request.headers().contains_key(DIRECT_HEADER))
+                    .with_rack(rack(request.headers())),
                 Err(error) => return Ok(Status::from(error).into_http()),
             };
             broker.observe_caller(&principal, client_id(request.headers()));
@@ -131,6 +132,11 @@ fn client_id(headers: &HeaderMap) -> &str {
         .get(CLIENT_ID_HEADER)
         .or_else(|| headers.get(http::header::USER_AGENT));
     id.and_then(|it| it.to_str().ok()).unwrap_or_default()
+}
+
+fn rack(headers: &HeaderMap) -> &str {
+    let rack = headers.get(RACK_HEADER);
+    rack.and_then(|it| it.to_str().ok()).unwrap_or_default()
 }
 
 async fn authenticate(

@@ -29,14 +29,14 @@ impl ProducerService for Service {
         let principal = self.proxied_principal(&request);
         let (metadata, _, request) = request.into_parts();
         let stored = transport::before_timeout(transport::timeout(&metadata), async {
-            let broker = &self.broker;
-            broker
-                .throttle_received(&principal, request.encoded_len())
-                .await?;
+            let (broker, bytes) = (&self.broker, request.encoded_len());
+            broker.observe_received(&principal, bytes);
+            broker.throttle_received(&principal, bytes).await?;
             let request = CompleteRequest {
                 topic: request.topic,
                 cursor: request.cursor,
                 partition: request.partition,
+                rack_aware: request.rack_aware,
                 records: convert::records(request.records)?,
                 compression: convert::compression(request.compression)?,
                 timeout: transport::deadline(&metadata),
@@ -53,6 +53,7 @@ impl ProducerService for Service {
             records: stored.locations.into_iter().map(metadata).collect(),
             cursor: stored.cursor,
             batch_bytes_max: stored.batch_bytes_max.into(),
+            nearest_address: stored.nearest_address.unwrap_or_default(),
         }))
     }
 
@@ -64,9 +65,9 @@ impl ProducerService for Service {
         let message: MessageHandle = request.extensions().get().cloned().unwrap_or_default();
         let request = request.into_inner();
         let acks = convert::acks(request.acks)?;
-        self.broker
-            .throttle_received(&principal, request.encoded_len())
-            .await?;
+        let bytes = request.encoded_len();
+        self.broker.observe_received(&principal, bytes);
+        self.broker.throttle_received(&principal, bytes).await?;
         let transaction = produced_in(&self.broker, &principal, &request.transactional_id)?;
         let mut is_idempotent = request.producer.is_some();
         let produced = if request.batch.is_empty() {

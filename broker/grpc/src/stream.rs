@@ -232,6 +232,7 @@ impl Reader {
     /// error is reported in the ack.
     async fn accept(&mut self, mut batch: v1::ProduceStreamBatch) -> Result<(), Status> {
         let bytes = charged_bytes(&batch);
+        self.broker.observe_received(&self.principal, bytes);
         self.broker
             .throttle(&self.principal, QuotaKind::ProduceBytes, bytes)
             .await;

@@ -56,6 +56,7 @@ pub(super) async fn start(
     held_memory: HeldMemory,
     request: v1::SubscribeRequest,
 ) -> Result<impl Stream<Item = Result<v1::SubscribeResponse, Status>> + Send, Status> {
+    let principal = principal.with_rack(&request.rack);
     let subscription =
         Subscription::open(broker, principal, close_handle, held_memory, request).await?;
     Ok(futures::stream::unfold(

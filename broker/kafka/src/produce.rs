@@ -55,6 +55,11 @@ pub(super) async fn append(
         -1 => Ok(Acks::All),
         _ => Err(ErrorCode::InvalidRequiredAcks),
     };
+    let parts = request.topic_data.iter().flat_map(|it| &it.partition_data);
+    let sizes = parts.filter_map(|it| Some(it.records.as_ref()?.len()));
+    caller
+        .broker
+        .observe_received(&caller.principal, sizes.sum());
     let image = caller.broker.image();
     // As in Kafka, the id matters only for batches that are marked as transactional.
     let transaction = request

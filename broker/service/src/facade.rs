@@ -14,6 +14,7 @@ mod cleanup;
 mod cluster;
 mod compaction;
 mod console_links;
+mod cross_zone;
 mod failover;
 mod fetch;
 mod forwarded;
@@ -71,7 +72,7 @@ pub use queue::{
     QueueFetch, QueueFetched, QueuePlan, QueueRecords, QueueSession, QueueView, RedriveRequest,
     Redriven,
 };
-pub use reports::{QuorumView, Reports};
+pub use reports::{QuorumView, Reports, ZoneReport};
 pub use resources::ManagedResources;
 pub use route::key_of;
 pub use tier::PartitionTier;
@@ -86,6 +87,7 @@ use crate::group::Groups;
 use crate::metadata::MetadataHandle;
 use crate::peer::contact::QuorumConnectivity;
 use crate::peer::forward::Forwarding;
+use crate::peer::replication::Transfers;
 use crate::runtime::auth::{AnonymousClients, Audit, UsageTable};
 use crate::runtime::clock::Clock;
 use crate::runtime::error::BrokerError;
@@ -129,6 +131,7 @@ pub struct BrokerParts {
     pub tls: Option<Arc<Tls>>,
     /// Object storage for sealed segments.
     pub tier: Option<Arc<BrokerTier>>,
+    pub transfers: Option<Arc<Transfers>>,
     /// This broker's partitions.
     pub registry: Arc<Registry>,
     pub groups: Arc<Groups>,
@@ -158,6 +161,7 @@ pub struct Broker {
     findings: Findings,
     tls: Option<Arc<Tls>>,
     tier: Option<Arc<BrokerTier>>,
+    transfers: Option<Arc<Transfers>>,
     registry: Arc<Registry>,
     groups: Arc<Groups>,
     forwarding: Option<Arc<Forwarding>>,
@@ -217,6 +221,7 @@ impl Broker {
             findings: parts.findings,
             tls: parts.tls,
             tier: parts.tier,
+            transfers: parts.transfers,
             registry: parts.registry,
             groups: parts.groups,
             forwarding: parts.forwarding,

@@ -24,6 +24,8 @@ pub(super) struct TopicInfo {
     pub(super) batch_bytes_max: usize,
     /// Indexed by partition. Never empty.
     pub(super) leaders: Vec<Leader>,
+    /// The partitions for records without a key, in ascending order. Never empty.
+    pub(super) keyless_partitions: Vec<u32>,
 }
 
 /// The topic's size limit divided by this value is kept as headroom, because a codec can enlarge
@@ -222,6 +224,7 @@ impl Accumulator {
             full_name,
             batch_bytes_max,
             leaders,
+            keyless_partitions,
         } = info;
         let partitions = u32::try_from(leaders.len()).unwrap_or(u32::MAX);
         let state = &mut *self.state();
@@ -235,12 +238,13 @@ impl Accumulator {
                 leaders: Vec::new(),
                 is_fresh: true,
                 queue_indexes: Vec::new(),
+                keyless_partitions: Vec::new(),
                 sticky_partition: rand::random_range(0..partitions),
             });
         topic_state.full_name = full_name;
         topic_state.partition_count = partitions;
         topic_state.batch_bytes_max = batch_bytes_max;
-        topic_state.sticky_partition = topic_state.sticky_partition.min(partitions - 1);
+        topic_state.set_keyless_partitions(keyless_partitions);
         topic_state.is_fresh = true;
         if topic_state.leaders != leaders {
             topic_state.leaders = leaders;

@@ -64,6 +64,10 @@ pub struct ProducerConfig {
     /// The interval at which topics are checked for new partitions while records are being sent.
     /// Default: 10 s.
     pub refresh_interval: Duration,
+    /// Whether records without a key go only to partitions whose leader is in the client's
+    /// [rack](crate::ClientConfig#structfield.rack), if there are any. The other partitions stay
+    /// idle unless their racks have producers too. Default: `false`.
+    pub rack_aware: bool,
 }
 
 impl Default for ProducerConfig {
@@ -80,6 +84,7 @@ impl Default for ProducerConfig {
             batches_in_flight_max: limits::BATCHES_IN_FLIGHT_MAX,
             stop_on_failure: false,
             refresh_interval: Duration::from_secs(10),
+            rack_aware: false,
         }
     }
 }
@@ -153,6 +158,12 @@ impl ProducerConfig {
     /// Sets the interval at which topics are checked for new partitions.
     pub fn refresh_interval(mut self, interval: Duration) -> ProducerConfig {
         self.refresh_interval = interval;
+        self
+    }
+
+    /// Sets whether records without a key stay in the client's rack.
+    pub fn rack_aware(mut self, rack_aware: bool) -> ProducerConfig {
+        self.rack_aware = rack_aware;
         self
     }
 

@@ -27,6 +27,7 @@ use crate::brokers::Brokers;
 use crate::clock::wall_clock_ms;
 use crate::config::ClientConfig;
 use crate::error::Error;
+use crate::rack;
 use crate::record::ProducerRecord;
 
 /// Sends records to topics.
@@ -75,6 +76,7 @@ impl Drop for Inner {
 impl Producer {
     pub(crate) fn start(client: &ClientConfig, config: ProducerConfig) -> Result<Producer, Error> {
         config.validate()?;
+        rack::validate(client, config.rack_aware)?;
         let brokers = Brokers::lazy(client)?;
         let accumulator = Arc::new(Accumulator::new(config));
         let driver = Driver::new(Arc::clone(&accumulator), brokers.clone(), client.clone());

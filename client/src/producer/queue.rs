@@ -73,6 +73,8 @@ pub(super) struct TopicState {
     pub(super) is_fresh: bool,
     /// The queue index of each partition that has been written to.
     pub(super) queue_indexes: Vec<Option<usize>>,
+    /// The candidates for `sticky_partition`, in ascending order.
+    pub(super) keyless_partitions: Vec<u32>,
     /// The partition that receives records without a key. It changes when its open batch is full or
     /// has been closed.
     pub(super) sticky_partition: u32,
@@ -89,9 +91,19 @@ impl TopicState {
         let queue = *self.queue_index_mut(self.sticky_partition);
         let open = queue.and_then(|queue| queues[queue].open_batch.as_ref());
         if !open.is_some_and(fits) {
-            self.sticky_partition = (self.sticky_partition + 1) % self.partition_count;
+            let candidates = &self.keyless_partitions;
+            let next = candidates.partition_point(|it| *it <= self.sticky_partition);
+            self.sticky_partition = candidates[next % candidates.len()];
         }
         self.sticky_partition
+    }
+
+    /// Replaces the candidates, which must not be empty.
+    pub(super) fn set_keyless_partitions(&mut self, candidates: Vec<u32>) {
+        if !candidates.contains(&self.sticky_partition) {
+            self.sticky_partition = candidates[rand::random_range(0..candidates.len())];
+        }
+        self.keyless_partitions = candidates;
     }
 
     /// The slot that holds a partition's queue index.

@@ -10,10 +10,15 @@ use crate::brokers::{Brokers, leaders};
 use crate::clock::BootTime;
 use crate::error::Error;
 use crate::limits;
+use crate::rack::keyless_partitions;
 use crate::types::{Broker, TopicMetadata};
 
 impl TopicInfo {
-    fn from_metadata(brokers: &[Broker], topic: &TopicMetadata) -> Result<TopicInfo, Error> {
+    fn from_metadata(
+        brokers: &[Broker],
+        topic: &TopicMetadata,
+        rack: Option<&str>,
+    ) -> Result<TopicInfo, Error> {
         if topic.partitions.is_empty() {
             let name = &topic.name;
             return Err(Error::protocol(format!("{name} has no partitions")));
@@ -22,8 +27,14 @@ impl TopicInfo {
             full_name: topic.name.as_str().into(),
             batch_bytes_max: usize::try_from(topic.message_bytes_max).unwrap_or(0),
             leaders: leaders(brokers, topic),
+            keyless_partitions: keyless_partitions(brokers, topic, rack),
         })
     }
+}
+
+fn preferred_rack<'a>(brokers: &'a Brokers, accumulator: &Accumulator) -> Option<&'a str> {
+    let rack = brokers.config().rack.as_deref();
+    rack.filter(|_| accumulator.config().rack_aware)
 }
 
 /// Looks up a topic, retrying transient failures until the delivery timeout.
@@ -60,14 +71,17 @@ async fn look_up_topic_once(
             topic: topic.to_string(),
         });
     };
-    accumulator.update_topic(topic, TopicInfo::from_metadata(&metadata.brokers, entry)?);
+    let rack = preferred_rack(brokers, accumulator);
+    let info = TopicInfo::from_metadata(&metadata.brokers, entry, rack)?;
+    accumulator.update_topic(topic, info);
     Ok(())
 }
 
 /// Refreshes all known topics, to detect new partitions and leaders. Topics that fail keep their
 /// cached metadata.
 pub(super) async fn refresh_metadata(brokers: Brokers, accumulator: Arc<Accumulator>) {
-    let admin = Admin::new(brokers);
+    let admin = Admin::new(brokers.clone());
+    let rack = preferred_rack(&brokers, &accumulator);
     for topics in accumulator.topics().chunks(limits::TOPICS_MAX) {
         let full_names: Vec<&str> = topics.iter().map(|(_, full_name)| &**full_name).collect();
         let metadata = match admin.metadata(&full_names).await {
@@ -80,7 +94,8 @@ pub(super) async fn refresh_metadata(brokers: Brokers, accumulator: Arc<Accumula
         let found: HashMap<_, _> = metadata.topics.iter().map(|it| (&*it.name, it)).collect();
         for (topic, full_name) in topics {
             let found = found.get(&**full_name);
-            if let Some(Ok(found)) = found.map(|it| TopicInfo::from_metadata(&metadata.brokers, it))
+            if let Some(Ok(found)) =
+                found.map(|it| TopicInfo::from_metadata(&metadata.brokers, it, rack))
             {
                 accumulator.update_topic(topic, found);
             }

@@ -30,6 +30,11 @@ impl Calls {
         Calls { brokers, config }
     }
 
+    pub(super) fn preferred_rack(&self) -> Option<&str> {
+        let rack = self.brokers.config().rack.as_deref();
+        rack.filter(|_| self.config.rack_aware)
+    }
+
     /// `call` receives the number of earlier attempts. Also returns the number of all attempts.
     async fn retry<T, F: Future<Output = Result<T, Error>>>(
         &self,

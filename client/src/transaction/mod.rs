@@ -15,6 +15,7 @@ use crate::brokers::Brokers;
 use crate::consumer::ConsumerBatch;
 use crate::error::Error;
 use crate::group::GroupConsumer;
+use crate::rack;
 use crate::record::ProducerRecord;
 use crate::wire::{partition_number, wire_offset};
 
@@ -30,6 +31,8 @@ pub struct TransactionConfig {
     pub timeout: Duration,
     /// Default: none.
     pub compression: Compression,
+    /// As in [`ProducerConfig`](crate::ProducerConfig#structfield.rack_aware). Default: `false`.
+    pub rack_aware: bool,
 }
 
 impl TransactionConfig {
@@ -39,7 +42,14 @@ impl TransactionConfig {
             id: id.into(),
             timeout: Duration::from_secs(60),
             compression: Compression::None,
+            rack_aware: false,
         }
+    }
+
+    /// Sets [`rack_aware`](TransactionConfig#structfield.rack_aware).
+    pub fn rack_aware(mut self, rack_aware: bool) -> TransactionConfig {
+        self.rack_aware = rack_aware;
+        self
     }
 
     /// Sets [`timeout`](TransactionConfig#structfield.timeout).
@@ -110,6 +120,7 @@ pub struct TransactionalProducer {
 
 impl TransactionalProducer {
     pub(crate) async fn start(brokers: Brokers, config: TransactionConfig) -> Result<Self, Error> {
+        rack::validate(brokers.config(), config.rack_aware)?;
         let calls = Calls::new(brokers, config);
         Ok(TransactionalProducer {
             identity: calls.init(None).await?,

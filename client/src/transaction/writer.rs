@@ -12,6 +12,7 @@ use super::calls::Calls;
 use crate::brokers::{Leader, leaders};
 use crate::clock::{BootTime, wall_clock_ms};
 use crate::error::Error;
+use crate::rack::keyless_partitions;
 use crate::record::ProducerRecord;
 
 /// A batch is sent at this size, unless the topic's limit is lower.
@@ -28,6 +29,7 @@ const METADATA_AGE_MAX: Duration = Duration::from_secs(30);
 struct Topic {
     full_name: Arc<str>,
     leaders: Vec<Leader>,
+    keyless_partitions: Vec<u32>,
     batch_bytes_max: usize,
     fetched_at: BootTime,
 }
@@ -61,6 +63,11 @@ impl Topics {
         let topic = Topic {
             full_name: found.name.as_str().into(),
             leaders: leaders(&metadata.brokers, found),
+            keyless_partitions: keyless_partitions(
+                &metadata.brokers,
+                found,
+                calls.preferred_rack(),
+            ),
             batch_bytes_max: usize::try_from(found.message_bytes_max)
                 .map_or(BATCH_BYTES, |max| max.min(BATCH_BYTES)),
             fetched_at: BootTime::now(),
@@ -111,10 +118,11 @@ impl Writer {
         let topic = &topics.topics[&record.topic];
         let count = topic.leaders.len() as u32;
         let keyed = record.key.as_ref().map(|key| partition_for_key(key, count));
+        let keyless = &topic.keyless_partitions;
         let index = record
             .partition
             .or(keyed)
-            .unwrap_or(topics.rotation % count);
+            .unwrap_or(keyless[topics.rotation as usize % keyless.len()]);
         let name = (topic.full_name.clone(), index);
         let record = Record {
             key: record.key,

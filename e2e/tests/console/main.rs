@@ -14,3 +14,4 @@ mod mirrors;
 mod queues;
 mod records;
 mod site;
+mod zones;

@@ -91,6 +91,14 @@ impl Site {
         }
     }
 
+    /// Calls the API as JSON.
+    pub(crate) fn of_api(broker: &Broker) -> Site {
+        Site {
+            url: format!("http://{}", broker.endpoint()),
+            ..Site::of(broker)
+        }
+    }
+
     pub(crate) fn request(&self, method: Method, path: &str) -> RequestBuilder {
         self.client
             .request(method, format!("{}{path}", self.url))

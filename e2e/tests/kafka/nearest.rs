@@ -69,6 +69,8 @@ async fn reads_from_its_rack_and_survives_its_loss(name: &'static str) {
     cluster.produce(PARTITIONS, RECORDS_PER_ROUND).await;
     take_round(&mut reader, &mut next_offsets).await;
     assert!(leader_bytes(&cluster) > 0.0);
+    let crossed = cluster.brokers[0].metric(r#"headwater_cross_zone_bytes_total{cause="fetch"}"#);
+    assert!(crossed > 0.0);
 }
 
 macro_rules! for_clients {

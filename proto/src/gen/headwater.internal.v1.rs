@@ -5949,6 +5949,9 @@ pub struct ReplicateRequest {
     /// The fetches that are new or have changed.
     #[prost(message, repeated, tag = "2")]
     pub fetches: ::prost::alloc::vec::Vec<ReplicateFetch>,
+    /// The results of offers.
+    #[prost(message, repeated, tag = "3")]
+    pub downloads: ::prost::alloc::vec::Vec<TransferDownload>,
     /// Ignored. A broker sends it to test whether large messages arrive.
     #[prost(bytes = "bytes", tag = "15")]
     pub padding: ::prost::bytes::Bytes,
@@ -6018,6 +6021,48 @@ pub struct ReplicateResponse {
     /// The updates of one or more partitions.
     #[prost(message, repeated, tag = "1")]
     pub answers: ::prost::alloc::vec::Vec<ReplicateAnswer>,
+    /// The transfer objects that the follower should download.
+    #[prost(message, repeated, tag = "2")]
+    pub offers: ::prost::alloc::vec::Vec<TransferOffer>,
+    /// The sequence numbers of offered objects that neither this message nor a later one references.
+    #[prost(uint64, repeated, tag = "3")]
+    pub released: ::prost::alloc::vec::Vec<u64>,
+}
+/// The part of a transfer object that holds one follower's batches. Needs feature level 13.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransferOffer {
+    /// The leader's broker epoch, which is part of the object's key.
+    #[prost(uint64, tag = "1")]
+    pub broker_epoch: u64,
+    /// The bytes to download.
+    #[prost(message, optional, tag = "2")]
+    pub range: ::core::option::Option<TransferRange>,
+    /// The CRC-32C of those bytes.
+    #[prost(fixed32, tag = "3")]
+    pub checksum: u32,
+}
+/// A byte range of a transfer object.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransferRange {
+    /// The object's number among those of the leader's process.
+    #[prost(uint64, tag = "1")]
+    pub sequence: u64,
+    /// The position of the first byte.
+    #[prost(uint64, tag = "2")]
+    pub start: u64,
+    /// The position after the last byte.
+    #[prost(uint64, tag = "3")]
+    pub end: u64,
+}
+/// The result of an offer.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransferDownload {
+    /// The object's sequence number.
+    #[prost(uint64, tag = "1")]
+    pub sequence: u64,
+    /// Unset if the follower has verified the bytes, and keeps them until they are released.
+    #[prost(string, optional, tag = "2")]
+    pub error: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The leader's update for one partition.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -6045,7 +6090,7 @@ pub struct ReplicateAnswer {
     #[prost(message, optional, tag = "7")]
     pub divergence: ::core::option::Option<ReplicateDivergence>,
     /// Concatenated Kafka record batches (format v2) from the fetch offset on, exactly as in the
-    /// leader's log. If this is empty and `divergence` is unset, the fetch is still pending.
+    /// leader's log. Without these, `references` and `divergence`, the fetch is still pending.
     #[prost(bytes = "bytes", tag = "8")]
     pub batches: ::prost::bytes::Bytes,
     /// The tombstone removal offset. Tombstones below it may be removed, and may be missing from `batches`.
@@ -6054,6 +6099,9 @@ pub struct ReplicateAnswer {
     /// The leader's markers for `batches`, in order, if `append_time_ms` may be more than a minute late.
     #[prost(message, repeated, tag = "10")]
     pub append_markers: ::prost::alloc::vec::Vec<AppendMarker>,
+    /// Set instead of `batches`: their places in objects that the follower has downloaded, in order.
+    #[prost(message, repeated, tag = "11")]
+    pub references: ::prost::alloc::vec::Vec<TransferRange>,
 }
 /// The append time of one batch.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -6706,6 +6754,287 @@ pub mod resource_service_server {
     /// Generated gRPC service name
     pub const SERVICE_NAME: &str = "headwater.internal.v1.ResourceService";
     impl<T> tonic::server::NamedService for ResourceServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+/// Request for `GetZoneTraffic`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetZoneTrafficRequest {}
+/// Response for `GetZoneTraffic`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetZoneTrafficResponse {
+    /// One entry for each cause.
+    #[prost(message, repeated, tag = "1")]
+    pub causes: ::prost::alloc::vec::Vec<ZoneTraffic>,
+}
+/// The traffic with one cause.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ZoneTraffic {
+    /// The label `cause` of `headwater_cross_zone_bytes_total`.
+    #[prost(string, tag = "1")]
+    pub cause: ::prost::alloc::string::String,
+    /// Bytes between different racks in the last minute.
+    #[prost(uint64, tag = "2")]
+    pub minute_bytes: u64,
+    /// Bytes between different racks in the last hour.
+    #[prost(uint64, tag = "3")]
+    pub hour_bytes: u64,
+    /// Bytes in the last hour whose sender or receiver has no known rack.
+    #[prost(uint64, tag = "4")]
+    pub unknown_hour_bytes: u64,
+}
+/// Generated client implementations.
+pub mod traffic_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Reports a broker's recent traffic. Served on the internal listener only.
+    #[derive(Debug, Clone)]
+    pub struct TrafficServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl TrafficServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> TrafficServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> TrafficServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            TrafficServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Returns the bytes between zones that this broker has counted.
+        pub async fn get_zone_traffic(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetZoneTrafficRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetZoneTrafficResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.internal.v1.TrafficService/GetZoneTraffic";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod traffic_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with TrafficServiceServer.
+    #[async_trait]
+    pub trait TrafficService: std::marker::Send + std::marker::Sync + 'static {
+        /// Returns the bytes between zones that this broker has counted.
+        async fn get_zone_traffic(
+            &self,
+            request: tonic::Request<super::GetZoneTrafficRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetZoneTrafficResponse>,
+            tonic::Status,
+        >;
+    }
+    /// Reports a broker's recent traffic. Served on the internal listener only.
+    #[derive(Debug)]
+    pub struct TrafficServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> TrafficServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for TrafficServiceServer<T>
+    where
+        T: TrafficService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/headwater.internal.v1.TrafficService/GetZoneTraffic" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as TrafficService>::get_zone_traffic(inner, request)
+                    })
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for TrafficServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "headwater.internal.v1.TrafficService";
+    impl<T> tonic::server::NamedService for TrafficServiceServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
 }

@@ -4844,6 +4844,11 @@ pub struct ProduceRecordsRequest {
     /// The codec for the batches that the broker builds.
     #[prost(enumeration = "Compression", tag = "4")]
     pub compression: i32,
+    /// Sends records without a key only to partitions whose leader is in the client's rack, if there
+    /// are any. It needs the header `headwater-rack`. A cursor holds the partition for its request, so
+    /// set this from the request for the first cursor on.
+    #[prost(bool, tag = "5")]
+    pub rack_aware: bool,
     /// At most 100,000 records and headers in total. Those of one partition form one batch, in order.
     #[prost(message, repeated, tag = "8")]
     pub records: ::prost::alloc::vec::Vec<Record>,
@@ -4862,6 +4867,11 @@ pub struct ProduceRecordsResponse {
     /// 61 bytes, plus 32 for each record and 10 for each header, beside the keys, values and headers.
     #[prost(int64, tag = "3")]
     pub batch_bytes_max: i64,
+    /// The `host:port` of a broker in the rack that the header `headwater-rack` names, if this broker is
+    /// outside it. Before you switch, send the cursor there without records. That fails if the address
+    /// leads to another cluster.
+    #[prost(string, tag = "4")]
+    pub nearest_address: ::prost::alloc::string::String,
 }
 /// The location of a stored record.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -8280,6 +8290,14 @@ pub struct TopicConfig {
     #[prost(enumeration = "TimestampType", optional, tag = "18")]
     pub timestamp_type: ::core::option::Option<i32>,
 }
+/// The topic settings that were added after `TopicConfig`. An unset field means the default. In an
+/// update mask, their paths also start with `config.`.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ExtendedTopicConfig {
+    /// The path of records from a leader to its followers in other racks. Needs feature level 13.
+    #[prost(enumeration = "ReplicationTransport", optional, tag = "19")]
+    pub replication_transport: ::core::option::Option<i32>,
+}
 /// Request for `CreateTopic`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CreateTopicRequest {
@@ -8290,6 +8308,9 @@ pub struct CreateTopicRequest {
     /// If true, validates the request without creating the topic.
     #[prost(bool, tag = "2")]
     pub validate_only: bool,
+    /// Further settings. Older brokers ignore them.
+    #[prost(message, optional, tag = "3")]
+    pub extended_config: ::core::option::Option<ExtendedTopicConfig>,
 }
 /// Response for `CreateTopic`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -8297,6 +8318,9 @@ pub struct CreateTopicResponse {
     /// The created topic.
     #[prost(message, optional, tag = "1")]
     pub topic: ::core::option::Option<Topic>,
+    /// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+    #[prost(message, optional, tag = "2")]
+    pub extended_config: ::core::option::Option<ExtendedTopicConfig>,
 }
 /// Request for `GetTopic`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -8311,6 +8335,9 @@ pub struct GetTopicResponse {
     /// The requested topic.
     #[prost(message, optional, tag = "1")]
     pub topic: ::core::option::Option<Topic>,
+    /// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+    #[prost(message, optional, tag = "2")]
+    pub extended_config: ::core::option::Option<ExtendedTopicConfig>,
 }
 /// Request for `ListTopics`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -8351,6 +8378,9 @@ pub struct UpdateTopicRequest {
     /// If true, validates the request without changing the topic.
     #[prost(bool, tag = "3")]
     pub validate_only: bool,
+    /// The new values of further settings. The path `config` covers them only if this is set.
+    #[prost(message, optional, tag = "4")]
+    pub extended_config: ::core::option::Option<ExtendedTopicConfig>,
 }
 /// Response for `UpdateTopic`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -8358,6 +8388,9 @@ pub struct UpdateTopicResponse {
     /// The updated topic.
     #[prost(message, optional, tag = "1")]
     pub topic: ::core::option::Option<Topic>,
+    /// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+    #[prost(message, optional, tag = "2")]
+    pub extended_config: ::core::option::Option<ExtendedTopicConfig>,
 }
 /// Request for `PreviewRetention`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -8593,6 +8626,39 @@ pub struct DeletedRecords {
     /// Set if the deletion failed for this partition.
     #[prost(message, optional, tag = "3")]
     pub error: ::core::option::Option<Error>,
+}
+/// The path of records from a leader to its followers in other racks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum ReplicationTransport {
+    /// The default, which is direct.
+    Unspecified = 0,
+    /// The connections between the brokers.
+    Direct = 1,
+    /// The tier's bucket, while it works and is cheaper. Commits take longer.
+    Bucket = 2,
+}
+impl ReplicationTransport {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "REPLICATION_TRANSPORT_UNSPECIFIED",
+            Self::Direct => "REPLICATION_TRANSPORT_DIRECT",
+            Self::Bucket => "REPLICATION_TRANSPORT_BUCKET",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "REPLICATION_TRANSPORT_UNSPECIFIED" => Some(Self::Unspecified),
+            "REPLICATION_TRANSPORT_DIRECT" => Some(Self::Direct),
+            "REPLICATION_TRANSPORT_BUCKET" => Some(Self::Bucket),
+            _ => None,
+        }
+    }
 }
 /// Generated client implementations.
 pub mod topic_service_client {

@@ -1,6 +1,6 @@
 //! The first page: the cluster's state, its findings and its traffic.
 
-use headwater_broker_service::facade::SAMPLES_MAX;
+use headwater_broker_service::facade::{SAMPLES_MAX, ZoneReport};
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::limits::LIST_REPORT_TIMEOUT;
 use headwater_core::metadata::Image;
@@ -11,8 +11,8 @@ use maud::{Markup, html};
 use super::brokers;
 use crate::call::{Call, Reply, group_link, queue_link, redirect, topic_link};
 use crate::chart::{Series, chart};
-use crate::format::{count, size};
-use crate::layout::{Page, badge, figure};
+use crate::format::{broker_ids, count, size};
+use crate::layout::{Page, badge, figure, table};
 use crate::text::exact;
 
 const FINDINGS_MAX: usize = 50;
@@ -24,10 +24,11 @@ pub(crate) async fn show(call: &Call) -> Reply {
     let request = GetOverviewRequest {
         samples_max: SAMPLES_MAX as i32,
     };
-    let overview = call
-        .reports()
-        .overview(&call.principal, request, LIST_REPORT_TIMEOUT)
-        .await?;
+    let reports = call.reports();
+    let (overview, zones) = tokio::try_join!(
+        reports.overview(&call.principal, request, LIST_REPORT_TIMEOUT),
+        reports.zones(&call.principal, LIST_REPORT_TIMEOUT)
+    )?;
     let (image, activity) = (call.broker().image(), &overview.brokers);
     let findings = overview.health.as_ref().map_or(&[][..], |it| &it.findings);
     let body = html! {
@@ -54,6 +55,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
             (chart("Records per second", &Series::of(activity, |it| it.produced_records), &Series::of(activity, |it| it.fetched_records), count))
             (chart("Bytes per second", &Series::of(activity, |it| it.produced_bytes), &Series::of(activity, |it| it.fetched_bytes), size))
         }
+        @if let Some(report) = &zones { (zone_traffic(report)) }
         h2 { "Brokers" }
         (brokers::list(call, activity, false)?)
     };
@@ -64,6 +66,29 @@ pub(crate) async fn show(call: &Call) -> Reply {
         body,
     }
     .render(call)
+}
+
+fn zone_traffic(report: &ZoneReport) -> Markup {
+    let columns = [
+        "Cause",
+        ">Last minute",
+        ">Last hour",
+        ">Zone unknown, last hour",
+    ];
+    let rows = html! { @for it in &report.causes {
+        tr {
+            th scope="row" { (it.cause) }
+            @for bytes in [it.minute_bytes, it.hour_bytes, it.unknown_hour_bytes] { td .number { (size(bytes)) } }
+        }
+    } };
+    html! {
+        h2 { "Traffic between zones" }
+        (table("Traffic between zones", &columns, rows))
+        p .muted {
+            "Bytes with an unknown zone may have crossed one too. They belong to Kafka producers, and to clients and brokers without a rack."
+            @if !report.missing_brokers.is_empty() { " These brokers did not report: " (broker_ids(&report.missing_brokers)) "." }
+        }
+    }
 }
 
 /// Shows the internal partitions too, because the summary counts them.

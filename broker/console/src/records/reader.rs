@@ -230,7 +230,7 @@ impl Reader<'_> {
             .throttle(&call.principal, QuotaKind::ConsumeBytes, 0)
             .await;
         let request = request(call, self.route()?, offsets.start);
-        let (mut fetched, memory) = call.broker().fetch_for(&call.principal, request).await;
+        let (mut fetched, memory) = call.broker().read_for(&call.principal, request).await;
         let FetchedPartition {
             next_offset,
             result,

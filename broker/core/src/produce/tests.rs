@@ -1,6 +1,7 @@
 use super::*;
-use crate::metadata::Command;
-use crate::metadata::testing::{cluster, create, name, update};
+use crate::ids::BrokerId;
+use crate::metadata::testing::{cluster, create, name, peer, registration, update};
+use crate::metadata::{Command, CreateTopic, RegisterBroker};
 
 const KEYS: [Option<&[u8]>; 5] = [Some(b"alice"), None, Some(b"bob"), Some(b"eve"), None];
 
@@ -79,4 +80,80 @@ fn a_forged_cursor_without_partitions_is_rejected() {
         ProduceCursor::from_bytes(&forged),
         Err(InvalidCursor::Malformed)
     );
+}
+
+/// Brokers 1 to 4 are in the racks a, b, b and c. Each is the only replica of one partition.
+fn in_racks() -> Image {
+    let mut image = cluster(0);
+    for (number, rack) in (1_u32..).zip(["a", "b", "b", "c"]) {
+        let register = RegisterBroker {
+            rack: rack.to_owned(),
+            ..registration(number.into(), &[number.into()])
+        };
+        image.apply(&register.into()).unwrap();
+        image
+            .apply(&Command::UnfenceBroker(peer(&image, number)))
+            .unwrap();
+    }
+    let topic = CreateTopic {
+        assignments: (1..=4).map(|id| vec![BrokerId(id)]).collect(),
+        ..create("orders", 1, 4)
+    };
+    image.apply(&Command::CreateTopic(topic)).unwrap();
+    image
+}
+
+fn fenced(image: &Image, broker: u32) -> Image {
+    let mut fenced = image.clone();
+    fenced
+        .apply(&Command::FenceBroker(peer(image, broker)))
+        .unwrap();
+    fenced
+}
+
+#[test]
+fn keyless_records_rotate_within_the_rack_or_else_among_all_leaders() {
+    let shares = |image: &Image, rack| {
+        let (mut cursor, mut counts) = (first_cursor(image), [0; 4]);
+        for _ in 0..12 {
+            cursor.prefer_rack(image, image.topic(&name("orders")).unwrap(), rack);
+            let (parts, next) = plan(&cursor, image);
+            for part in parts {
+                for index in part.indexes {
+                    match KEYS[index] {
+                        Some(key) => assert_eq!(part.partition, partition_for_key(key, 4)),
+                        None => counts[part.partition as usize] += 1,
+                    }
+                }
+            }
+            cursor = next;
+        }
+        counts
+    };
+    let image = in_racks();
+    assert_eq!(shares(&image, "b"), [0, 12, 12, 0]);
+    assert_eq!(shares(&fenced(&image, 2), "b"), [0, 0, 24, 0]);
+    assert_eq!(shares(&fenced(&image, 1), "a"), [0, 8, 8, 8]);
+    assert_eq!(shares(&image, "unknown"), [6; 4]);
+}
+
+#[test]
+fn a_repeated_request_has_the_same_batches_after_its_rack_has_failed() {
+    let before = in_racks();
+    let mut cursor = first_cursor(&before);
+    cursor.prefer_rack(&before, before.topic(&name("orders")).unwrap(), "a");
+    let after = fenced(&grown(&before, 7), 1);
+    assert_eq!(plan(&cursor, &after).0, plan(&cursor, &before).0);
+}
+
+#[test]
+fn a_client_outside_its_rack_is_sent_to_a_live_broker_there() {
+    let nearest = |image: &Image, current, rack| {
+        [0, 1].map(|turn| nearest_broker(image, BrokerId(current), rack, turn).map(|id| id.0))
+    };
+    let image = in_racks();
+    assert_eq!(nearest(&image, 1, "b"), [Some(2), Some(3)]);
+    assert_eq!(nearest(&fenced(&image, 2), 1, "b"), [Some(3); 2]);
+    assert_eq!(nearest(&image, 3, "b"), [None; 2]);
+    assert_eq!(nearest(&image, 1, "unknown"), [None; 2]);
 }

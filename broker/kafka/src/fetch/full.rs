@@ -160,7 +160,8 @@ async fn read(
         reader: caller.close_handle.clone(),
         upcoming: Vec::new(),
     };
-    let (read, memory) = caller.broker.fetch_for(&caller.principal, requested).await;
+    let principal = caller.principal.clone().with_rack(&request.rack_id);
+    let (read, memory) = caller.broker.fetch_for(&principal, requested).await;
     let (mut read, mut fetched) = (read.into_iter(), Vec::new());
     for (index, error) in excluded {
         fetched.extend(read.by_ref().take(index - fetched.len()));

@@ -11,8 +11,9 @@ use super::origin::Origin;
 
 /// `HEADWATER_*` variables that are not settings: they belong to the CLI or the build, or name the
 /// configuration file.
-const OTHER_VARIABLES: [&str; 12] = [
+const OTHER_VARIABLES: [&str; 13] = [
     "HEADWATER_CA_FILE",
+    "HEADWATER_CLIENT_RACK",
     "HEADWATER_COMMIT",
     "HEADWATER_CONFIG",
     "HEADWATER_CONTEXTS",

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use headwater_core::ids::{ProducerId, TopicId};
 use headwater_core::metadata::{KAFKA_LEVEL, Topic};
 use headwater_core::names::ProducerName;
-use headwater_core::produce::Partitioner;
+use headwater_core::produce::{Partitioner, rack_partition};
 use headwater_core::replica::{
     Acks, Append, DuplicateMatch, Input, Order, OrderStream, Origin, Outcome, PipelinePosition,
     Rejection, TransactionRole,
@@ -171,6 +171,7 @@ impl Broker {
             }
             Route::Remote(remote) => {
                 let (leader, key) = (remote.leader, remote.key);
+                self.observe_forwarded(leader, append.batch.bytes().len());
                 self.forwarding().append(leader, key, append, reply);
             }
         }
@@ -198,7 +199,7 @@ impl Broker {
         let topic = self.topic(&image, principal, Action::Write, &request.topic)?;
         self.check_keys(topic, &request.records)?;
         let compression = request.compression.unwrap_or(self.compression_of(topic));
-        let partitioner = self.partitioner(topic, request.partition)?;
+        let partitioner = self.partitioner(topic, request.partition, None)?;
         let parts = partitioner.split(request.records.iter().map(|it| it.0.key.as_deref()));
         let mut records = request.records;
         let append = |(partition, indexes): (u32, Vec<usize>)| {
@@ -224,13 +225,18 @@ impl Broker {
         &self,
         topic: &Topic,
         partition: Option<i32>,
+        rack: Option<&str>,
     ) -> Result<Partitioner, BrokerError> {
         Ok(match partition {
             Some(partition) => Partitioner::Fixed(key_of(topic, partition)?.index),
-            None => Partitioner::ByKey {
-                partition_count: topic.partitions.len() as u32,
-                turn: self.shared.next_partition.fetch_add(1, Ordering::Relaxed),
-            },
+            None => {
+                let turn = self.shared.next_partition.fetch_add(1, Ordering::Relaxed);
+                let in_rack = |rack| rack_partition(&self.image(), topic, rack, turn);
+                Partitioner::ByKey {
+                    partition_count: topic.partitions.len() as u32,
+                    turn: rack.and_then(in_rack).map_or(turn, u64::from),
+                }
+            }
         })
     }
 

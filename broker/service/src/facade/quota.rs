@@ -127,9 +127,20 @@ impl Broker {
         })
     }
 
+    /// Like [`Broker::read_for`], for records that are then sent to the client.
+    pub async fn fetch_for(
+        &self,
+        principal: &Principal,
+        request: FetchRequest,
+    ) -> (Vec<FetchedPartition>, ResponseMemory) {
+        let (fetched, memory) = self.read_for(principal, request).await;
+        self.observe_sent(principal, fetched.iter().map(FetchedPartition::bytes).sum());
+        (fetched, memory)
+    }
+
     /// Like [`Broker::fetch`], for a client. Withholds the records that it may no longer read, and
     /// charges it for the others.
-    pub async fn fetch_for(
+    pub async fn read_for(
         &self,
         principal: &Principal,
         mut request: FetchRequest,

@@ -11,8 +11,10 @@ mod retention;
 mod security;
 mod settings;
 mod tier;
+mod zones;
 
 pub use self::quorum::QuorumView;
+pub use self::zones::ZoneReport;
 use super::Broker;
 
 /// Queries all brokers and merges their responses.

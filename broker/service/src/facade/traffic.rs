@@ -1,17 +1,21 @@
-//! This broker's client traffic of the last hour.
+//! This broker's traffic of the last hour.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_proto::internal::v1::ZoneTraffic;
 use parking_lot::Mutex;
 
 use super::Broker;
+use crate::peer::traffic_service::LocalTraffic;
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
+use crate::runtime::metrics::{CAUSE_LABELS, ZoneBytes};
 
 pub const SAMPLE_INTERVAL_MS: i64 = 5_000;
 pub const SAMPLES_MAX: usize = 720;
+const SAMPLES_PER_MINUTE: usize = (60_000 / SAMPLE_INTERVAL_MS) as usize;
 
 /// The traffic of one interval.
 #[derive(Clone, Copy)]
@@ -20,6 +24,7 @@ pub(crate) struct TrafficSample {
     pub(crate) end_ms: i64,
     /// In the order of `Metrics::traffic_totals`.
     pub(crate) amounts: [u64; 4],
+    zones: ZoneBytes,
 }
 
 #[derive(Default)]
@@ -29,6 +34,7 @@ impl Broker {
     /// Takes a sample at the end of each interval, forever.
     pub async fn sample_traffic(self: Arc<Broker>) {
         let mut before = self.metrics.traffic_totals();
+        let mut zones_before = self.metrics.cross_zone.totals();
         let mut high_watermarks = self.high_watermarks();
         loop {
             let now_ms = self.wall_ms();
@@ -38,12 +44,19 @@ impl Broker {
             let totals = self.metrics.traffic_totals();
             let amounts = std::array::from_fn(|index| totals[index] - before[index]);
             before = totals;
+            let zone_totals = self.metrics.cross_zone.totals();
+            let zones = zone_totals.since(&zones_before);
+            zones_before = zone_totals;
             high_watermarks = self.sample_growth(&high_watermarks);
             let mut samples = self.shared.traffic.0.lock();
             if samples.len() == SAMPLES_MAX {
                 samples.pop_front();
             }
-            samples.push_back(TrafficSample { end_ms, amounts });
+            samples.push_back(TrafficSample {
+                end_ms,
+                amounts,
+                zones,
+            });
         }
     }
 
@@ -57,5 +70,21 @@ impl Broker {
         let samples = self.shared.traffic.0.lock();
         let newest = samples.range(samples.len().saturating_sub(count)..);
         Ok((newest.copied().collect(), self.metrics.connections.get()))
+    }
+}
+
+impl LocalTraffic for Broker {
+    fn zone_traffic(&self) -> Vec<ZoneTraffic> {
+        let samples = self.shared.traffic.0.lock();
+        let sum = |(cause, label): (usize, &str)| {
+            let crossed = samples.iter().rev().map(|it| it.zones.crossed[cause]);
+            ZoneTraffic {
+                cause: label.to_owned(),
+                minute_bytes: crossed.clone().take(SAMPLES_PER_MINUTE).sum(),
+                hour_bytes: crossed.sum(),
+                unknown_hour_bytes: samples.iter().map(|it| it.zones.unknown[cause]).sum(),
+            }
+        };
+        CAUSE_LABELS.into_iter().enumerate().map(sum).collect()
     }
 }

@@ -21,6 +21,7 @@ pub mod quorum_transport;
 pub mod replica_service;
 pub mod replication;
 pub mod rpc;
+pub mod traffic_service;
 
 pub use connections::{AuthInterceptor, ImageSource, PeerChannel, Peers};
 pub(crate) use connections::{CLUSTER_HEADER, RECIPIENT_HEADER};

@@ -18,6 +18,7 @@ pub use self::audit::AuditLog;
 pub(crate) use self::audit::{AuditEvent, AuditKind};
 pub use self::usage::ConnectionPermit;
 pub(crate) use self::usage::{Usage, UsageTable};
+use super::limits::CLIENT_RACK_BYTES_MAX;
 use super::memory::Tenant;
 use super::net::ConnectionStatus;
 
@@ -37,6 +38,7 @@ pub struct Principal {
     /// Whether the client connects to each broker directly. If so, a request for another broker's
     /// partition or group is rejected with that broker's address instead of being forwarded.
     is_direct: bool,
+    rack: Option<Arc<str>>,
 }
 
 struct Session {
@@ -67,6 +69,7 @@ impl Principal {
         Principal {
             session: Arc::new(session),
             is_direct: false,
+            rack: None,
         }
     }
 
@@ -104,6 +107,18 @@ impl Principal {
     /// Whether the client connects to other brokers itself.
     pub fn is_direct(&self) -> bool {
         self.is_direct
+    }
+
+    /// Returns this principal with the rack that its request names. An empty or overlong one is ignored.
+    pub fn with_rack(mut self, rack: &str) -> Principal {
+        if (1..=CLIENT_RACK_BYTES_MAX).contains(&rack.len()) {
+            self.rack = Some(rack.into());
+        }
+        self
+    }
+
+    pub(crate) fn rack(&self) -> Option<&str> {
+        self.rack.as_deref()
     }
 
     pub fn is_external(&self) -> bool {

@@ -306,6 +306,10 @@ pub const REPLICATION_FETCHES_PER_MESSAGE: usize = 4_096;
 pub const REPLICATION_REQUEST_BYTES_MAX: usize = 1 << 20;
 /// Maximum number of replication requests queued while the follower does not read its responses.
 pub const REPLICATION_REQUESTS_WAITING_MAX: usize = 64;
+/// Maximum number of download results in one replication request. A leader offers ten objects per second.
+pub const TRANSFER_DOWNLOADS_PER_MESSAGE: usize = 64;
+/// Interval at which a cluster without topics that use the bucket checks for leftover transfer objects.
+pub const TRANSFER_IDLE_SWEEP_INTERVAL: Duration = Duration::from_secs(3_600);
 /// Initial backoff before a closed replication stream is reopened.
 pub const REPLICATION_BACKOFF_MIN: Duration = Duration::from_millis(20);
 /// Maximum backoff before a closed replication stream is reopened.
@@ -661,3 +665,6 @@ pub(crate) const QUEUE_SLOW_READ: Duration = Duration::from_millis(50);
 pub(crate) const QUEUE_READ_WAIT: Duration = Duration::from_secs(1);
 /// Maximum time for which a fetch that has records waits for further reads.
 pub(crate) const QUEUE_FILL_TIME: Duration = Duration::from_millis(5);
+
+/// A client's rack stays in memory during its call. Zones on Kubernetes have at most 63 bytes.
+pub const CLIENT_RACK_BYTES_MAX: usize = 255;

@@ -5,6 +5,7 @@
 
 mod cluster;
 mod compaction;
+mod cross_zone;
 mod findings;
 mod groups;
 mod mirrors;
@@ -15,6 +16,7 @@ mod security;
 #[cfg(test)]
 mod tests;
 mod tls;
+mod transfers;
 
 use std::time::Duration;
 
@@ -29,6 +31,8 @@ use prometheus_client::registry::{Metric, Registry, Unit};
 
 use cluster::ClusterMetrics;
 pub use compaction::{CompactionMetrics, LocationMetrics};
+pub use cross_zone::CrossZoneMetrics;
+pub(crate) use cross_zone::{CAUSE_LABELS, TrafficCause, ZoneBytes, rack_of};
 use findings::FindingMetrics;
 pub use groups::{GroupLag, GroupMetrics, GroupTopic};
 pub use mirrors::MirrorMetrics;
@@ -37,6 +41,7 @@ pub use queues::QueueCounts;
 pub use scrub::ScrubMetrics;
 pub use security::SecurityMetrics;
 pub use tls::TlsMetrics;
+pub use transfers::TransferMetrics;
 
 /// The stable error reason, as in responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -61,6 +66,7 @@ pub struct Metrics {
     produced: TrafficMetrics,
     fetched: TrafficMetrics,
     pub follower_fetched_bytes: Counter,
+    pub cross_zone: CrossZoneMetrics,
     /// Produced batches that were rejected.
     rejected_batches: Counter,
     errors: Family<ReasonLabel, Counter>,
@@ -70,6 +76,7 @@ pub struct Metrics {
     sync_partitions: Histogram,
     recovery: RecoveryMetrics,
     pub scrub: ScrubMetrics,
+    pub transfers: TransferMetrics,
     pub compaction: CompactionMetrics,
     pub mirrors: MirrorMetrics,
     pub tls: TlsMetrics,
@@ -170,6 +177,7 @@ impl Metrics {
                 "follower_fetched",
                 "Bytes that this broker has sent as a follower to clients in its rack",
             ),
+            cross_zone: CrossZoneMetrics::register(registrar),
             rejected_batches: registrar
                 .add("refused_batches", "Produced batches that were rejected"),
             errors: registrar.add("errors", "Errors returned to clients, by reason"),
@@ -195,6 +203,7 @@ impl Metrics {
             ),
             recovery: RecoveryMetrics::register(registrar),
             scrub: ScrubMetrics::register(registrar),
+transfers: TransferMetrics::register(registrar),
             compaction: CompactionMetrics::register(registrar),
             mirrors: MirrorMetrics::register(registrar),
             tls: TlsMetrics::register(registrar),

@@ -44,6 +44,7 @@ pub(crate) struct Args {
 }
 
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
+    let session = &session.with_rack(args.record.rack.as_deref());
     let (client, target) = session.connect("measure").await?;
     let topic = PerfTopic::open(&args.topic, &client, &target).await?;
     let report = topic

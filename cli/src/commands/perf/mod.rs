@@ -14,6 +14,7 @@ mod topic;
 
 use std::time::Duration;
 
+use clap::builder::NonEmptyStringValueParser;
 use headwater_client::{Error, ProducerConfig};
 
 use self::load::Limit;
@@ -79,6 +80,9 @@ pub(crate) struct RecordArgs {
     /// Required acknowledgements: all (every in-sync replica), leader or none
     #[arg(long, default_value = "all", hide_possible_values = true)]
     acks: AcksArg,
+    /// Send to leaders and read from replicas in this rack or zone, if it has any
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    rack: Option<String>,
 }
 
 /// Flags for the length of a run.
@@ -111,6 +115,7 @@ impl RecordArgs {
             .compression(self.compression.into())
             .batch_bytes_max(usize::try_from(self.batch_size).unwrap_or(usize::MAX))
             .linger(self.linger)
+            .rack_aware(self.rack.is_some())
     }
 }
 

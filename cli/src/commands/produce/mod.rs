@@ -9,6 +9,7 @@ use std::path::PathBuf;
 
 use bytes::Bytes;
 use clap::ValueEnum;
+use clap::builder::NonEmptyStringValueParser;
 use encoding_rs::Encoding;
 use headwater_client::{Acks, Compression, Header, ProducerConfig};
 
@@ -150,6 +151,9 @@ pub(crate) struct Args {
     /// Partition of every record [default: by key]
     #[arg(short, long, value_name = "N")]
     partition: Option<u32>,
+    /// Send records without a key to leaders in this rack or zone, if it has any
+    #[arg(long, value_name = "NAME", conflicts_with = "partition", value_parser = NonEmptyStringValueParser::new())]
+    rack: Option<String>,
     /// Required acknowledgements: all (every in-sync replica), leader or none
     #[arg(
         long,
@@ -308,6 +312,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         source.name
     ));
     }
+    let session = &session.with_rack(args.rack.as_deref());
     let (client, target) = session.connect("send records").await?;
     let topic = target.qualify_name(&args.topic);
     let action = format!("send records to {topic}");
@@ -315,6 +320,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     // Look up the topic first, so that a missing one is reported before any input is read.
     let topic_info = client.admin().get_topic(&topic).await.map_err(failed)?;
     let config = ProducerConfig::new()
+        .rack_aware(args.rack.is_some())
         .acks(args.acks.into())
         .compression(args.compression.into())
         .batch_bytes_max(usize::try_from(args.batch_size).unwrap_or(usize::MAX))

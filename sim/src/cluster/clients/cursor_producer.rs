@@ -129,7 +129,11 @@ impl Simulation {
             Err(mismatch) => panic!("{broker} rejects a cursor of {name}: {mismatch:?}"),
         };
         let keys = request.keys.iter().map(Option::as_deref);
-        let (parts, next) = cursor.plan(topic, None, keys);
+        let (parts, mut next) = cursor.plan(topic, None, keys);
+        let rack = self.scenario.rack(0);
+        if !rack.is_empty() {
+            next.prefer_rack(&image, topic, &rack);
+        }
         if request.batches.is_empty() {
             let create = |part: &Part| {
                 let count = part.indexes.len() as u64;

@@ -187,7 +187,9 @@ impl Broker {
         let entries = part.iter().map(|(_, entry)| entry);
         if leader != self.identity.broker_id {
             let entries: Vec<_> = entries.collect();
-            return self.forwarding().fetch(leader, &entries, params).await;
+            let fetched = self.forwarding().fetch(leader, &entries, params).await;
+            self.observe_forwarded(leader, fetched.iter().map(FetchedPartition::bytes).sum());
+            return fetched;
         }
         let request = FetchRequest {
             entries: entries.map(|entry| Ok(entry.clone())).collect(),

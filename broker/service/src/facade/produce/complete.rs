@@ -7,7 +7,7 @@ use futures::future::join_all;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::names::TopicName;
-use headwater_core::produce::{CursorMismatch, Part, Partitioner, ProduceCursor};
+use headwater_core::produce::{CursorMismatch, Part, Partitioner, ProduceCursor, nearest_broker};
 use headwater_core::reason::{ErrorClass, Reason};
 use headwater_core::replica::{
     Acks, DuplicateMatch, Outcome, PipelinePosition, Rejection, check_ahead,
@@ -20,12 +20,14 @@ use crate::facade::failover::FailoverWait;
 use crate::facade::{Broker, key_of};
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
+use crate::runtime::limits::CLIENT_RACK_BYTES_MAX;
 
 /// See `ProduceRecordsRequest`.
 pub struct CompleteRequest {
     pub topic: String,
     pub cursor: Bytes,
     pub partition: Option<i32>,
+    pub rack_aware: bool,
     /// Each with whether it has its own timestamp.
     pub records: Vec<(Record, bool)>,
     pub compression: Option<Compression>,
@@ -38,6 +40,8 @@ pub struct StoredRecords {
     pub locations: Vec<(u32, Offset)>,
     pub cursor: Bytes,
     pub batch_bytes_max: u32,
+    /// A broker in the client's rack, if this one is outside it.
+    pub nearest_address: Option<String>,
 }
 
 /// The batch of one partition.
@@ -69,20 +73,28 @@ impl Broker {
             }
             topic => topic?,
         };
-        let partitioner = self.partitioner(&topic, request.partition)?;
+        let rack = request
+            .rack_aware
+            .then(|| required_rack(principal))
+            .transpose()?;
+        let partitioner =
+            self.partitioner(&topic, request.partition, rack.filter(|_| cursor.is_none()))?;
         let keys = request.records.iter().map(|it| it.0.key.as_deref());
-        let (parts, next_cursor) = match &cursor {
+        let (parts, mut next_cursor) = match &cursor {
             Some(cursor) => {
                 let fixed = request.partition.map(|it| it as u32);
                 let (parts, next) = cursor.plan(&topic, fixed, keys);
-                (parts, next.to_bytes())
+                (parts, Some(next))
             }
             None if request.records.is_empty() => {
                 let (id, _) = self.init_producer(principal, "").await?;
-                (Vec::new(), ProduceCursor::new(id, &topic).to_bytes())
+                (Vec::new(), Some(ProduceCursor::new(id, &topic)))
             }
-            None => (parts_without_cursor(partitioner, keys), Bytes::new()),
+            None => (parts_without_cursor(partitioner, keys), None),
         };
+        if let (Some(next), Some(rack)) = (&mut next_cursor, rack) {
+            next.prefer_rack(&self.image(), &topic, rack);
+        }
         let batches = self.encode_parts(&topic, &mut request, parts)?;
 
         let wait = FailoverWait::new(self, request.timeout);
@@ -105,10 +117,19 @@ impl Broker {
             Some(error) => Err(error),
             None => Ok(StoredRecords {
                 locations,
-                cursor: next_cursor,
+                cursor: next_cursor.map(|it| it.to_bytes()).unwrap_or_default(),
                 batch_bytes_max: self.effective_config(&topic).message_bytes_max,
+                nearest_address: self.nearest_address(principal),
             }),
         }
+    }
+
+    /// A client of the external listener can reach no other broker.
+    fn nearest_address(&self, principal: &Principal) -> Option<String> {
+        let rack = principal.rack().filter(|_| !principal.is_external())?;
+        // The time spreads the clients over the rack's brokers.
+        let nearest = nearest_broker(&self.image(), self.id(), rack, self.now().monotonic_ms)?;
+        Some(self.client_address(nearest))
     }
 
     fn cursor_topic(
@@ -224,6 +245,16 @@ impl Broker {
         };
         self.produce(principal, request).await.result
     }
+}
+
+fn required_rack(principal: &Principal) -> Result<&str, BrokerError> {
+    principal.rack().ok_or_else(|| {
+        let problem = format!(
+            "it needs a rack of 1 to {CLIENT_RACK_BYTES_MAX} bytes; set the client's rack, \
+             HEADWATER_CLIENT_RACK or the header headwater-rack"
+        );
+        BrokerError::invalid("rack_aware", problem)
+    })
 }
 
 fn parts_without_cursor<'a>(

@@ -139,6 +139,7 @@ impl Broker {
         };
         let acquired = acquired?;
         self.charge(principal, kind, acquired.bytes);
+        self.observe_sent(principal, acquired.bytes);
         Ok(Some(acquired.deliver()))
     }
 

@@ -291,7 +291,7 @@ impl RedriveCall<'_> {
         self.broker
             .throttle(&self.principal, QuotaKind::ConsumeBytes, 0)
             .await;
-        let (mut fetched, memory) = Box::pin(self.broker.fetch_for(&self.principal, request)).await;
+        let (mut fetched, memory) = Box::pin(self.broker.read_for(&self.principal, request)).await;
         let fetched = fetched.pop().expect("a fetch has a result for each entry");
         let records = match fetched.result? {
             Payload::Records(records) => records,
@@ -324,6 +324,7 @@ impl RedriveCall<'_> {
                 cursor: Bytes::new(),
                 // A topic that was created again may have fewer partitions.
                 partition: Some((partition as usize % topic.partitions.len()) as i32),
+                rack_aware: false,
                 records: records.into_iter().map(|it| (it, false)).collect(),
                 // The original may have fitted only because its producer compressed it.
                 compression: (bytes > bytes_max).then_some(Compression::Zstd),

@@ -1,0 +1,35 @@
+//! Keeps a producer's records in its rack (KIP-1123, ADR 58).
+
+use crate::ids::BrokerId;
+use crate::metadata::{Image, Topic};
+
+/// Returns a partition whose leader is in `rack`, or else any that has a leader. Consecutive turns
+/// rotate through them.
+pub fn rack_partition(image: &Image, topic: &Topic, rack: &str, turn: u64) -> Option<u32> {
+    let (mut local, mut remote) = (Vec::new(), Vec::new());
+    for (index, partition) in (0..).zip(&topic.partitions) {
+        let leader = partition.leader.and_then(|id| image.broker(id));
+        match leader.filter(|it| !it.fenced) {
+            Some(leader) if leader.rack == rack => local.push(index),
+            Some(_) => remote.push(index),
+            None => {}
+        }
+    }
+    rotate(&local, turn).or_else(|| rotate(&remote, turn))
+}
+
+/// Returns a broker in `rack` for a client that calls `current`, unless `current` is in that rack.
+pub fn nearest_broker(image: &Image, current: BrokerId, rack: &str, turn: u64) -> Option<BrokerId> {
+    if image.broker(current)?.rack == rack {
+        return None;
+    }
+    let local = image
+        .brokers()
+        .filter(|it| it.rack == rack && it.accepts_replicas());
+    rotate(&Vec::from_iter(local.map(|it| it.id)), turn)
+}
+
+fn rotate<T: Copy>(choices: &[T], turn: u64) -> Option<T> {
+    let index = turn.checked_rem(choices.len() as u64)?;
+    choices.get(index as usize).copied()
+}
