@@ -38,7 +38,8 @@ async fn run() -> Result<()> {
     let client = Client::connect(config).await?;
     let arguments: Vec<_> = std::env::args().skip(1).collect();
     match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        ["produce", topic, prefix] => produce(&client, topic, prefix).await,
+        ["produce", topic, prefix] => produce(&client, topic, prefix, false).await,
+        ["produce-in-rack", topic, prefix] => produce(&client, topic, prefix, true).await,
         ["consume", group, topic] => consume(&client, group, topic).await,
         ["read", topic, "offset", partition, offset] => {
             let start = Position::Offset(offset.parse()?);
@@ -69,9 +70,9 @@ async fn end_of_input() {
     drop(tokio::io::copy(&mut tokio::io::stdin(), &mut tokio::io::sink()).await);
 }
 
-async fn produce(client: &Client, topic: &str, prefix: &str) -> Result<()> {
-    let producer =
-        client.producer(ProducerConfig::new().refresh_interval(Duration::from_secs(1)))?;
+async fn produce(client: &Client, topic: &str, prefix: &str, in_rack: bool) -> Result<()> {
+    let config = ProducerConfig::new().refresh_interval(Duration::from_secs(1));
+    let producer = client.producer(config.rack_aware(in_rack))?;
     let (mut outstanding, mut ticks) = (FuturesUnordered::new(), interval(SEND_INTERVAL));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let (mut ended, mut number, mut result) = (end_of_input().boxed(), 0, Ok(()));
@@ -81,7 +82,8 @@ async fn produce(client: &Client, topic: &str, prefix: &str) -> Result<()> {
             Some(acknowledged) = outstanding.next() => result = acknowledged,
             _ = ticks.tick(), if outstanding.len() < OUTSTANDING_MAX => {
                 let value = format!("{prefix}-{number}");
-                let record = ProducerRecord::new(topic, value.clone()).key(format!("k{}", number % 32));
+                let record = ProducerRecord::new(topic, value.clone());
+                let record = if in_rack { record } else { record.key(format!("k{}", number % 32)) };
                 let delivery = producer.send(record).await;
                 outstanding.push(async move {
                     let stored = delivery?.await?;

@@ -106,6 +106,7 @@ impl Driver {
         let mut command = sdk.command(site);
         command
             .args(arguments.split(' '))
+            .env("HEADWATER_CLIENT_RACK", site.rack.unwrap_or_default())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped());
         let mut process =

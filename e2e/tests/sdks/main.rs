@@ -5,6 +5,7 @@
 mod driver;
 mod examples;
 mod queues;
+mod racks;
 mod workload;
 
 use std::collections::BTreeSet;
@@ -26,15 +27,25 @@ const PROGRESS_RECORDS: usize = 100;
 
 struct Site {
     cluster: AuthenticatedCluster,
+    /// The clients' rack. Only the last broker is in it, and their endpoint omits that broker.
+    rack: Option<&'static str>,
 }
 
 impl Site {
-    /// Writes the files of a User's Secret.
     fn start() -> Site {
-        let cluster = AuthenticatedCluster::start([Vec::new(), Vec::new(), Vec::new()]);
+        Site::in_racks([None; 3])
+    }
+
+    /// Writes the files of a User's Secret.
+    fn in_racks(racks: [Option<&'static str>; 3]) -> Site {
+        let settings = racks.map(|rack| Vec::from_iter(rack.map(|it| format!("rack={it}"))));
+        let cluster = AuthenticatedCluster::start(settings);
         cluster.create_user("checker", "password", "--role admin --all");
         cluster.create_user(USER, "first password", "--role admin --all");
-        let site = Site { cluster };
+        let site = Site {
+            cluster,
+            rack: racks[2],
+        };
         let context = format!(
             "current: test\ncontexts:\n- name: test\n  endpoint: {}\n  namespace: default\n  \
              ca_file: tls/ca.crt\n  login:\n    user: {USER}\n    password_file: {USER}.password\n",
@@ -45,7 +56,8 @@ impl Site {
     }
 
     fn endpoints(&self) -> String {
-        let endpoints = self.cluster.brokers.iter().map(Broker::endpoint);
+        let count = if self.rack.is_some() { 2 } else { 3 };
+        let endpoints = self.cluster.brokers[..count].iter().map(Broker::endpoint);
         endpoints.collect::<Vec<_>>().join(",")
     }
 

@@ -39,6 +39,12 @@ impl Workload {
             .resize_with(MEMBER_COUNT, || start(format!("consume {name} {name}")));
     }
 
+    /// Starts only a producer, whose records have no key.
+    pub(crate) fn start_in_rack(&mut self, site: &Site) {
+        let arguments = format!("produce-in-rack {} run", self.sdk.name());
+        self.producer = Some(Driver::start(self.sdk, site, &arguments, &self.events));
+    }
+
     pub(crate) fn kill_member(&mut self) {
         self.members.remove(0).kill();
     }

@@ -23,7 +23,7 @@ const (
 	outstandingMax = 500
 )
 
-var errUsage = errors.New("usage: driver produce TOPIC PREFIX | consume GROUP TOPIC | " +
+var errUsage = errors.New("usage: driver produce[-in-rack] TOPIC PREFIX | consume GROUP TOPIC | " +
 	"read TOPIC offset PARTITION OFFSET | read TOPIC time UNIX_MS | topics NAME | " +
 	"declare QUEUE TOPIC LOCK_MS | work QUEUE MAX_PROCESSING_MS | retire QUEUE")
 
@@ -44,7 +44,9 @@ func run(args []string) (err error) {
 	defer func() { err = errors.Join(err, client.Close()) }()
 	switch {
 	case len(args) == 3 && args[0] == "produce":
-		return produce(client, args[1], args[2])
+		return produce(client, args[1], args[2], false)
+	case len(args) == 3 && args[0] == "produce-in-rack":
+		return produce(client, args[1], args[2], true)
 	case len(args) == 3 && args[0] == "consume":
 		return consume(client, args[1], args[2])
 	case len(args) == 5 && args[0] == "read" && args[2] == "offset":
@@ -64,10 +66,10 @@ func run(args []string) (err error) {
 	return errUsage
 }
 
-func produce(client *headwater.Client, topic, prefix string) (failure error) {
+func produce(client *headwater.Client, topic, prefix string, inRack bool) (failure error) {
 	sending, stop := untilEndOfInput()
 	defer stop()
-	producer := client.Producer(topic, nil)
+	producer := client.Producer(topic, &headwater.ProducerOptions{RackAware: inRack})
 	// One more future is being awaited, and one is waiting to enter the channel.
 	futures := make(chan *headwater.Future, outstandingMax-2)
 	go func() {
@@ -75,6 +77,9 @@ func produce(client *headwater.Client, topic, prefix string) (failure error) {
 		ticks := time.Tick(sendInterval)
 		for n := 0; sending.Err() == nil; n++ {
 			record := headwater.Record{Key: fmt.Appendf(nil, "k%d", n%32), Value: fmt.Appendf(nil, "%s-%d", prefix, n)}
+			if inRack {
+				record.Key = nil
+			}
 			futures <- producer.Send(context.Background(), record)
 			<-ticks
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"time"
 
@@ -27,6 +28,7 @@ type caller struct {
 	pool           *pool
 	credentials    *Credentials
 	clientID       string
+	rack           string
 	requestTimeout time.Duration
 	retryTimeout   time.Duration
 	log            *warningLog
@@ -39,6 +41,7 @@ func newCaller(pool *pool, config Config) caller {
 		pool:           pool,
 		credentials:    config.Credentials,
 		clientID:       config.ClientID,
+		rack:           config.Rack,
 		requestTimeout: config.RequestTimeout,
 		retryTimeout:   config.RetryTimeout,
 		log:            &warningLog{logger: config.Logger},
@@ -78,7 +81,7 @@ func (c caller) Invoke(ctx context.Context, method string, request, response any
 		if delay > time.Until(deadline) {
 			return failure
 		}
-		c.log.warn("headwater: retrying", "method", method, "address", c.pool.addresses[conn.index], "error", failure)
+		c.log.warn("headwater: retrying", "method", method, "address", strings.TrimPrefix(conn.Target(), targetPrefix), "error", failure)
 		select {
 		case <-time.After(delay):
 		case <-c.pool.closed:
@@ -114,6 +117,9 @@ func (c caller) attempt(ctx context.Context, conn connection, method string, req
 // withHeaders replaces the context's metadata, which is meant for the application's own services.
 func (c caller) withHeaders(ctx context.Context, authorization string) context.Context {
 	headers := metadata.Pairs("headwater-client-id", c.clientID, "headwater-client-version", Version)
+	if c.rack != "" {
+		headers.Set("headwater-rack", c.rack)
+	}
 	if authorization != "" {
 		headers.Set("authorization", authorization)
 	}

@@ -27,6 +27,9 @@ type Config struct {
 	Endpoint string
 	// Namespace applies to topic and group names without a slash. Default: HEADWATER_NAMESPACE.
 	Namespace string
+	// Rack is the client's rack or zone. A client that produces moves to a broker there.
+	// Default: HEADWATER_CLIENT_RACK.
+	Rack string
 	// CAFile is a PEM file that replaces the system's roots. It turns TLS on.
 	// Default: HEADWATER_CA_FILE.
 	CAFile string
@@ -92,6 +95,7 @@ func resolveConfig(config Config) (_ Config, err error) {
 	}
 	config.Endpoint = cmp.Or(config.Endpoint, stored.Endpoint, "localhost")
 	config.Namespace = cmp.Or(config.Namespace, os.Getenv("HEADWATER_NAMESPACE"), stored.Namespace)
+	config.Rack = cmp.Or(config.Rack, os.Getenv("HEADWATER_CLIENT_RACK"))
 	config.CAFile = cmp.Or(config.CAFile, os.Getenv("HEADWATER_CA_FILE"), stored.CAFile)
 	config.ClientKeyFile = cmp.Or(config.ClientKeyFile, config.ClientCertFile)
 	config.ClientID = cmp.Or(config.ClientID, "headwater-go")
@@ -100,6 +104,9 @@ func resolveConfig(config Config) (_ Config, err error) {
 	config.Logger = cmp.Or(config.Logger, slog.Default())
 	if !isPrintableASCII(config.ClientID) {
 		return Config{}, errors.New("headwater: ClientID must be printable ASCII")
+	}
+	if !isPrintableASCII(config.Rack) || len(config.Rack) > 255 {
+		return Config{}, errors.New("headwater: Rack must be at most 255 printable ASCII characters")
 	}
 	return config, nil
 }

@@ -28,7 +28,7 @@ func parseEndpoint(config Config) (addresses []string, useTLS bool, err error) {
 		}
 		schemes[scheme] = true
 		addresses = append(addresses, net.JoinHostPort(host, port))
-		if !strings.EqualFold(host, "localhost") && !net.ParseIP(host).IsLoopback() {
+		if !isLoopback(host) {
 			remote = host
 		}
 	}
@@ -42,6 +42,10 @@ func parseEndpoint(config Config) (addresses []string, useTLS bool, err error) {
 			"name a CA file, write https://, or set TLSTerminatedElsewhere", remote)
 	}
 	return addresses, useTLS, nil
+}
+
+func isLoopback(host string) bool {
+	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }
 
 func parseAddress(entry string) (scheme, host, port string, err error) {

@@ -15,7 +15,10 @@ import (
 	"google.golang.org/grpc/keepalive"
 )
 
-const responseBytesMax = 128 << 20
+const (
+	responseBytesMax = 128 << 20
+	targetPrefix     = "dns:///"
+)
 
 // pool holds at most one connection for each address, and selects the address that all calls use.
 type pool struct {
@@ -23,11 +26,14 @@ type pool struct {
 	options   []grpc.DialOption
 	loadTLS   func() (*tls.Config, error) // nil for plain text
 	closed    chan struct{}
+	// The login is sent in plain text.
+	isLoopbackOnly bool
 
 	mu       sync.Mutex
 	security credentials.TransportCredentials
 	current  int
-	conns    []*grpc.ClientConn
+	conns    []*grpc.ClientConn // one for each address, then the one to the client's rack
+	probedAt time.Time
 }
 
 type connection struct {
@@ -50,9 +56,10 @@ func newPool(config Config) (*pool, error) {
 			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 15 * time.Second, Timeout: 5 * time.Second}),
 			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(responseBytesMax)),
 		},
-		closed:   make(chan struct{}),
-		security: insecure.NewCredentials(),
-		conns:    make([]*grpc.ClientConn, len(addresses)),
+		closed:         make(chan struct{}),
+		security:       insecure.NewCredentials(),
+		conns:          make([]*grpc.ClientConn, len(addresses)+1),
+		isLoopbackOnly: !useTLS && config.Credentials != nil && !config.TLSTerminatedElsewhere,
 	}
 	if config.ClientKeyFile != "" && config.ClientCertFile == "" {
 		return nil, fmt.Errorf("headwater: the client key %s needs a client certificate", config.ClientKeyFile)
@@ -70,16 +77,21 @@ func (p *pool) get() (connection, error) {
 		return connection{}, ErrClosed
 	}
 	if p.conns[p.current] == nil {
-		// Files that are being replaced keep their earlier contents.
-		_ = p.reloadTLS()
-		options := append([]grpc.DialOption{grpc.WithTransportCredentials(p.security)}, p.options...)
-		conn, err := grpc.NewClient("dns:///"+p.addresses[p.current], options...)
+		conn, err := p.dial(p.addresses[p.current])
 		if err != nil {
 			return connection{}, fmt.Errorf("headwater: %w", err)
 		}
 		p.conns[p.current] = conn
 	}
 	return connection{p.conns[p.current], p.current}, nil
+}
+
+// dial needs mu.
+func (p *pool) dial(address string) (*grpc.ClientConn, error) {
+	// Files that are being replaced keep their earlier contents.
+	_ = p.reloadTLS()
+	options := append([]grpc.DialOption{grpc.WithTransportCredentials(p.security)}, p.options...)
+	return grpc.NewClient(targetPrefix+address, options...)
 }
 
 // failOver selects the next address, unless a concurrent call has done so. Dropping the connection

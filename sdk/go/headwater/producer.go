@@ -33,6 +33,8 @@ const (
 type ProducerOptions struct {
 	// Partition receives all records. Default: the broker chooses by key, as Kafka's Java client does.
 	Partition *int32
+	// RackAware sends records without a key only to leaders in [Config.Rack], if it has any.
+	RackAware bool
 	// Compression is applied by the broker. Default: the topic's setting.
 	Compression Compression
 	// Linger is the time that a record waits for others to fill its request. Default: 0.
@@ -238,6 +240,7 @@ func (p *Producer) produce(records []*v1.Record) ([]*v1.RecordMetadata, error) {
 		Topic:       p.topic,
 		Cursor:      p.cursor,
 		Partition:   p.options.Partition,
+		RackAware:   p.options.RackAware,
 		Compression: p.options.Compression,
 		Records:     records,
 	}
@@ -250,6 +253,9 @@ func (p *Producer) produce(records []*v1.Record) ([]*v1.RecordMetadata, error) {
 		return nil, fmt.Errorf("the response needs a cursor and %d offsets, and has %d", len(records), len(response.Records))
 	}
 	p.cursor, p.batchBytesMax = response.Cursor, int(min(int64(p.options.BatchBytes), response.BatchBytesMax))
+	if response.NearestAddress != "" {
+		p.client.caller.prefer(response.NearestAddress, &v1.ProduceRecordsRequest{Topic: p.topic, Cursor: p.cursor})
+	}
 	return response.Records, nil
 }
 

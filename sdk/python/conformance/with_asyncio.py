@@ -10,7 +10,7 @@ import headwater
 from headwater import aio
 
 
-async def produce(client: aio.Client, topic: str, prefix: str) -> None:
+async def produce(client: aio.Client, topic: str, prefix: str, *, in_rack: bool = False) -> None:
     ended, capacity = asyncio.Event(), asyncio.Semaphore(events.OUTSTANDING_MAX)
     events.on_end_of_input(partial(asyncio.get_running_loop().call_soon_threadsafe, ended.set))
 
@@ -22,14 +22,14 @@ async def produce(client: aio.Client, topic: str, prefix: str) -> None:
             ended.set()
         capacity.release()
 
-    producer = client.producer(topic)
+    producer = client.producer(topic, rack_aware=in_rack)
     for number in itertools.count():
         await capacity.acquire()
         await asyncio.sleep(events.SEND_INTERVAL)
         if ended.is_set():
             break
         value = f"{prefix}-{number}"
-        future = await producer.send(value, key=f"k{number % 32}")
+        future = await producer.send(value, key=None if in_rack else f"k{number % 32}")
         future.add_done_callback(partial(report, value))
 
 
@@ -99,6 +99,8 @@ async def run(client: aio.Client) -> None:
     match sys.argv[1:]:
         case ["produce", topic, prefix]:
             await produce(client, topic, prefix)
+        case ["produce-in-rack", topic, prefix]:
+            await produce(client, topic, prefix, in_rack=True)
         case ["consume", group, topic]:
             await consume(client, group, topic)
         case ["read", topic, "offset", partition, offset]:

@@ -10,7 +10,7 @@ import events
 import headwater
 
 
-def produce(client: headwater.Client, topic: str, prefix: str) -> None:
+def produce(client: headwater.Client, topic: str, prefix: str, *, in_rack: bool = False) -> None:
     ended, capacity = threading.Event(), threading.Semaphore(events.OUTSTANDING_MAX)
     events.on_end_of_input(ended.set)
 
@@ -22,13 +22,13 @@ def produce(client: headwater.Client, topic: str, prefix: str) -> None:
             ended.set()
         capacity.release()
 
-    producer = client.producer(topic)
+    producer = client.producer(topic, rack_aware=in_rack)
     for number in itertools.count():
         capacity.acquire()
         if ended.wait(events.SEND_INTERVAL):
             break
         value = f"{prefix}-{number}"
-        producer.send(value, key=f"k{number % 32}").add_done_callback(partial(report, value))
+        producer.send(value, key=None if in_rack else f"k{number % 32}").add_done_callback(partial(report, value))
 
 
 def consume(client: headwater.Client, group: str, topic: str) -> None:
@@ -97,6 +97,8 @@ def run(client: headwater.Client) -> None:
     match sys.argv[1:]:
         case ["produce", topic, prefix]:
             produce(client, topic, prefix)
+        case ["produce-in-rack", topic, prefix]:
+            produce(client, topic, prefix, in_rack=True)
         case ["consume", group, topic]:
             consume(client, group, topic)
         case ["read", topic, "offset", partition, offset]:

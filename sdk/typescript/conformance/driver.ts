@@ -14,7 +14,7 @@ import {
 const SEND_INTERVAL_MS = 20;
 const OUTSTANDING_MAX = 500;
 const CONCURRENCY = 16;
-const USAGE = `usage: driver produce TOPIC PREFIX | consume GROUP TOPIC | topics NAME
+const USAGE = `usage: driver produce[-in-rack] TOPIC PREFIX | consume GROUP TOPIC | topics NAME
        driver read TOPIC offset PARTITION OFFSET | read TOPIC time UNIX_MS
        driver declare QUEUE TOPIC LOCK_MS | work QUEUE MAX_PROCESSING_MS | retire QUEUE`;
 
@@ -34,15 +34,16 @@ function fail(error: unknown): void {
   stop.abort();
 }
 
-async function produce(client: Client, topic: string, prefix: string): Promise<void> {
+async function produce(client: Client, topic: string, prefix: string, inRack = false): Promise<void> {
   stopWhenStdinEnds();
-  const producer = client.producer(topic);
+  const producer = client.producer(topic, { rackAware: inRack });
   let [sent, settled] = [0, 0];
   while (!stop.signal.aborted) {
     if (sent - settled < OUTSTANDING_MAX) {
       const value = `${prefix}-${sent}`;
+      const key = `k${sent++ % 32}`;
       void producer
-        .send(value, { key: `k${sent++ % 32}` })
+        .send(value, inRack ? {} : { key })
         .then(({ partition, offset }) => console.log(`ack ${value} ${partition} ${offset}`), fail)
         .finally(() => settled++);
     }
@@ -110,6 +111,8 @@ function run(client: Client, [command, name = "", ...rest]: string[]): Promise<u
   switch (command) {
     case "produce":
       return produce(client, name, rest[0] ?? "");
+    case "produce-in-rack":
+      return produce(client, name, rest[0] ?? "", true);
     case "consume":
       stopWhenStdinEnds();
       return print(client.group(name, rest, { start: "earliest", processingTimeoutMs: 20_000, signal: stop.signal }));

@@ -15,6 +15,8 @@ export interface ClientOptions {
   endpoint?: string | readonly string[];
   /** The namespace of topics and groups whose names have no `/`. Default: the cluster's. */
   namespace?: string;
+  /** The client's rack or zone. A client that produces moves to a broker there. Default: `HEADWATER_CLIENT_RACK`. */
+  rack?: string;
   /** A PEM file with the CAs to trust in place of Node's. It turns TLS on. */
   caFile?: string;
   login?: Login;
@@ -31,6 +33,9 @@ export interface ClientOptions {
 export interface Config extends Required<Pick<ClientOptions, "requestTimeoutMs" | "retryTimeoutMs" | "logger">> {
   addresses: string[];
   namespace: string;
+  rack: string;
+  /** The login is sent in plain text. */
+  isLoopbackOnly: boolean;
   transport: () => Transport;
   authorization: Authorization | undefined;
 }
@@ -57,11 +62,16 @@ export function resolveConfig(options: ClientOptions, env: NodeJS.ProcessEnv): C
   const addresses = endpoints.map((it) => it.address);
   const header = authorization(login);
   const remote = addresses.find((address) => !isLoopback(address));
-  if (header && remote && !usesTls && !options.tlsTerminatedElsewhere) {
+  const isLoopbackOnly = header !== undefined && !usesTls && !options.tlsTerminatedElsewhere;
+  if (isLoopbackOnly && remote) {
     throw invalidOption(`the login would reach ${remote} in plain text; set caFile, https or tlsTerminatedElsewhere`);
   }
+  const rack = options.rack ?? variable("CLIENT_RACK") ?? "";
+  if (!/^[ -~]{0,255}$/.test(rack)) throw invalidOption("rack must be at most 255 printable ASCII characters");
   return {
     addresses,
+    rack,
+    isLoopbackOnly,
     namespace: options.namespace ?? variable("NAMESPACE") ?? context?.namespace ?? "",
     transport: usesTls ? tlsTransport(caFile, login) : () => ({ credentials: ChannelCredentials.createInsecure() }),
     authorization: header,

@@ -1,11 +1,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ChannelOptions, Client, Metadata, type MethodDefinition, status } from "@grpc/grpc-js";
 import { type Config, isLoopback } from "./config.js";
-import { closed, fromStatus, HeadwaterError } from "./errors.js";
+import { closed, fromStatus, HeadwaterError, messageOf } from "./errors.js";
+import { type ProduceRecordsRequest, ProducerServiceService } from "./gen/headwater/v1/producer_service.js";
 
 const BACKOFF_MIN_MS = 50;
 const BACKOFF_MAX_MS = 1000;
 const WARNING_INTERVAL_MS = 5000;
+const PROBE_INTERVAL_MS = 10_000;
 const CHANNEL_OPTIONS: ChannelOptions = {
   "grpc.max_receive_message_length": 256 << 20,
   "grpc.max_reconnect_backoff_ms": BACKOFF_MAX_MS,
@@ -31,6 +33,7 @@ interface CallOptions<Response> {
 interface Channel {
   client: Client;
   address: string;
+  rack: string;
   certificate: string | undefined;
 }
 
@@ -41,6 +44,7 @@ export class Connection {
   readonly #warnedAt = new Map<string, number>();
   #channel: Channel | undefined;
   #channelCount = 0;
+  #probedAt = -Infinity;
   #isClosed = false;
 
   constructor(config: Config) {
@@ -88,6 +92,30 @@ export class Connection {
     }
   }
 
+  /** Moves to a broker in the client's rack, once it has accepted the probe's cursor. Never rejects. */
+  async prefer(address: string, probe: ProduceRecordsRequest): Promise<void> {
+    const { isLoopbackOnly, authorization, requestTimeoutMs } = this.#config;
+    if (this.#isClosed || (isLoopbackOnly && !isLoopback(address))) return;
+    if (performance.now() - this.#probedAt < PROBE_INTERVAL_MS) return;
+    this.#probedAt = performance.now();
+    const method = ProducerServiceService.produceRecords;
+    const call = new AbortController();
+    this.#calls.add(call);
+    let spare: Channel | undefined;
+    try {
+      spare = this.#openChannel(address);
+      const request = method.requestSerialize(probe);
+      const response = await attempt(spare, method.path, request, authorization?.(), requestTimeoutMs, call.signal);
+      call.signal.throwIfAborted();
+      if (method.responseDeserialize(response).nearestAddress === "") [this.#channel, spare] = [spare, this.#channel];
+    } catch (error) {
+      if (!call.signal.aborted) this.warn("rack", `cannot use the broker in this rack: ${messageOf(error)}`);
+    } finally {
+      this.#calls.delete(call);
+      spare?.client.close();
+    }
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const call of this.#calls) call.abort(closed("client"));
@@ -104,7 +132,7 @@ export class Connection {
     const timeoutMs = Math.min(this.#config.requestTimeoutMs, budgetMs / 2) + waitMs;
     for (let backoffMs = BACKOFF_MIN_MS; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MAX_MS)) {
       signal.throwIfAborted();
-      const channel = (this.#channel ??= this.#openChannel());
+      const channel = (this.#channel ??= this.#openChannel(this.#nextAddress()));
       const header = this.#config.authorization?.();
       try {
         const response = method.responseDeserialize(
@@ -135,13 +163,17 @@ export class Connection {
     );
   }
 
-  #openChannel(): Channel {
-    const { addresses, transport } = this.#config;
-    const address = addresses[this.#channelCount++ % addresses.length] as string;
+  #nextAddress(): string {
+    const { addresses } = this.#config;
+    return addresses[this.#channelCount++ % addresses.length] as string;
+  }
+
+  #openChannel(address: string): Channel {
+    const { rack, transport } = this.#config;
     const { credentials, certificate } = transport();
     // A proxy would see the plain-text login that is meant for this machine.
     const options = { ...CHANNEL_OPTIONS, "grpc.enable_http_proxy": isLoopback(address) ? 0 : 1 };
-    return { client: new Client(`dns:${address}`, credentials, options), address, certificate };
+    return { client: new Client(`dns:${address}`, credentials, options), address, rack, certificate };
   }
 
   /** Other calls that have started on the channel continue. */
@@ -153,7 +185,7 @@ export class Connection {
 }
 
 function attempt(
-  { client, address }: Channel,
+  { client, address, rack }: Channel,
   path: string,
   request: Buffer,
   authorization: string | undefined,
@@ -162,6 +194,7 @@ function attempt(
 ): Promise<Buffer> {
   const metadata = new Metadata();
   if (authorization !== undefined) metadata.set("authorization", authorization);
+  if (rack !== "") metadata.set("headwater-rack", rack);
   const unchanged = (bytes: Buffer) => bytes;
   const options = { deadline: Date.now() + timeoutMs };
   return new Promise((resolve, reject) => {

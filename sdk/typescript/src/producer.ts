@@ -14,6 +14,8 @@ const QUEUED_OVERHEAD_BYTES = 512;
 export interface ProducerOptions {
   /** The partition for all records. Default: chosen by key, as in Kafka's Java client. */
   partition?: number;
+  /** Sends records without a key only to leaders in the client's `rack`, if it has any. Default: false. */
+  rackAware?: boolean;
   /** The codec with which the broker stores the records. Default: the topic's. */
   compression?: Compression;
   /** The time to wait for more records before a request that is not full. Default: 0. */
@@ -32,7 +34,7 @@ interface Pending extends Deferred<RecordMetadata> {
 /** Stores records in one topic, in order and once each, with one request in flight. */
 export class Producer implements AsyncDisposable {
   readonly #connection: Connection;
-  readonly #target: { topic: string; partition: number | undefined; compression: Compression };
+  readonly #target: { topic: string; partition: number | undefined; rackAware: boolean; compression: Compression };
   readonly #limits: Required<Pick<ProducerOptions, "lingerMs" | "batchBytes" | "queueBytes">>;
   readonly #onClose: () => void;
   /** All unacknowledged records, starting with those in flight. */
@@ -51,6 +53,7 @@ export class Producer implements AsyncDisposable {
     this.#target = {
       topic: connection.qualify(topic),
       partition: integer("partition", options.partition, 0),
+      rackAware: options.rackAware ?? false,
       compression: options.compression ?? Compression.UNSPECIFIED,
     };
     this.#limits = {
@@ -164,6 +167,9 @@ export class Producer implements AsyncDisposable {
       if (response.records.length !== records.length) throw new Error("the response lacks an offset for each record");
       this.#session = { cursor: response.cursor, batchBytesMax: response.batchBytesMax };
       this.#dequeue(records.length).forEach(({ resolve }, index) => resolve(response.records[index] as RecordMetadata));
+      if (response.nearestAddress !== "") {
+        void this.#connection.prefer(response.nearestAddress, { ...request, records: [] });
+      }
     } catch (error) {
       this.#session = undefined;
       // A first attempt with the cursor of a deleted topic has stored nothing in the new one.

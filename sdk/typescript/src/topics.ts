@@ -30,7 +30,7 @@ export class Topics {
     const attempts = { mayHaveApplied: false };
     const onRetry = (error: HeadwaterError) => (attempts.mayHaveApplied ||= isOutcomeUnknown(error));
     try {
-      const request = { topic, validateOnly: false };
+      const request = { topic, validateOnly: false, extendedConfig: undefined };
       return (await this.#connection.call(TopicServiceService.createTopic, request, { onRetry })).topic as Topic;
     } catch (error) {
       if (!attempts.mayHaveApplied || !hasReason(error, "TOPIC_EXISTS")) throw error;
@@ -83,7 +83,7 @@ export class Topics {
 
   async #update(change: Partial<Topic> & { name: string }, updateMask: string[]): Promise<Topic> {
     const topic = Topic.create({ ...change, name: this.#connection.qualify(change.name) });
-    const request = { topic, updateMask, validateOnly: false };
+    const request = { topic, updateMask, validateOnly: false, extendedConfig: undefined };
     return (await this.#connection.call(TopicServiceService.updateTopic, request)).topic as Topic;
   }
 }

@@ -26,6 +26,8 @@ class ClientOptions(TypedDict, total=False):
     """The name of a context in the contexts file. An endpoint replaces it, with its CA and login."""
     namespace: str | None
     """The namespace of topics and groups without `/` in their name."""
+    rack: str | None
+    """The client's rack or zone. A client that produces moves to a broker there. Default: `HEADWATER_CLIENT_RACK`."""
     ca_file: str | os.PathLike[str] | None
     """Turns TLS on. An `https://` endpoint without it trusts the system's CAs."""
     client_cert: str | os.PathLike[str] | None
@@ -51,8 +53,14 @@ class Config:
     namespace: str
     tls: Tls | None
     login: Login | None
+    rack: str
+    is_loopback_only: bool
     request_timeout: float
     retry_timeout: float
+
+    def allows(self, address: str) -> bool:
+        """Whether the login may be sent to an advertised `host:port`."""
+        return not self.is_loopback_only or _is_loopback(address.rpartition(":")[0])
 
     def qualify(self, topic: str) -> str:
         return f"{self.namespace}/{topic}" if self.namespace and "/" not in topic else topic
@@ -77,7 +85,8 @@ def resolve(endpoint: str | None, options: ClientOptions) -> Config:
     schemes, hosts, ports = zip(*map(_parse_address, settings.get("endpoint", "localhost").split(",")), strict=True)
     tls, login = _tls(settings, schemes), _login(settings)
     remote = [host for host in hosts if not _is_loopback(host)]
-    if login and remote and not (tls or settings.get("tls_terminated_elsewhere")):
+    is_loopback_only = bool(login) and not (tls or settings.get("tls_terminated_elsewhere"))
+    if is_loopback_only and remote:
         raise invalid_setting(
             f"credentials for {remote[0]} need TLS; set ca_file, write https://, or set tls_terminated_elsewhere"
         )
@@ -86,8 +95,11 @@ def resolve(endpoint: str | None, options: ClientOptions) -> Config:
         "retry_timeout": options.get("retry_timeout", 120),
     }
     require_positive(**timeouts)
+    rack = settings.get("rack", os.environ.get("HEADWATER_CLIENT_RACK", ""))
+    if not re.fullmatch("[ -~]{0,255}", rack):
+        raise invalid_setting("rack must be at most 255 printable ASCII characters")
     addresses = [f"{host}:{port}" for host, port in zip(hosts, ports, strict=True)]
-    return Config(addresses, settings.get("namespace", ""), tls, login, **timeouts)
+    return Config(addresses, settings.get("namespace", ""), tls, login, rack, is_loopback_only, **timeouts)
 
 
 def _override(lower: dict[str, Any], upper: dict[str, Any]) -> dict[str, Any]:

@@ -201,6 +201,9 @@ class Producer:
             message = f"the broker acknowledged {len(response.records)} of {len(records)} records"
             raise Error(StatusCode.INTERNAL, "", message)
         self._cursor = response.cursor
+        if response.nearest_address:
+            probe = ProduceRecordsRequest(topic=request.topic, cursor=response.cursor)
+            self._transport.prefer(response.nearest_address, probe)
         self._topic_batch_bytes = min(self._batch_bytes, response.batch_bytes_max)
         return response
 

@@ -14,12 +14,15 @@ from google.protobuf.message import Message
 
 from headwater._config import Config
 from headwater._errors import Error, closed, from_status
+from headwater.v1.producer_service_pb2 import ProduceRecordsRequest, ProduceRecordsResponse
 
 Response = TypeVar("Response", bound=Message)
 
 _log = logging.getLogger("headwater")
 _BACKOFF_MIN, _BACKOFF_MAX = 0.05, 1.0
 _WARNING_INTERVAL = 5.0
+_PROBE_INTERVAL = 10.0
+_PRODUCE_RECORDS = "/headwater.v1.ProducerService/ProduceRecords"
 # The start of gRPC's message for a request that it has not sent.
 _NOT_SENT = "failed to connect to all addresses"
 _CHANNEL_OPTIONS = (
@@ -43,6 +46,7 @@ class _Connection:
     def __init__(self, address: str, config: Config) -> None:
         self.address = address
         self.call_count = 0
+        self._rack = (("headwater-rack", config.rack),) if config.rack else ()
         target = f"dns:///{address}"
         if config.tls:
             self.channel = grpc.secure_channel(target, config.tls.credentials(), _CHANNEL_OPTIONS)
@@ -50,7 +54,7 @@ class _Connection:
             self.channel = grpc.insecure_channel(target, _CHANNEL_OPTIONS)
 
     async def call(self, path: str, request: bytes, timeout: float, authorization: str | None) -> bytes:
-        metadata = (("headwater-client-id", "headwater-python"),)
+        metadata = (("headwater-client-id", "headwater-python"), *self._rack)
         login = (("authorization", authorization),) if authorization else ()
         loop, done = asyncio.get_running_loop(), asyncio.Event()
 
@@ -81,6 +85,8 @@ class Transport:
         self._current: _Connection | None = None
         self._connections: set[_Connection] = set()
         self._warned_at: dict[str, float] = {}
+        self._probe: asyncio.Task[None] | None = None
+        self._next_probe_at = monotonic()
         self._is_closed = False
 
     async def call(
@@ -130,6 +136,13 @@ class Transport:
             await asyncio.sleep(delay)
             backoff = min(backoff * 2, _BACKOFF_MAX)
 
+    def prefer(self, address: str, probe: ProduceRecordsRequest) -> None:
+        """Moves to a broker in the client's rack, once it has accepted the probe's cursor in the background."""
+        is_idle = self._probe is None or self._probe.done()
+        if is_idle and not self._is_closed and monotonic() >= self._next_probe_at and self.config.allows(address):
+            self._next_probe_at = monotonic() + _PROBE_INTERVAL
+            self._probe = asyncio.create_task(self._move(address, probe.SerializeToString()))
+
     def warn(self, context: str, error: Error) -> None:
         """Logs each reason at most once in a few seconds."""
         last = self._warned_at.get(error.reason)
@@ -139,8 +152,23 @@ class Transport:
 
     def close(self) -> None:
         self._is_closed = True
+        if self._probe:
+            self._probe.cancel()
         while self._connections:
             self._connections.pop().channel.close()
+
+    async def _move(self, address: str, probe: bytes) -> None:
+        try:
+            authorization = self.config.login.header() if self.config.login else None
+            connection = _Connection(address, self.config)
+            self._connections.add(connection)
+            data = await connection.call(_PRODUCE_RECORDS, probe, self.config.request_timeout, authorization)
+            if not ProduceRecordsResponse.FromString(data).nearest_address:
+                self._current = connection
+        except Error as error:
+            self.warn(f"cannot use the broker in this rack at {address}", error)
+        finally:
+            self._close_unused()
 
     def _connect(self) -> _Connection:
         if self._is_closed:

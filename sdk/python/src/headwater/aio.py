@@ -47,6 +47,7 @@ class Client:
         topic: str,
         *,
         partition: int | None = None,
+        rack_aware: bool = False,
         compression: Compression | None = None,
         linger: float = 0,
         batch_bytes: int = 1 << 20,
@@ -56,6 +57,7 @@ class Client:
 
         Args:
             partition: The partition for all records. By default, the key selects it.
+            rack_aware: Sends records without a key only to leaders in the client's `rack`, if it has any.
             compression: The codec for stored batches. Defaults to the topic's.
             linger: The seconds to wait for more records before a request that is not full.
             batch_bytes: The limit for the records of one request. The topic's limit applies too.
@@ -65,7 +67,7 @@ class Client:
         require_positive(batch_bytes=batch_bytes, queue_bytes=queue_bytes)
         codec = compression and enum_name("compression", compression, enum_choices(types_pb2.Compression.keys()))
         template = ProduceRecordsRequest(
-            topic=self._transport.config.qualify(topic), partition=partition, compression=codec
+            topic=self._transport.config.qualify(topic), partition=partition, rack_aware=rack_aware, compression=codec
         )
         producer = Producer(self._transport, template, linger, batch_bytes, queue_bytes, self._open.discard)
         self._open.add(producer)

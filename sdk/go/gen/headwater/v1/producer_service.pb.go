@@ -36,6 +36,10 @@ type ProduceRecordsRequest struct {
 	Partition *int32 `protobuf:"varint,3,opt,name=partition,proto3,oneof" json:"partition,omitempty"`
 	// The codec for the batches that the broker builds.
 	Compression Compression `protobuf:"varint,4,opt,name=compression,proto3,enum=headwater.v1.Compression" json:"compression,omitempty"`
+	// Sends records without a key only to partitions whose leader is in the client's rack, if there
+	// are any. It needs the header `headwater-rack`. A cursor holds the partition for its request, so
+	// set this from the request for the first cursor on.
+	RackAware bool `protobuf:"varint,5,opt,name=rack_aware,json=rackAware,proto3" json:"rack_aware,omitempty"`
 	// At most 100,000 records and headers in total. Those of one partition form one batch, in order.
 	Records       []*Record `protobuf:"bytes,8,rep,name=records,proto3" json:"records,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -100,6 +104,13 @@ func (x *ProduceRecordsRequest) GetCompression() Compression {
 	return Compression_COMPRESSION_UNSPECIFIED
 }
 
+func (x *ProduceRecordsRequest) GetRackAware() bool {
+	if x != nil {
+		return x.RackAware
+	}
+	return false
+}
+
 func (x *ProduceRecordsRequest) GetRecords() []*Record {
 	if x != nil {
 		return x.Records
@@ -118,8 +129,12 @@ type ProduceRecordsResponse struct {
 	// The topic's limit for the batch of one partition, in bytes. Uncompressed, a batch needs at most
 	// 61 bytes, plus 32 for each record and 10 for each header, beside the keys, values and headers.
 	BatchBytesMax int64 `protobuf:"varint,3,opt,name=batch_bytes_max,json=batchBytesMax,proto3" json:"batch_bytes_max,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The `host:port` of a broker in the rack that the header `headwater-rack` names, if this broker is
+	// outside it. Before you switch, send the cursor there without records. That fails if the address
+	// leads to another cluster.
+	NearestAddress string `protobuf:"bytes,4,opt,name=nearest_address,json=nearestAddress,proto3" json:"nearest_address,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ProduceRecordsResponse) Reset() {
@@ -171,6 +186,13 @@ func (x *ProduceRecordsResponse) GetBatchBytesMax() int64 {
 		return x.BatchBytesMax
 	}
 	return 0
+}
+
+func (x *ProduceRecordsResponse) GetNearestAddress() string {
+	if x != nil {
+		return x.NearestAddress
+	}
+	return ""
 }
 
 // The location of a stored record.
@@ -1204,19 +1226,22 @@ var File_headwater_v1_producer_service_proto protoreflect.FileDescriptor
 
 const file_headwater_v1_producer_service_proto_rawDesc = "" +
 	"\n" +
-	"#headwater/v1/producer_service.proto\x12\fheadwater.v1\x1a\x18headwater/v1/types.proto\"\xe3\x01\n" +
+	"#headwater/v1/producer_service.proto\x12\fheadwater.v1\x1a\x18headwater/v1/types.proto\"\x82\x02\n" +
 	"\x15ProduceRecordsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\fR\x06cursor\x12!\n" +
 	"\tpartition\x18\x03 \x01(\x05H\x00R\tpartition\x88\x01\x01\x12;\n" +
-	"\vcompression\x18\x04 \x01(\x0e2\x19.headwater.v1.CompressionR\vcompression\x12.\n" +
+	"\vcompression\x18\x04 \x01(\x0e2\x19.headwater.v1.CompressionR\vcompression\x12\x1d\n" +
+	"\n" +
+	"rack_aware\x18\x05 \x01(\bR\trackAware\x12.\n" +
 	"\arecords\x18\b \x03(\v2\x14.headwater.v1.RecordR\arecordsB\f\n" +
 	"\n" +
-	"_partition\"\x90\x01\n" +
+	"_partition\"\xb9\x01\n" +
 	"\x16ProduceRecordsResponse\x126\n" +
 	"\arecords\x18\x01 \x03(\v2\x1c.headwater.v1.RecordMetadataR\arecords\x12\x16\n" +
 	"\x06cursor\x18\x02 \x01(\fR\x06cursor\x12&\n" +
-	"\x0fbatch_bytes_max\x18\x03 \x01(\x03R\rbatchBytesMax\"F\n" +
+	"\x0fbatch_bytes_max\x18\x03 \x01(\x03R\rbatchBytesMax\x12'\n" +
+	"\x0fnearest_address\x18\x04 \x01(\tR\x0enearestAddress\"F\n" +
 	"\x0eRecordMetadata\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\"\xdf\x03\n" +

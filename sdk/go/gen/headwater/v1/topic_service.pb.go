@@ -22,6 +22,59 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// The path of records from a leader to its followers in other racks.
+type ReplicationTransport int32
+
+const (
+	// The default, which is direct.
+	ReplicationTransport_REPLICATION_TRANSPORT_UNSPECIFIED ReplicationTransport = 0
+	// The connections between the brokers.
+	ReplicationTransport_REPLICATION_TRANSPORT_DIRECT ReplicationTransport = 1
+	// The tier's bucket, while it works and is cheaper. Commits take longer.
+	ReplicationTransport_REPLICATION_TRANSPORT_BUCKET ReplicationTransport = 2
+)
+
+// Enum value maps for ReplicationTransport.
+var (
+	ReplicationTransport_name = map[int32]string{
+		0: "REPLICATION_TRANSPORT_UNSPECIFIED",
+		1: "REPLICATION_TRANSPORT_DIRECT",
+		2: "REPLICATION_TRANSPORT_BUCKET",
+	}
+	ReplicationTransport_value = map[string]int32{
+		"REPLICATION_TRANSPORT_UNSPECIFIED": 0,
+		"REPLICATION_TRANSPORT_DIRECT":      1,
+		"REPLICATION_TRANSPORT_BUCKET":      2,
+	}
+)
+
+func (x ReplicationTransport) Enum() *ReplicationTransport {
+	p := new(ReplicationTransport)
+	*p = x
+	return p
+}
+
+func (x ReplicationTransport) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ReplicationTransport) Descriptor() protoreflect.EnumDescriptor {
+	return file_headwater_v1_topic_service_proto_enumTypes[0].Descriptor()
+}
+
+func (ReplicationTransport) Type() protoreflect.EnumType {
+	return &file_headwater_v1_topic_service_proto_enumTypes[0]
+}
+
+func (x ReplicationTransport) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ReplicationTransport.Descriptor instead.
+func (ReplicationTransport) EnumDescriptor() ([]byte, []int) {
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{0}
+}
+
 // A partitioned, named log.
 type Topic struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -340,6 +393,53 @@ func (x *TopicConfig) GetTimestampType() TimestampType {
 	return TimestampType_TIMESTAMP_TYPE_UNSPECIFIED
 }
 
+// The topic settings that were added after `TopicConfig`. An unset field means the default. In an
+// update mask, their paths also start with `config.`.
+type ExtendedTopicConfig struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The path of records from a leader to its followers in other racks. Needs feature level 13.
+	ReplicationTransport *ReplicationTransport `protobuf:"varint,19,opt,name=replication_transport,json=replicationTransport,proto3,enum=headwater.v1.ReplicationTransport,oneof" json:"replication_transport,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
+}
+
+func (x *ExtendedTopicConfig) Reset() {
+	*x = ExtendedTopicConfig{}
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExtendedTopicConfig) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExtendedTopicConfig) ProtoMessage() {}
+
+func (x *ExtendedTopicConfig) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExtendedTopicConfig.ProtoReflect.Descriptor instead.
+func (*ExtendedTopicConfig) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ExtendedTopicConfig) GetReplicationTransport() ReplicationTransport {
+	if x != nil && x.ReplicationTransport != nil {
+		return *x.ReplicationTransport
+	}
+	return ReplicationTransport_REPLICATION_TRANSPORT_UNSPECIFIED
+}
+
 // Request for `CreateTopic`.
 type CreateTopicRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -347,14 +447,16 @@ type CreateTopicRequest struct {
 	// the cluster sets, such as `topic_id`, must be unset.
 	Topic *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
 	// If true, validates the request without creating the topic.
-	ValidateOnly  bool `protobuf:"varint,2,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ValidateOnly bool `protobuf:"varint,2,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Further settings. Older brokers ignore them.
+	ExtendedConfig *ExtendedTopicConfig `protobuf:"bytes,3,opt,name=extended_config,json=extendedConfig,proto3" json:"extended_config,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CreateTopicRequest) Reset() {
 	*x = CreateTopicRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[2]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -366,7 +468,7 @@ func (x *CreateTopicRequest) String() string {
 func (*CreateTopicRequest) ProtoMessage() {}
 
 func (x *CreateTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[2]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -379,7 +481,7 @@ func (x *CreateTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTopicRequest.ProtoReflect.Descriptor instead.
 func (*CreateTopicRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{2}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *CreateTopicRequest) GetTopic() *Topic {
@@ -396,18 +498,27 @@ func (x *CreateTopicRequest) GetValidateOnly() bool {
 	return false
 }
 
+func (x *CreateTopicRequest) GetExtendedConfig() *ExtendedTopicConfig {
+	if x != nil {
+		return x.ExtendedConfig
+	}
+	return nil
+}
+
 // Response for `CreateTopic`.
 type CreateTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The created topic.
-	Topic         *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Topic *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+	ExtendedConfig *ExtendedTopicConfig `protobuf:"bytes,2,opt,name=extended_config,json=extendedConfig,proto3" json:"extended_config,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *CreateTopicResponse) Reset() {
 	*x = CreateTopicResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[3]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -419,7 +530,7 @@ func (x *CreateTopicResponse) String() string {
 func (*CreateTopicResponse) ProtoMessage() {}
 
 func (x *CreateTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[3]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -432,12 +543,19 @@ func (x *CreateTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTopicResponse.ProtoReflect.Descriptor instead.
 func (*CreateTopicResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{3}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CreateTopicResponse) GetTopic() *Topic {
 	if x != nil {
 		return x.Topic
+	}
+	return nil
+}
+
+func (x *CreateTopicResponse) GetExtendedConfig() *ExtendedTopicConfig {
+	if x != nil {
+		return x.ExtendedConfig
 	}
 	return nil
 }
@@ -453,7 +571,7 @@ type GetTopicRequest struct {
 
 func (x *GetTopicRequest) Reset() {
 	*x = GetTopicRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[4]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -465,7 +583,7 @@ func (x *GetTopicRequest) String() string {
 func (*GetTopicRequest) ProtoMessage() {}
 
 func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[4]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -478,7 +596,7 @@ func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicRequest.ProtoReflect.Descriptor instead.
 func (*GetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{4}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GetTopicRequest) GetName() string {
@@ -492,14 +610,16 @@ func (x *GetTopicRequest) GetName() string {
 type GetTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The requested topic.
-	Topic         *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Topic *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+	ExtendedConfig *ExtendedTopicConfig `protobuf:"bytes,2,opt,name=extended_config,json=extendedConfig,proto3" json:"extended_config,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GetTopicResponse) Reset() {
 	*x = GetTopicResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[5]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -511,7 +631,7 @@ func (x *GetTopicResponse) String() string {
 func (*GetTopicResponse) ProtoMessage() {}
 
 func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[5]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -524,12 +644,19 @@ func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicResponse.ProtoReflect.Descriptor instead.
 func (*GetTopicResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{5}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *GetTopicResponse) GetTopic() *Topic {
 	if x != nil {
 		return x.Topic
+	}
+	return nil
+}
+
+func (x *GetTopicResponse) GetExtendedConfig() *ExtendedTopicConfig {
+	if x != nil {
+		return x.ExtendedConfig
 	}
 	return nil
 }
@@ -550,7 +677,7 @@ type ListTopicsRequest struct {
 
 func (x *ListTopicsRequest) Reset() {
 	*x = ListTopicsRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[6]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -562,7 +689,7 @@ func (x *ListTopicsRequest) String() string {
 func (*ListTopicsRequest) ProtoMessage() {}
 
 func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[6]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -575,7 +702,7 @@ func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{6}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListTopicsRequest) GetNamespace() string {
@@ -612,7 +739,7 @@ type ListTopicsResponse struct {
 
 func (x *ListTopicsResponse) Reset() {
 	*x = ListTopicsResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -624,7 +751,7 @@ func (x *ListTopicsResponse) String() string {
 func (*ListTopicsResponse) ProtoMessage() {}
 
 func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -637,7 +764,7 @@ func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{7}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListTopicsResponse) GetTopics() []*Topic {
@@ -665,14 +792,16 @@ type UpdateTopicRequest struct {
 	// that are set in `topic` are updated.
 	UpdateMask *fieldmaskpb.FieldMask `protobuf:"bytes,2,opt,name=update_mask,json=updateMask,proto3" json:"update_mask,omitempty"`
 	// If true, validates the request without changing the topic.
-	ValidateOnly  bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ValidateOnly bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// The new values of further settings. The path `config` covers them only if this is set.
+	ExtendedConfig *ExtendedTopicConfig `protobuf:"bytes,4,opt,name=extended_config,json=extendedConfig,proto3" json:"extended_config,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *UpdateTopicRequest) Reset() {
 	*x = UpdateTopicRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -684,7 +813,7 @@ func (x *UpdateTopicRequest) String() string {
 func (*UpdateTopicRequest) ProtoMessage() {}
 
 func (x *UpdateTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -697,7 +826,7 @@ func (x *UpdateTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTopicRequest.ProtoReflect.Descriptor instead.
 func (*UpdateTopicRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{8}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *UpdateTopicRequest) GetTopic() *Topic {
@@ -721,18 +850,27 @@ func (x *UpdateTopicRequest) GetValidateOnly() bool {
 	return false
 }
 
+func (x *UpdateTopicRequest) GetExtendedConfig() *ExtendedTopicConfig {
+	if x != nil {
+		return x.ExtendedConfig
+	}
+	return nil
+}
+
 // Response for `UpdateTopic`.
 type UpdateTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The updated topic.
-	Topic         *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Topic *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+	ExtendedConfig *ExtendedTopicConfig `protobuf:"bytes,2,opt,name=extended_config,json=extendedConfig,proto3" json:"extended_config,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *UpdateTopicResponse) Reset() {
 	*x = UpdateTopicResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -744,7 +882,7 @@ func (x *UpdateTopicResponse) String() string {
 func (*UpdateTopicResponse) ProtoMessage() {}
 
 func (x *UpdateTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -757,12 +895,19 @@ func (x *UpdateTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTopicResponse.ProtoReflect.Descriptor instead.
 func (*UpdateTopicResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{9}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UpdateTopicResponse) GetTopic() *Topic {
 	if x != nil {
 		return x.Topic
+	}
+	return nil
+}
+
+func (x *UpdateTopicResponse) GetExtendedConfig() *ExtendedTopicConfig {
+	if x != nil {
+		return x.ExtendedConfig
 	}
 	return nil
 }
@@ -782,7 +927,7 @@ type PreviewRetentionRequest struct {
 
 func (x *PreviewRetentionRequest) Reset() {
 	*x = PreviewRetentionRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -794,7 +939,7 @@ func (x *PreviewRetentionRequest) String() string {
 func (*PreviewRetentionRequest) ProtoMessage() {}
 
 func (x *PreviewRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -807,7 +952,7 @@ func (x *PreviewRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRetentionRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{10}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PreviewRetentionRequest) GetTopic() string {
@@ -842,7 +987,7 @@ type PreviewRetentionResponse struct {
 
 func (x *PreviewRetentionResponse) Reset() {
 	*x = PreviewRetentionResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -854,7 +999,7 @@ func (x *PreviewRetentionResponse) String() string {
 func (*PreviewRetentionResponse) ProtoMessage() {}
 
 func (x *PreviewRetentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -867,7 +1012,7 @@ func (x *PreviewRetentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRetentionResponse.ProtoReflect.Descriptor instead.
 func (*PreviewRetentionResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{11}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PreviewRetentionResponse) GetPartitions() []*PartitionRetention {
@@ -894,7 +1039,7 @@ type PartitionRetention struct {
 
 func (x *PartitionRetention) Reset() {
 	*x = PartitionRetention{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -906,7 +1051,7 @@ func (x *PartitionRetention) String() string {
 func (*PartitionRetention) ProtoMessage() {}
 
 func (x *PartitionRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -919,7 +1064,7 @@ func (x *PartitionRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionRetention.ProtoReflect.Descriptor instead.
 func (*PartitionRetention) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{12}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PartitionRetention) GetPartition() int32 {
@@ -963,7 +1108,7 @@ type DeleteTopicRequest struct {
 
 func (x *DeleteTopicRequest) Reset() {
 	*x = DeleteTopicRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -975,7 +1120,7 @@ func (x *DeleteTopicRequest) String() string {
 func (*DeleteTopicRequest) ProtoMessage() {}
 
 func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -988,7 +1133,7 @@ func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicRequest.ProtoReflect.Descriptor instead.
 func (*DeleteTopicRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{13}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeleteTopicRequest) GetName() string {
@@ -1014,7 +1159,7 @@ type DeleteTopicResponse struct {
 
 func (x *DeleteTopicResponse) Reset() {
 	*x = DeleteTopicResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1026,7 +1171,7 @@ func (x *DeleteTopicResponse) String() string {
 func (*DeleteTopicResponse) ProtoMessage() {}
 
 func (x *DeleteTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1039,7 +1184,7 @@ func (x *DeleteTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicResponse.ProtoReflect.Descriptor instead.
 func (*DeleteTopicResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{14}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{15}
 }
 
 // Request for `ListPartitions`.
@@ -1053,7 +1198,7 @@ type ListPartitionsRequest struct {
 
 func (x *ListPartitionsRequest) Reset() {
 	*x = ListPartitionsRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1065,7 +1210,7 @@ func (x *ListPartitionsRequest) String() string {
 func (*ListPartitionsRequest) ProtoMessage() {}
 
 func (x *ListPartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1078,7 +1223,7 @@ func (x *ListPartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartitionsRequest.ProtoReflect.Descriptor instead.
 func (*ListPartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{15}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListPartitionsRequest) GetTopic() string {
@@ -1101,7 +1246,7 @@ type ListPartitionsResponse struct {
 
 func (x *ListPartitionsResponse) Reset() {
 	*x = ListPartitionsResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1113,7 +1258,7 @@ func (x *ListPartitionsResponse) String() string {
 func (*ListPartitionsResponse) ProtoMessage() {}
 
 func (x *ListPartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1126,7 +1271,7 @@ func (x *ListPartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartitionsResponse.ProtoReflect.Descriptor instead.
 func (*ListPartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{16}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListPartitionsResponse) GetPartitions() []*Partition {
@@ -1181,7 +1326,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1193,7 +1338,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1206,7 +1351,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{17}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Partition) GetTopic() string {
@@ -1328,7 +1473,7 @@ type PartitionCompaction struct {
 
 func (x *PartitionCompaction) Reset() {
 	*x = PartitionCompaction{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1340,7 +1485,7 @@ func (x *PartitionCompaction) String() string {
 func (*PartitionCompaction) ProtoMessage() {}
 
 func (x *PartitionCompaction) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1353,7 +1498,7 @@ func (x *PartitionCompaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionCompaction.ProtoReflect.Descriptor instead.
 func (*PartitionCompaction) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{18}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PartitionCompaction) GetCompactedEndOffset() int64 {
@@ -1413,7 +1558,7 @@ type ListOffsetsRequest struct {
 
 func (x *ListOffsetsRequest) Reset() {
 	*x = ListOffsetsRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +1570,7 @@ func (x *ListOffsetsRequest) String() string {
 func (*ListOffsetsRequest) ProtoMessage() {}
 
 func (x *ListOffsetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +1583,7 @@ func (x *ListOffsetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsRequest.ProtoReflect.Descriptor instead.
 func (*ListOffsetsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{19}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListOffsetsRequest) GetTopic() string {
@@ -1475,7 +1620,7 @@ type ListOffsetsPartition struct {
 
 func (x *ListOffsetsPartition) Reset() {
 	*x = ListOffsetsPartition{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1487,7 +1632,7 @@ func (x *ListOffsetsPartition) String() string {
 func (*ListOffsetsPartition) ProtoMessage() {}
 
 func (x *ListOffsetsPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1500,7 +1645,7 @@ func (x *ListOffsetsPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsPartition.ProtoReflect.Descriptor instead.
 func (*ListOffsetsPartition) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{20}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListOffsetsPartition) GetPartition() int32 {
@@ -1530,7 +1675,7 @@ type ListOffsetsResponse struct {
 
 func (x *ListOffsetsResponse) Reset() {
 	*x = ListOffsetsResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1542,7 +1687,7 @@ func (x *ListOffsetsResponse) String() string {
 func (*ListOffsetsResponse) ProtoMessage() {}
 
 func (x *ListOffsetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1555,7 +1700,7 @@ func (x *ListOffsetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsResponse.ProtoReflect.Descriptor instead.
 func (*ListOffsetsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{21}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListOffsetsResponse) GetOffsets() []*PartitionOffset {
@@ -1596,7 +1741,7 @@ type PartitionOffset struct {
 
 func (x *PartitionOffset) Reset() {
 	*x = PartitionOffset{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1608,7 +1753,7 @@ func (x *PartitionOffset) String() string {
 func (*PartitionOffset) ProtoMessage() {}
 
 func (x *PartitionOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1621,7 +1766,7 @@ func (x *PartitionOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionOffset.ProtoReflect.Descriptor instead.
 func (*PartitionOffset) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{22}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *PartitionOffset) GetPartition() int32 {
@@ -1686,7 +1831,7 @@ type DeleteRecordsRequest struct {
 
 func (x *DeleteRecordsRequest) Reset() {
 	*x = DeleteRecordsRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1698,7 +1843,7 @@ func (x *DeleteRecordsRequest) String() string {
 func (*DeleteRecordsRequest) ProtoMessage() {}
 
 func (x *DeleteRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1711,7 +1856,7 @@ func (x *DeleteRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{23}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteRecordsRequest) GetTopic() string {
@@ -1742,7 +1887,7 @@ type DeleteRecordsPartition struct {
 
 func (x *DeleteRecordsPartition) Reset() {
 	*x = DeleteRecordsPartition{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1754,7 +1899,7 @@ func (x *DeleteRecordsPartition) String() string {
 func (*DeleteRecordsPartition) ProtoMessage() {}
 
 func (x *DeleteRecordsPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1767,7 +1912,7 @@ func (x *DeleteRecordsPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsPartition.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsPartition) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{24}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteRecordsPartition) GetPartition() int32 {
@@ -1795,7 +1940,7 @@ type DeleteRecordsResponse struct {
 
 func (x *DeleteRecordsResponse) Reset() {
 	*x = DeleteRecordsResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1807,7 +1952,7 @@ func (x *DeleteRecordsResponse) String() string {
 func (*DeleteRecordsResponse) ProtoMessage() {}
 
 func (x *DeleteRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1820,7 +1965,7 @@ func (x *DeleteRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{25}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DeleteRecordsResponse) GetPartitions() []*DeletedRecords {
@@ -1845,7 +1990,7 @@ type DeletedRecords struct {
 
 func (x *DeletedRecords) Reset() {
 	*x = DeletedRecords{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[26]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1857,7 +2002,7 @@ func (x *DeletedRecords) String() string {
 func (*DeletedRecords) ProtoMessage() {}
 
 func (x *DeletedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[26]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1870,7 +2015,7 @@ func (x *DeletedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedRecords.ProtoReflect.Descriptor instead.
 func (*DeletedRecords) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{26}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DeletedRecords) GetPartition() int32 {
@@ -1953,16 +2098,22 @@ const file_headwater_v1_topic_service_proto_rawDesc = "" +
 	"\x16_min_compaction_lag_msB\x18\n" +
 	"\x16_max_compaction_lag_msB\x14\n" +
 	"\x12_min_dirty_percentB\x11\n" +
-	"\x0f_timestamp_type\"d\n" +
+	"\x0f_timestamp_type\"\x8d\x01\n" +
+	"\x13ExtendedTopicConfig\x12\\\n" +
+	"\x15replication_transport\x18\x13 \x01(\x0e2\".headwater.v1.ReplicationTransportH\x00R\x14replicationTransport\x88\x01\x01B\x18\n" +
+	"\x16_replication_transport\"\xb0\x01\n" +
 	"\x12CreateTopicRequest\x12)\n" +
 	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\x12#\n" +
-	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"@\n" +
+	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\x12J\n" +
+	"\x0fextended_config\x18\x03 \x01(\v2!.headwater.v1.ExtendedTopicConfigR\x0eextendedConfig\"\x8c\x01\n" +
 	"\x13CreateTopicResponse\x12)\n" +
-	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\"%\n" +
+	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\x12J\n" +
+	"\x0fextended_config\x18\x02 \x01(\v2!.headwater.v1.ExtendedTopicConfigR\x0eextendedConfig\"%\n" +
 	"\x0fGetTopicRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"=\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\x89\x01\n" +
 	"\x10GetTopicResponse\x12)\n" +
-	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\"m\n" +
+	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\x12J\n" +
+	"\x0fextended_config\x18\x02 \x01(\v2!.headwater.v1.ExtendedTopicConfigR\x0eextendedConfig\"m\n" +
 	"\x11ListTopicsRequest\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +
@@ -1970,14 +2121,16 @@ const file_headwater_v1_topic_service_proto_rawDesc = "" +
 	"page_token\x18\x03 \x01(\tR\tpageToken\"i\n" +
 	"\x12ListTopicsResponse\x12+\n" +
 	"\x06topics\x18\x01 \x03(\v2\x13.headwater.v1.TopicR\x06topics\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xa1\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xed\x01\n" +
 	"\x12UpdateTopicRequest\x12)\n" +
 	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
 	"updateMask\x12#\n" +
-	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"@\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12J\n" +
+	"\x0fextended_config\x18\x04 \x01(\v2!.headwater.v1.ExtendedTopicConfigR\x0eextendedConfig\"\x8c\x01\n" +
 	"\x13UpdateTopicResponse\x12)\n" +
-	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\"\xaa\x01\n" +
+	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\x12J\n" +
+	"\x0fextended_config\x18\x02 \x01(\v2!.headwater.v1.ExtendedTopicConfigR\x0eextendedConfig\"\xaa\x01\n" +
 	"\x17PreviewRetentionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12&\n" +
 	"\fretention_ms\x18\x02 \x01(\x03H\x00R\vretentionMs\x88\x01\x01\x12,\n" +
@@ -2073,7 +2226,11 @@ const file_headwater_v1_topic_service_proto_rawDesc = "" +
 	"\x0eDeletedRecords\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12(\n" +
 	"\x10log_start_offset\x18\x02 \x01(\x03R\x0elogStartOffset\x12)\n" +
-	"\x05error\x18\x03 \x01(\v2\x13.headwater.v1.ErrorR\x05error2\x94\x06\n" +
+	"\x05error\x18\x03 \x01(\v2\x13.headwater.v1.ErrorR\x05error*\x81\x01\n" +
+	"\x14ReplicationTransport\x12%\n" +
+	"!REPLICATION_TRANSPORT_UNSPECIFIED\x10\x00\x12 \n" +
+	"\x1cREPLICATION_TRANSPORT_DIRECT\x10\x01\x12 \n" +
+	"\x1cREPLICATION_TRANSPORT_BUCKET\x10\x022\x94\x06\n" +
 	"\fTopicService\x12R\n" +
 	"\vCreateTopic\x12 .headwater.v1.CreateTopicRequest\x1a!.headwater.v1.CreateTopicResponse\x12I\n" +
 	"\bGetTopic\x12\x1d.headwater.v1.GetTopicRequest\x1a\x1e.headwater.v1.GetTopicResponse\x12O\n" +
@@ -2098,94 +2255,103 @@ func file_headwater_v1_topic_service_proto_rawDescGZIP() []byte {
 	return file_headwater_v1_topic_service_proto_rawDescData
 }
 
-var file_headwater_v1_topic_service_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_headwater_v1_topic_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_headwater_v1_topic_service_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_headwater_v1_topic_service_proto_goTypes = []any{
-	(*Topic)(nil),                    // 0: headwater.v1.Topic
-	(*TopicConfig)(nil),              // 1: headwater.v1.TopicConfig
-	(*CreateTopicRequest)(nil),       // 2: headwater.v1.CreateTopicRequest
-	(*CreateTopicResponse)(nil),      // 3: headwater.v1.CreateTopicResponse
-	(*GetTopicRequest)(nil),          // 4: headwater.v1.GetTopicRequest
-	(*GetTopicResponse)(nil),         // 5: headwater.v1.GetTopicResponse
-	(*ListTopicsRequest)(nil),        // 6: headwater.v1.ListTopicsRequest
-	(*ListTopicsResponse)(nil),       // 7: headwater.v1.ListTopicsResponse
-	(*UpdateTopicRequest)(nil),       // 8: headwater.v1.UpdateTopicRequest
-	(*UpdateTopicResponse)(nil),      // 9: headwater.v1.UpdateTopicResponse
-	(*PreviewRetentionRequest)(nil),  // 10: headwater.v1.PreviewRetentionRequest
-	(*PreviewRetentionResponse)(nil), // 11: headwater.v1.PreviewRetentionResponse
-	(*PartitionRetention)(nil),       // 12: headwater.v1.PartitionRetention
-	(*DeleteTopicRequest)(nil),       // 13: headwater.v1.DeleteTopicRequest
-	(*DeleteTopicResponse)(nil),      // 14: headwater.v1.DeleteTopicResponse
-	(*ListPartitionsRequest)(nil),    // 15: headwater.v1.ListPartitionsRequest
-	(*ListPartitionsResponse)(nil),   // 16: headwater.v1.ListPartitionsResponse
-	(*Partition)(nil),                // 17: headwater.v1.Partition
-	(*PartitionCompaction)(nil),      // 18: headwater.v1.PartitionCompaction
-	(*ListOffsetsRequest)(nil),       // 19: headwater.v1.ListOffsetsRequest
-	(*ListOffsetsPartition)(nil),     // 20: headwater.v1.ListOffsetsPartition
-	(*ListOffsetsResponse)(nil),      // 21: headwater.v1.ListOffsetsResponse
-	(*PartitionOffset)(nil),          // 22: headwater.v1.PartitionOffset
-	(*DeleteRecordsRequest)(nil),     // 23: headwater.v1.DeleteRecordsRequest
-	(*DeleteRecordsPartition)(nil),   // 24: headwater.v1.DeleteRecordsPartition
-	(*DeleteRecordsResponse)(nil),    // 25: headwater.v1.DeleteRecordsResponse
-	(*DeletedRecords)(nil),           // 26: headwater.v1.DeletedRecords
-	(Durability)(0),                  // 27: headwater.v1.Durability
-	(Compression)(0),                 // 28: headwater.v1.Compression
-	(CleanupPolicy)(0),               // 29: headwater.v1.CleanupPolicy
-	(TimestampType)(0),               // 30: headwater.v1.TimestampType
-	(*fieldmaskpb.FieldMask)(nil),    // 31: google.protobuf.FieldMask
-	(*UnansweredBroker)(nil),         // 32: headwater.v1.UnansweredBroker
-	(Isolation)(0),                   // 33: headwater.v1.Isolation
-	(*Position)(nil),                 // 34: headwater.v1.Position
-	(*Error)(nil),                    // 35: headwater.v1.Error
+	(ReplicationTransport)(0),        // 0: headwater.v1.ReplicationTransport
+	(*Topic)(nil),                    // 1: headwater.v1.Topic
+	(*TopicConfig)(nil),              // 2: headwater.v1.TopicConfig
+	(*ExtendedTopicConfig)(nil),      // 3: headwater.v1.ExtendedTopicConfig
+	(*CreateTopicRequest)(nil),       // 4: headwater.v1.CreateTopicRequest
+	(*CreateTopicResponse)(nil),      // 5: headwater.v1.CreateTopicResponse
+	(*GetTopicRequest)(nil),          // 6: headwater.v1.GetTopicRequest
+	(*GetTopicResponse)(nil),         // 7: headwater.v1.GetTopicResponse
+	(*ListTopicsRequest)(nil),        // 8: headwater.v1.ListTopicsRequest
+	(*ListTopicsResponse)(nil),       // 9: headwater.v1.ListTopicsResponse
+	(*UpdateTopicRequest)(nil),       // 10: headwater.v1.UpdateTopicRequest
+	(*UpdateTopicResponse)(nil),      // 11: headwater.v1.UpdateTopicResponse
+	(*PreviewRetentionRequest)(nil),  // 12: headwater.v1.PreviewRetentionRequest
+	(*PreviewRetentionResponse)(nil), // 13: headwater.v1.PreviewRetentionResponse
+	(*PartitionRetention)(nil),       // 14: headwater.v1.PartitionRetention
+	(*DeleteTopicRequest)(nil),       // 15: headwater.v1.DeleteTopicRequest
+	(*DeleteTopicResponse)(nil),      // 16: headwater.v1.DeleteTopicResponse
+	(*ListPartitionsRequest)(nil),    // 17: headwater.v1.ListPartitionsRequest
+	(*ListPartitionsResponse)(nil),   // 18: headwater.v1.ListPartitionsResponse
+	(*Partition)(nil),                // 19: headwater.v1.Partition
+	(*PartitionCompaction)(nil),      // 20: headwater.v1.PartitionCompaction
+	(*ListOffsetsRequest)(nil),       // 21: headwater.v1.ListOffsetsRequest
+	(*ListOffsetsPartition)(nil),     // 22: headwater.v1.ListOffsetsPartition
+	(*ListOffsetsResponse)(nil),      // 23: headwater.v1.ListOffsetsResponse
+	(*PartitionOffset)(nil),          // 24: headwater.v1.PartitionOffset
+	(*DeleteRecordsRequest)(nil),     // 25: headwater.v1.DeleteRecordsRequest
+	(*DeleteRecordsPartition)(nil),   // 26: headwater.v1.DeleteRecordsPartition
+	(*DeleteRecordsResponse)(nil),    // 27: headwater.v1.DeleteRecordsResponse
+	(*DeletedRecords)(nil),           // 28: headwater.v1.DeletedRecords
+	(Durability)(0),                  // 29: headwater.v1.Durability
+	(Compression)(0),                 // 30: headwater.v1.Compression
+	(CleanupPolicy)(0),               // 31: headwater.v1.CleanupPolicy
+	(TimestampType)(0),               // 32: headwater.v1.TimestampType
+	(*fieldmaskpb.FieldMask)(nil),    // 33: google.protobuf.FieldMask
+	(*UnansweredBroker)(nil),         // 34: headwater.v1.UnansweredBroker
+	(Isolation)(0),                   // 35: headwater.v1.Isolation
+	(*Position)(nil),                 // 36: headwater.v1.Position
+	(*Error)(nil),                    // 37: headwater.v1.Error
 }
 var file_headwater_v1_topic_service_proto_depIdxs = []int32{
-	1,  // 0: headwater.v1.Topic.config:type_name -> headwater.v1.TopicConfig
-	1,  // 1: headwater.v1.Topic.effective_config:type_name -> headwater.v1.TopicConfig
-	27, // 2: headwater.v1.TopicConfig.durability:type_name -> headwater.v1.Durability
-	28, // 3: headwater.v1.TopicConfig.compression:type_name -> headwater.v1.Compression
-	29, // 4: headwater.v1.TopicConfig.cleanup_policy:type_name -> headwater.v1.CleanupPolicy
-	30, // 5: headwater.v1.TopicConfig.timestamp_type:type_name -> headwater.v1.TimestampType
-	0,  // 6: headwater.v1.CreateTopicRequest.topic:type_name -> headwater.v1.Topic
-	0,  // 7: headwater.v1.CreateTopicResponse.topic:type_name -> headwater.v1.Topic
-	0,  // 8: headwater.v1.GetTopicResponse.topic:type_name -> headwater.v1.Topic
-	0,  // 9: headwater.v1.ListTopicsResponse.topics:type_name -> headwater.v1.Topic
-	0,  // 10: headwater.v1.UpdateTopicRequest.topic:type_name -> headwater.v1.Topic
-	31, // 11: headwater.v1.UpdateTopicRequest.update_mask:type_name -> google.protobuf.FieldMask
-	0,  // 12: headwater.v1.UpdateTopicResponse.topic:type_name -> headwater.v1.Topic
-	12, // 13: headwater.v1.PreviewRetentionResponse.partitions:type_name -> headwater.v1.PartitionRetention
-	17, // 14: headwater.v1.ListPartitionsResponse.partitions:type_name -> headwater.v1.Partition
-	32, // 15: headwater.v1.ListPartitionsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
-	18, // 16: headwater.v1.Partition.compaction:type_name -> headwater.v1.PartitionCompaction
-	20, // 17: headwater.v1.ListOffsetsRequest.partitions:type_name -> headwater.v1.ListOffsetsPartition
-	33, // 18: headwater.v1.ListOffsetsRequest.isolation:type_name -> headwater.v1.Isolation
-	34, // 19: headwater.v1.ListOffsetsPartition.position:type_name -> headwater.v1.Position
-	22, // 20: headwater.v1.ListOffsetsResponse.offsets:type_name -> headwater.v1.PartitionOffset
-	35, // 21: headwater.v1.PartitionOffset.error:type_name -> headwater.v1.Error
-	24, // 22: headwater.v1.DeleteRecordsRequest.partitions:type_name -> headwater.v1.DeleteRecordsPartition
-	26, // 23: headwater.v1.DeleteRecordsResponse.partitions:type_name -> headwater.v1.DeletedRecords
-	35, // 24: headwater.v1.DeletedRecords.error:type_name -> headwater.v1.Error
-	2,  // 25: headwater.v1.TopicService.CreateTopic:input_type -> headwater.v1.CreateTopicRequest
-	4,  // 26: headwater.v1.TopicService.GetTopic:input_type -> headwater.v1.GetTopicRequest
-	6,  // 27: headwater.v1.TopicService.ListTopics:input_type -> headwater.v1.ListTopicsRequest
-	8,  // 28: headwater.v1.TopicService.UpdateTopic:input_type -> headwater.v1.UpdateTopicRequest
-	10, // 29: headwater.v1.TopicService.PreviewRetention:input_type -> headwater.v1.PreviewRetentionRequest
-	13, // 30: headwater.v1.TopicService.DeleteTopic:input_type -> headwater.v1.DeleteTopicRequest
-	15, // 31: headwater.v1.TopicService.ListPartitions:input_type -> headwater.v1.ListPartitionsRequest
-	19, // 32: headwater.v1.TopicService.ListOffsets:input_type -> headwater.v1.ListOffsetsRequest
-	23, // 33: headwater.v1.TopicService.DeleteRecords:input_type -> headwater.v1.DeleteRecordsRequest
-	3,  // 34: headwater.v1.TopicService.CreateTopic:output_type -> headwater.v1.CreateTopicResponse
-	5,  // 35: headwater.v1.TopicService.GetTopic:output_type -> headwater.v1.GetTopicResponse
-	7,  // 36: headwater.v1.TopicService.ListTopics:output_type -> headwater.v1.ListTopicsResponse
-	9,  // 37: headwater.v1.TopicService.UpdateTopic:output_type -> headwater.v1.UpdateTopicResponse
-	11, // 38: headwater.v1.TopicService.PreviewRetention:output_type -> headwater.v1.PreviewRetentionResponse
-	14, // 39: headwater.v1.TopicService.DeleteTopic:output_type -> headwater.v1.DeleteTopicResponse
-	16, // 40: headwater.v1.TopicService.ListPartitions:output_type -> headwater.v1.ListPartitionsResponse
-	21, // 41: headwater.v1.TopicService.ListOffsets:output_type -> headwater.v1.ListOffsetsResponse
-	25, // 42: headwater.v1.TopicService.DeleteRecords:output_type -> headwater.v1.DeleteRecordsResponse
-	34, // [34:43] is the sub-list for method output_type
-	25, // [25:34] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	2,  // 0: headwater.v1.Topic.config:type_name -> headwater.v1.TopicConfig
+	2,  // 1: headwater.v1.Topic.effective_config:type_name -> headwater.v1.TopicConfig
+	29, // 2: headwater.v1.TopicConfig.durability:type_name -> headwater.v1.Durability
+	30, // 3: headwater.v1.TopicConfig.compression:type_name -> headwater.v1.Compression
+	31, // 4: headwater.v1.TopicConfig.cleanup_policy:type_name -> headwater.v1.CleanupPolicy
+	32, // 5: headwater.v1.TopicConfig.timestamp_type:type_name -> headwater.v1.TimestampType
+	0,  // 6: headwater.v1.ExtendedTopicConfig.replication_transport:type_name -> headwater.v1.ReplicationTransport
+	1,  // 7: headwater.v1.CreateTopicRequest.topic:type_name -> headwater.v1.Topic
+	3,  // 8: headwater.v1.CreateTopicRequest.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
+	1,  // 9: headwater.v1.CreateTopicResponse.topic:type_name -> headwater.v1.Topic
+	3,  // 10: headwater.v1.CreateTopicResponse.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
+	1,  // 11: headwater.v1.GetTopicResponse.topic:type_name -> headwater.v1.Topic
+	3,  // 12: headwater.v1.GetTopicResponse.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
+	1,  // 13: headwater.v1.ListTopicsResponse.topics:type_name -> headwater.v1.Topic
+	1,  // 14: headwater.v1.UpdateTopicRequest.topic:type_name -> headwater.v1.Topic
+	33, // 15: headwater.v1.UpdateTopicRequest.update_mask:type_name -> google.protobuf.FieldMask
+	3,  // 16: headwater.v1.UpdateTopicRequest.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
+	1,  // 17: headwater.v1.UpdateTopicResponse.topic:type_name -> headwater.v1.Topic
+	3,  // 18: headwater.v1.UpdateTopicResponse.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
+	14, // 19: headwater.v1.PreviewRetentionResponse.partitions:type_name -> headwater.v1.PartitionRetention
+	19, // 20: headwater.v1.ListPartitionsResponse.partitions:type_name -> headwater.v1.Partition
+	34, // 21: headwater.v1.ListPartitionsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	20, // 22: headwater.v1.Partition.compaction:type_name -> headwater.v1.PartitionCompaction
+	22, // 23: headwater.v1.ListOffsetsRequest.partitions:type_name -> headwater.v1.ListOffsetsPartition
+	35, // 24: headwater.v1.ListOffsetsRequest.isolation:type_name -> headwater.v1.Isolation
+	36, // 25: headwater.v1.ListOffsetsPartition.position:type_name -> headwater.v1.Position
+	24, // 26: headwater.v1.ListOffsetsResponse.offsets:type_name -> headwater.v1.PartitionOffset
+	37, // 27: headwater.v1.PartitionOffset.error:type_name -> headwater.v1.Error
+	26, // 28: headwater.v1.DeleteRecordsRequest.partitions:type_name -> headwater.v1.DeleteRecordsPartition
+	28, // 29: headwater.v1.DeleteRecordsResponse.partitions:type_name -> headwater.v1.DeletedRecords
+	37, // 30: headwater.v1.DeletedRecords.error:type_name -> headwater.v1.Error
+	4,  // 31: headwater.v1.TopicService.CreateTopic:input_type -> headwater.v1.CreateTopicRequest
+	6,  // 32: headwater.v1.TopicService.GetTopic:input_type -> headwater.v1.GetTopicRequest
+	8,  // 33: headwater.v1.TopicService.ListTopics:input_type -> headwater.v1.ListTopicsRequest
+	10, // 34: headwater.v1.TopicService.UpdateTopic:input_type -> headwater.v1.UpdateTopicRequest
+	12, // 35: headwater.v1.TopicService.PreviewRetention:input_type -> headwater.v1.PreviewRetentionRequest
+	15, // 36: headwater.v1.TopicService.DeleteTopic:input_type -> headwater.v1.DeleteTopicRequest
+	17, // 37: headwater.v1.TopicService.ListPartitions:input_type -> headwater.v1.ListPartitionsRequest
+	21, // 38: headwater.v1.TopicService.ListOffsets:input_type -> headwater.v1.ListOffsetsRequest
+	25, // 39: headwater.v1.TopicService.DeleteRecords:input_type -> headwater.v1.DeleteRecordsRequest
+	5,  // 40: headwater.v1.TopicService.CreateTopic:output_type -> headwater.v1.CreateTopicResponse
+	7,  // 41: headwater.v1.TopicService.GetTopic:output_type -> headwater.v1.GetTopicResponse
+	9,  // 42: headwater.v1.TopicService.ListTopics:output_type -> headwater.v1.ListTopicsResponse
+	11, // 43: headwater.v1.TopicService.UpdateTopic:output_type -> headwater.v1.UpdateTopicResponse
+	13, // 44: headwater.v1.TopicService.PreviewRetention:output_type -> headwater.v1.PreviewRetentionResponse
+	16, // 45: headwater.v1.TopicService.DeleteTopic:output_type -> headwater.v1.DeleteTopicResponse
+	18, // 46: headwater.v1.TopicService.ListPartitions:output_type -> headwater.v1.ListPartitionsResponse
+	23, // 47: headwater.v1.TopicService.ListOffsets:output_type -> headwater.v1.ListOffsetsResponse
+	27, // 48: headwater.v1.TopicService.DeleteRecords:output_type -> headwater.v1.DeleteRecordsResponse
+	40, // [40:49] is the sub-list for method output_type
+	31, // [31:40] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_headwater_v1_topic_service_proto_init() }
@@ -2195,21 +2361,23 @@ func file_headwater_v1_topic_service_proto_init() {
 	}
 	file_headwater_v1_types_proto_init()
 	file_headwater_v1_topic_service_proto_msgTypes[1].OneofWrappers = []any{}
-	file_headwater_v1_topic_service_proto_msgTypes[10].OneofWrappers = []any{}
-	file_headwater_v1_topic_service_proto_msgTypes[18].OneofWrappers = []any{}
-	file_headwater_v1_topic_service_proto_msgTypes[22].OneofWrappers = []any{}
+	file_headwater_v1_topic_service_proto_msgTypes[2].OneofWrappers = []any{}
+	file_headwater_v1_topic_service_proto_msgTypes[11].OneofWrappers = []any{}
+	file_headwater_v1_topic_service_proto_msgTypes[19].OneofWrappers = []any{}
+	file_headwater_v1_topic_service_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_headwater_v1_topic_service_proto_rawDesc), len(file_headwater_v1_topic_service_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   27,
+			NumEnums:      1,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_headwater_v1_topic_service_proto_goTypes,
 		DependencyIndexes: file_headwater_v1_topic_service_proto_depIdxs,
+		EnumInfos:         file_headwater_v1_topic_service_proto_enumTypes,
 		MessageInfos:      file_headwater_v1_topic_service_proto_msgTypes,
 	}.Build()
 	File_headwater_v1_topic_service_proto = out.File

@@ -8,28 +8,32 @@ from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 DESCRIPTOR: _descriptor.FileDescriptor
 
 class ProduceRecordsRequest(_message.Message):
-    __slots__ = ("topic", "cursor", "partition", "compression", "records")
+    __slots__ = ("topic", "cursor", "partition", "compression", "rack_aware", "records")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     CURSOR_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     COMPRESSION_FIELD_NUMBER: _ClassVar[int]
+    RACK_AWARE_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     topic: str
     cursor: bytes
     partition: int
     compression: _types_pb2.Compression
+    rack_aware: bool
     records: _containers.RepeatedCompositeFieldContainer[_types_pb2.Record]
-    def __init__(self, topic: _Optional[str] = ..., cursor: _Optional[bytes] = ..., partition: _Optional[int] = ..., compression: _Optional[_Union[_types_pb2.Compression, str]] = ..., records: _Optional[_Iterable[_Union[_types_pb2.Record, _Mapping]]] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., cursor: _Optional[bytes] = ..., partition: _Optional[int] = ..., compression: _Optional[_Union[_types_pb2.Compression, str]] = ..., rack_aware: _Optional[bool] = ..., records: _Optional[_Iterable[_Union[_types_pb2.Record, _Mapping]]] = ...) -> None: ...
 
 class ProduceRecordsResponse(_message.Message):
-    __slots__ = ("records", "cursor", "batch_bytes_max")
+    __slots__ = ("records", "cursor", "batch_bytes_max", "nearest_address")
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     CURSOR_FIELD_NUMBER: _ClassVar[int]
     BATCH_BYTES_MAX_FIELD_NUMBER: _ClassVar[int]
+    NEAREST_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     records: _containers.RepeatedCompositeFieldContainer[RecordMetadata]
     cursor: bytes
     batch_bytes_max: int
-    def __init__(self, records: _Optional[_Iterable[_Union[RecordMetadata, _Mapping]]] = ..., cursor: _Optional[bytes] = ..., batch_bytes_max: _Optional[int] = ...) -> None: ...
+    nearest_address: str
+    def __init__(self, records: _Optional[_Iterable[_Union[RecordMetadata, _Mapping]]] = ..., cursor: _Optional[bytes] = ..., batch_bytes_max: _Optional[int] = ..., nearest_address: _Optional[str] = ...) -> None: ...
 
 class RecordMetadata(_message.Message):
     __slots__ = ("partition", "offset")

@@ -1,12 +1,22 @@
 from google.protobuf import field_mask_pb2 as _field_mask_pb2
 from headwater.v1 import types_pb2 as _types_pb2
 from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
 from collections.abc import Iterable as _Iterable, Mapping as _Mapping
 from typing import ClassVar as _ClassVar, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
+
+class ReplicationTransport(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    REPLICATION_TRANSPORT_UNSPECIFIED: _ClassVar[ReplicationTransport]
+    REPLICATION_TRANSPORT_DIRECT: _ClassVar[ReplicationTransport]
+    REPLICATION_TRANSPORT_BUCKET: _ClassVar[ReplicationTransport]
+REPLICATION_TRANSPORT_UNSPECIFIED: ReplicationTransport
+REPLICATION_TRANSPORT_DIRECT: ReplicationTransport
+REPLICATION_TRANSPORT_BUCKET: ReplicationTransport
 
 class Topic(_message.Message):
     __slots__ = ("name", "topic_id", "partitions", "replication_factor", "config", "effective_config", "revision", "create_time_ms")
@@ -68,19 +78,29 @@ class TopicConfig(_message.Message):
     timestamp_type: _types_pb2.TimestampType
     def __init__(self, retention_ms: _Optional[int] = ..., retention_bytes: _Optional[int] = ..., segment_bytes: _Optional[int] = ..., segment_ms: _Optional[int] = ..., durability: _Optional[_Union[_types_pb2.Durability, str]] = ..., compression: _Optional[_Union[_types_pb2.Compression, str]] = ..., message_bytes_max: _Optional[int] = ..., timestamp_ahead_ms_max: _Optional[int] = ..., min_in_sync_replicas: _Optional[int] = ..., tiering: _Optional[bool] = ..., local_retention_ms: _Optional[int] = ..., local_retention_bytes: _Optional[int] = ..., cleanup_policy: _Optional[_Union[_types_pb2.CleanupPolicy, str]] = ..., delete_retention_ms: _Optional[int] = ..., min_compaction_lag_ms: _Optional[int] = ..., max_compaction_lag_ms: _Optional[int] = ..., min_dirty_percent: _Optional[int] = ..., timestamp_type: _Optional[_Union[_types_pb2.TimestampType, str]] = ...) -> None: ...
 
+class ExtendedTopicConfig(_message.Message):
+    __slots__ = ("replication_transport",)
+    REPLICATION_TRANSPORT_FIELD_NUMBER: _ClassVar[int]
+    replication_transport: ReplicationTransport
+    def __init__(self, replication_transport: _Optional[_Union[ReplicationTransport, str]] = ...) -> None: ...
+
 class CreateTopicRequest(_message.Message):
-    __slots__ = ("topic", "validate_only")
+    __slots__ = ("topic", "validate_only", "extended_config")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    EXTENDED_CONFIG_FIELD_NUMBER: _ClassVar[int]
     topic: Topic
     validate_only: bool
-    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., validate_only: _Optional[bool] = ...) -> None: ...
+    extended_config: ExtendedTopicConfig
+    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., validate_only: _Optional[bool] = ..., extended_config: _Optional[_Union[ExtendedTopicConfig, _Mapping]] = ...) -> None: ...
 
 class CreateTopicResponse(_message.Message):
-    __slots__ = ("topic",)
+    __slots__ = ("topic", "extended_config")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    EXTENDED_CONFIG_FIELD_NUMBER: _ClassVar[int]
     topic: Topic
-    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ...) -> None: ...
+    extended_config: ExtendedTopicConfig
+    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., extended_config: _Optional[_Union[ExtendedTopicConfig, _Mapping]] = ...) -> None: ...
 
 class GetTopicRequest(_message.Message):
     __slots__ = ("name",)
@@ -89,10 +109,12 @@ class GetTopicRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ...) -> None: ...
 
 class GetTopicResponse(_message.Message):
-    __slots__ = ("topic",)
+    __slots__ = ("topic", "extended_config")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    EXTENDED_CONFIG_FIELD_NUMBER: _ClassVar[int]
     topic: Topic
-    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ...) -> None: ...
+    extended_config: ExtendedTopicConfig
+    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., extended_config: _Optional[_Union[ExtendedTopicConfig, _Mapping]] = ...) -> None: ...
 
 class ListTopicsRequest(_message.Message):
     __slots__ = ("namespace", "page_size", "page_token")
@@ -113,20 +135,24 @@ class ListTopicsResponse(_message.Message):
     def __init__(self, topics: _Optional[_Iterable[_Union[Topic, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class UpdateTopicRequest(_message.Message):
-    __slots__ = ("topic", "update_mask", "validate_only")
+    __slots__ = ("topic", "update_mask", "validate_only", "extended_config")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     UPDATE_MASK_FIELD_NUMBER: _ClassVar[int]
     VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    EXTENDED_CONFIG_FIELD_NUMBER: _ClassVar[int]
     topic: Topic
     update_mask: _field_mask_pb2.FieldMask
     validate_only: bool
-    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., update_mask: _Optional[_Union[_field_mask_pb2.FieldMask, _Mapping]] = ..., validate_only: _Optional[bool] = ...) -> None: ...
+    extended_config: ExtendedTopicConfig
+    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., update_mask: _Optional[_Union[_field_mask_pb2.FieldMask, _Mapping]] = ..., validate_only: _Optional[bool] = ..., extended_config: _Optional[_Union[ExtendedTopicConfig, _Mapping]] = ...) -> None: ...
 
 class UpdateTopicResponse(_message.Message):
-    __slots__ = ("topic",)
+    __slots__ = ("topic", "extended_config")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    EXTENDED_CONFIG_FIELD_NUMBER: _ClassVar[int]
     topic: Topic
-    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ...) -> None: ...
+    extended_config: ExtendedTopicConfig
+    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., extended_config: _Optional[_Union[ExtendedTopicConfig, _Mapping]] = ...) -> None: ...
 
 class PreviewRetentionRequest(_message.Message):
     __slots__ = ("topic", "retention_ms", "retention_bytes")

@@ -30,6 +30,12 @@ export interface ProduceRecordsRequest {
     | undefined;
   /** The codec for the batches that the broker builds. */
   compression: Compression;
+  /**
+   * Sends records without a key only to partitions whose leader is in the client's rack, if there
+   * are any. It needs the header `headwater-rack`. A cursor holds the partition for its request, so
+   * set this from the request for the first cursor on.
+   */
+  rackAware: boolean;
   /** At most 100,000 records and headers in total. Those of one partition form one batch, in order. */
   records: Record[];
 }
@@ -48,6 +54,12 @@ export interface ProduceRecordsResponse {
    * 61 bytes, plus 32 for each record and 10 for each header, beside the keys, values and headers.
    */
   batchBytesMax: bigint;
+  /**
+   * The `host:port` of a broker in the rack that the header `headwater-rack` names, if this broker is
+   * outside it. Before you switch, send the cursor there without records. That fails if the address
+   * leads to another cluster.
+   */
+  nearestAddress: string;
 }
 
 /** The location of a stored record. */
@@ -270,7 +282,7 @@ export interface InitProducerResponse {
 }
 
 function createBaseProduceRecordsRequest(): ProduceRecordsRequest {
-  return { topic: "", cursor: Buffer.alloc(0), partition: undefined, compression: 0, records: [] };
+  return { topic: "", cursor: Buffer.alloc(0), partition: undefined, compression: 0, rackAware: false, records: [] };
 }
 
 export const ProduceRecordsRequest: MessageFns<ProduceRecordsRequest> = {
@@ -286,6 +298,9 @@ export const ProduceRecordsRequest: MessageFns<ProduceRecordsRequest> = {
     }
     if (message.compression !== 0) {
       writer.uint32(32).int32(message.compression);
+    }
+    if (message.rackAware !== false) {
+      writer.uint32(40).bool(message.rackAware);
     }
     for (const v of message.records) {
       Record.encode(v!, writer.uint32(66).fork()).join();
@@ -338,6 +353,14 @@ export const ProduceRecordsRequest: MessageFns<ProduceRecordsRequest> = {
             message.compression = reader.int32() as any;
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.rackAware = reader.bool();
+            continue;
+          }
           case 8: {
             if (tag !== 66) {
               break;
@@ -367,13 +390,14 @@ export const ProduceRecordsRequest: MessageFns<ProduceRecordsRequest> = {
     message.cursor = object.cursor ?? Buffer.alloc(0);
     message.partition = object.partition ?? undefined;
     message.compression = object.compression ?? 0;
+    message.rackAware = object.rackAware ?? false;
     message.records = object.records?.map((e) => Record.fromPartial(e)) || [];
     return message;
   },
 };
 
 function createBaseProduceRecordsResponse(): ProduceRecordsResponse {
-  return { records: [], cursor: Buffer.alloc(0), batchBytesMax: 0n };
+  return { records: [], cursor: Buffer.alloc(0), batchBytesMax: 0n, nearestAddress: "" };
 }
 
 export const ProduceRecordsResponse: MessageFns<ProduceRecordsResponse> = {
@@ -389,6 +413,9 @@ export const ProduceRecordsResponse: MessageFns<ProduceRecordsResponse> = {
         throw new globalThis.Error("value provided for field message.batchBytesMax of type int64 too large");
       }
       writer.uint32(24).int64(message.batchBytesMax);
+    }
+    if (message.nearestAddress !== "") {
+      writer.uint32(34).string(message.nearestAddress);
     }
     return writer;
   },
@@ -430,6 +457,14 @@ export const ProduceRecordsResponse: MessageFns<ProduceRecordsResponse> = {
             message.batchBytesMax = reader.int64() as bigint;
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.nearestAddress = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -452,6 +487,7 @@ export const ProduceRecordsResponse: MessageFns<ProduceRecordsResponse> = {
     message.batchBytesMax = (object.batchBytesMax !== undefined && object.batchBytesMax !== null)
       ? BigInt(object.batchBytesMax)
       : 0n;
+    message.nearestAddress = object.nearestAddress ?? "";
     return message;
   },
 };

@@ -20,6 +20,24 @@ export const protobufPackage = "headwater.v1";
 
 export const protobufFileName = "headwater/v1/topic_service.proto";
 
+/** The path of records from a leader to its followers in other racks. */
+export const ReplicationTransport = {
+  /** UNSPECIFIED - The default, which is direct. */
+  UNSPECIFIED: 0,
+  /** DIRECT - The connections between the brokers. */
+  DIRECT: 1,
+  /** BUCKET - The tier's bucket, while it works and is cheaper. Commits take longer. */
+  BUCKET: 2,
+} as const;
+
+export type ReplicationTransport = typeof ReplicationTransport[keyof typeof ReplicationTransport];
+
+export namespace ReplicationTransport {
+  export type UNSPECIFIED = typeof ReplicationTransport.UNSPECIFIED;
+  export type DIRECT = typeof ReplicationTransport.DIRECT;
+  export type BUCKET = typeof ReplicationTransport.BUCKET;
+}
+
 /** A partitioned, named log. */
 export interface Topic {
   /** The topic name. Responses always use `namespace/name`. */
@@ -146,6 +164,15 @@ export interface TopicConfig {
   timestampType?: TimestampType | undefined;
 }
 
+/**
+ * The topic settings that were added after `TopicConfig`. An unset field means the default. In an
+ * update mask, their paths also start with `config.`.
+ */
+export interface ExtendedTopicConfig {
+  /** The path of records from a leader to its followers in other racks. Needs feature level 13. */
+  replicationTransport?: ReplicationTransport | undefined;
+}
+
 /** Request for `CreateTopic`. */
 export interface CreateTopicRequest {
   /**
@@ -157,12 +184,18 @@ export interface CreateTopicRequest {
     | undefined;
   /** If true, validates the request without creating the topic. */
   validateOnly: boolean;
+  /** Further settings. Older brokers ignore them. */
+  extendedConfig: ExtendedTopicConfig | undefined;
 }
 
 /** Response for `CreateTopic`. */
 export interface CreateTopicResponse {
   /** The created topic. */
-  topic: Topic | undefined;
+  topic:
+    | Topic
+    | undefined;
+  /** The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers. */
+  extendedConfig: ExtendedTopicConfig | undefined;
 }
 
 /** Request for `GetTopic`. */
@@ -174,7 +207,11 @@ export interface GetTopicRequest {
 /** Response for `GetTopic`. */
 export interface GetTopicResponse {
   /** The requested topic. */
-  topic: Topic | undefined;
+  topic:
+    | Topic
+    | undefined;
+  /** The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers. */
+  extendedConfig: ExtendedTopicConfig | undefined;
 }
 
 /** Request for `ListTopics`. */
@@ -217,12 +254,18 @@ export interface UpdateTopicRequest {
     | undefined;
   /** If true, validates the request without changing the topic. */
   validateOnly: boolean;
+  /** The new values of further settings. The path `config` covers them only if this is set. */
+  extendedConfig: ExtendedTopicConfig | undefined;
 }
 
 /** Response for `UpdateTopic`. */
 export interface UpdateTopicResponse {
   /** The updated topic. */
-  topic: Topic | undefined;
+  topic:
+    | Topic
+    | undefined;
+  /** The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers. */
+  extendedConfig: ExtendedTopicConfig | undefined;
 }
 
 /** Request for `PreviewRetention`. */
@@ -908,8 +951,63 @@ export const TopicConfig: MessageFns<TopicConfig> = {
   },
 };
 
+function createBaseExtendedTopicConfig(): ExtendedTopicConfig {
+  return { replicationTransport: undefined };
+}
+
+export const ExtendedTopicConfig: MessageFns<ExtendedTopicConfig> = {
+  encode(message: ExtendedTopicConfig, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.replicationTransport !== undefined) {
+      writer.uint32(152).int32(message.replicationTransport);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ExtendedTopicConfig {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseExtendedTopicConfig();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 19: {
+            if (tag !== 152) {
+              break;
+            }
+
+            message.replicationTransport = reader.int32() as any;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ExtendedTopicConfig>): ExtendedTopicConfig {
+    return ExtendedTopicConfig.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ExtendedTopicConfig>): ExtendedTopicConfig {
+    const message = createBaseExtendedTopicConfig();
+    message.replicationTransport = object.replicationTransport ?? undefined;
+    return message;
+  },
+};
+
 function createBaseCreateTopicRequest(): CreateTopicRequest {
-  return { topic: undefined, validateOnly: false };
+  return { topic: undefined, validateOnly: false, extendedConfig: undefined };
 }
 
 export const CreateTopicRequest: MessageFns<CreateTopicRequest> = {
@@ -919,6 +1017,9 @@ export const CreateTopicRequest: MessageFns<CreateTopicRequest> = {
     }
     if (message.validateOnly !== false) {
       writer.uint32(16).bool(message.validateOnly);
+    }
+    if (message.extendedConfig !== undefined) {
+      ExtendedTopicConfig.encode(message.extendedConfig, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -952,6 +1053,14 @@ export const CreateTopicRequest: MessageFns<CreateTopicRequest> = {
             message.validateOnly = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.extendedConfig = ExtendedTopicConfig.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -971,18 +1080,24 @@ export const CreateTopicRequest: MessageFns<CreateTopicRequest> = {
     const message = createBaseCreateTopicRequest();
     message.topic = (object.topic !== undefined && object.topic !== null) ? Topic.fromPartial(object.topic) : undefined;
     message.validateOnly = object.validateOnly ?? false;
+    message.extendedConfig = (object.extendedConfig !== undefined && object.extendedConfig !== null)
+      ? ExtendedTopicConfig.fromPartial(object.extendedConfig)
+      : undefined;
     return message;
   },
 };
 
 function createBaseCreateTopicResponse(): CreateTopicResponse {
-  return { topic: undefined };
+  return { topic: undefined, extendedConfig: undefined };
 }
 
 export const CreateTopicResponse: MessageFns<CreateTopicResponse> = {
   encode(message: CreateTopicResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.topic !== undefined) {
       Topic.encode(message.topic, writer.uint32(10).fork()).join();
+    }
+    if (message.extendedConfig !== undefined) {
+      ExtendedTopicConfig.encode(message.extendedConfig, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -1008,6 +1123,14 @@ export const CreateTopicResponse: MessageFns<CreateTopicResponse> = {
             message.topic = Topic.decode(reader, reader.uint32());
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.extendedConfig = ExtendedTopicConfig.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1026,6 +1149,9 @@ export const CreateTopicResponse: MessageFns<CreateTopicResponse> = {
   fromPartial(object: DeepPartial<CreateTopicResponse>): CreateTopicResponse {
     const message = createBaseCreateTopicResponse();
     message.topic = (object.topic !== undefined && object.topic !== null) ? Topic.fromPartial(object.topic) : undefined;
+    message.extendedConfig = (object.extendedConfig !== undefined && object.extendedConfig !== null)
+      ? ExtendedTopicConfig.fromPartial(object.extendedConfig)
+      : undefined;
     return message;
   },
 };
@@ -1086,13 +1212,16 @@ export const GetTopicRequest: MessageFns<GetTopicRequest> = {
 };
 
 function createBaseGetTopicResponse(): GetTopicResponse {
-  return { topic: undefined };
+  return { topic: undefined, extendedConfig: undefined };
 }
 
 export const GetTopicResponse: MessageFns<GetTopicResponse> = {
   encode(message: GetTopicResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.topic !== undefined) {
       Topic.encode(message.topic, writer.uint32(10).fork()).join();
+    }
+    if (message.extendedConfig !== undefined) {
+      ExtendedTopicConfig.encode(message.extendedConfig, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -1118,6 +1247,14 @@ export const GetTopicResponse: MessageFns<GetTopicResponse> = {
             message.topic = Topic.decode(reader, reader.uint32());
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.extendedConfig = ExtendedTopicConfig.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1136,6 +1273,9 @@ export const GetTopicResponse: MessageFns<GetTopicResponse> = {
   fromPartial(object: DeepPartial<GetTopicResponse>): GetTopicResponse {
     const message = createBaseGetTopicResponse();
     message.topic = (object.topic !== undefined && object.topic !== null) ? Topic.fromPartial(object.topic) : undefined;
+    message.extendedConfig = (object.extendedConfig !== undefined && object.extendedConfig !== null)
+      ? ExtendedTopicConfig.fromPartial(object.extendedConfig)
+      : undefined;
     return message;
   },
 };
@@ -1287,7 +1427,7 @@ export const ListTopicsResponse: MessageFns<ListTopicsResponse> = {
 };
 
 function createBaseUpdateTopicRequest(): UpdateTopicRequest {
-  return { topic: undefined, updateMask: undefined, validateOnly: false };
+  return { topic: undefined, updateMask: undefined, validateOnly: false, extendedConfig: undefined };
 }
 
 export const UpdateTopicRequest: MessageFns<UpdateTopicRequest> = {
@@ -1300,6 +1440,9 @@ export const UpdateTopicRequest: MessageFns<UpdateTopicRequest> = {
     }
     if (message.validateOnly !== false) {
       writer.uint32(24).bool(message.validateOnly);
+    }
+    if (message.extendedConfig !== undefined) {
+      ExtendedTopicConfig.encode(message.extendedConfig, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -1341,6 +1484,14 @@ export const UpdateTopicRequest: MessageFns<UpdateTopicRequest> = {
             message.validateOnly = reader.bool();
             continue;
           }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.extendedConfig = ExtendedTopicConfig.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1361,18 +1512,24 @@ export const UpdateTopicRequest: MessageFns<UpdateTopicRequest> = {
     message.topic = (object.topic !== undefined && object.topic !== null) ? Topic.fromPartial(object.topic) : undefined;
     message.updateMask = object.updateMask ?? undefined;
     message.validateOnly = object.validateOnly ?? false;
+    message.extendedConfig = (object.extendedConfig !== undefined && object.extendedConfig !== null)
+      ? ExtendedTopicConfig.fromPartial(object.extendedConfig)
+      : undefined;
     return message;
   },
 };
 
 function createBaseUpdateTopicResponse(): UpdateTopicResponse {
-  return { topic: undefined };
+  return { topic: undefined, extendedConfig: undefined };
 }
 
 export const UpdateTopicResponse: MessageFns<UpdateTopicResponse> = {
   encode(message: UpdateTopicResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.topic !== undefined) {
       Topic.encode(message.topic, writer.uint32(10).fork()).join();
+    }
+    if (message.extendedConfig !== undefined) {
+      ExtendedTopicConfig.encode(message.extendedConfig, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -1398,6 +1555,14 @@ export const UpdateTopicResponse: MessageFns<UpdateTopicResponse> = {
             message.topic = Topic.decode(reader, reader.uint32());
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.extendedConfig = ExtendedTopicConfig.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1416,6 +1581,9 @@ export const UpdateTopicResponse: MessageFns<UpdateTopicResponse> = {
   fromPartial(object: DeepPartial<UpdateTopicResponse>): UpdateTopicResponse {
     const message = createBaseUpdateTopicResponse();
     message.topic = (object.topic !== undefined && object.topic !== null) ? Topic.fromPartial(object.topic) : undefined;
+    message.extendedConfig = (object.extendedConfig !== undefined && object.extendedConfig !== null)
+      ? ExtendedTopicConfig.fromPartial(object.extendedConfig)
+      : undefined;
     return message;
   },
 };

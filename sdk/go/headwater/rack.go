@@ -1,0 +1,81 @@
+package headwater
+
+import (
+	"context"
+	"net"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/peer"
+
+	v1 "headwater.dev/sdk/gen/headwater/v1"
+)
+
+const probeInterval = 10 * time.Second
+
+// prefer moves to a broker in the client's rack, once it has accepted the probe's cursor in the background.
+func (c caller) prefer(address string, probe *v1.ProduceRecordsRequest) {
+	conn := c.pool.startProbe(address)
+	if conn == nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		select {
+		case <-c.pool.closed:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	go func() {
+		defer cancel()
+		isInRack, err := c.probe(ctx, conn, probe)
+		if err != nil && ctx.Err() == nil {
+			c.log.warn("headwater: cannot use the broker in this rack", "address", address, "error", err)
+		}
+		if !isInRack || !c.pool.moveTo(conn) {
+			conn.Close()
+		}
+	}()
+}
+
+func (c caller) probe(ctx context.Context, conn *grpc.ClientConn, request *v1.ProduceRecordsRequest) (isInRack bool, err error) {
+	authorization, err := c.authorization(ctx, false)
+	if err != nil {
+		return false, err
+	}
+	ctx = c.withHeaders(ctx, authorization)
+	method, response := v1.ProducerService_ProduceRecords_FullMethodName, &v1.ProduceRecordsResponse{}
+	if failure := c.attempt(ctx, connection{ClientConn: conn}, method, request, response, &peer.Peer{}); failure != nil {
+		return false, failure
+	}
+	return response.NearestAddress == "", nil
+}
+
+// startProbe returns nil if no probe is due, or if the address is invalid or must not receive the login.
+func (p *pool) startProbe(address string) *grpc.ClientConn {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	host, _, err := net.SplitHostPort(address)
+	if err != nil || time.Since(p.probedAt) < probeInterval || p.isLoopbackOnly && !isLoopback(host) {
+		return nil
+	}
+	p.probedAt = time.Now()
+	conn, _ := p.dial(address)
+	return conn
+}
+
+// moveTo selects conn until it fails. It returns false if the pool is closed.
+func (p *pool) moveTo(conn *grpc.ClientConn) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.conns == nil {
+		return false
+	}
+	p.current = len(p.addresses)
+	if replaced := p.conns[p.current]; replaced != nil {
+		go replaced.Close()
+	}
+	p.conns[p.current] = conn
+	return true
+}
