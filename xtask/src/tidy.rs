@@ -1,5 +1,6 @@
 //! Rules of the repository that no compiler checks, each a test: `cargo test -p xtask`.
 
+mod cost;
 mod cycles;
 mod dependencies;
 mod documents;
