@@ -10,6 +10,7 @@ mod bench;
 mod certificate;
 mod clusters;
 mod document;
+mod interrupt;
 mod java_client;
 mod metrics;
 mod plot;
@@ -128,6 +129,7 @@ fn main() -> Result<()> {
     for &scenario in &selected {
         let started = Instant::now();
         let rows = scenario.run(&mut bench, &mut clusters);
+        interrupt::check()?;
         // Write after each scenario, so that an interrupted benchmark keeps its results.
         results.add(
             scenario,

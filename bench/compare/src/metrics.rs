@@ -47,6 +47,14 @@ pub(crate) enum Metric {
     ConsumePerSecond,
     PacedMeanMs,
     PacedP99Ms,
+    LightP99Ms,
+    LightWritesPerSecond,
+    PacedWritesPerSecond,
+    BulkWritesPerSecond,
+    LightBytesPerByte,
+    PacedBytesPerByte,
+    BulkBytesPerByte,
+    BulkSyncedPerSecond,
     FollowerGapSeconds,
     LeaderGapSeconds,
     RejoinSeconds,
@@ -96,6 +104,14 @@ impl Metric {
             Metric::ConsumePerSecond => "consume: records/s",
             Metric::PacedMeanMs => "5,000/s: mean latency, ms",
             Metric::PacedP99Ms => "5,000/s: p99, ms",
+            Metric::LightP99Ms => "1,000/s: p99, ms",
+            Metric::LightWritesPerSecond => "1,000/s: writes/s",
+            Metric::PacedWritesPerSecond => "5,000/s: writes/s",
+            Metric::BulkWritesPerSecond => "bulk: writes/s",
+            Metric::LightBytesPerByte => "1,000/s: bytes per byte",
+            Metric::PacedBytesPerByte => "5,000/s: bytes per byte",
+            Metric::BulkBytesPerByte => "bulk: bytes per byte",
+            Metric::BulkSyncedPerSecond => "bulk and final sync: records/s",
             Metric::FollowerGapSeconds => "write gap, quorum follower killed, s",
             Metric::LeaderGapSeconds => "write gap, quorum leader killed, s",
             Metric::RejoinSeconds => "restart until in sync, s",
@@ -112,6 +128,7 @@ impl Metric {
         match self {
             Metric::RecordsPerSecond
             | Metric::BulkPerSecond
+            | Metric::BulkSyncedPerSecond
             | Metric::ConsumePerSecond
             | Metric::MibPerSecond
             | Metric::TransactionsPerSecond
@@ -130,7 +147,7 @@ impl Metric {
         let digits = match value.abs() {
             1_000.0.. => return with_thousands_separators(value),
             // ProducerPerformance reports whole milliseconds.
-            _ if self == Metric::PacedP99Ms => 0,
+            _ if matches!(self, Metric::PacedP99Ms | Metric::LightP99Ms) => 0,
             100.0.. => 0,
             10.0.. => 1,
             _ => 2,

@@ -442,6 +442,7 @@ pub(crate) const MORE: &[Scenario] = &[
     special::TRANSACTIONS,
     special::CLOUD_STRAINED,
     special::CLOUD_BESIDE,
+    special::CLOUD_DISK,
     special::MIRROR_NEAR,
     special::MIRROR_FAR,
     special::QUEUE_ONE_BROKER,

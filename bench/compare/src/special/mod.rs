@@ -1,6 +1,7 @@
 //! Scenarios that need more than a single load on a running server.
 
 mod cloud;
+mod cloud_disk;
 mod compaction;
 mod connections;
 mod failover;
@@ -20,6 +21,7 @@ use crate::bench::Bench;
 use crate::rounds::Rounds;
 
 pub(crate) use cloud::{CLOUD, CLOUD_BESIDE, CLOUD_STRAINED};
+pub(crate) use cloud_disk::CLOUD_DISK;
 pub(crate) use compaction::{COMPACTION, COMPACTION_BESIDE};
 pub(crate) use connections::connections;
 pub(crate) use failover::FAILOVER;

@@ -39,7 +39,11 @@ impl Headwater {
     /// Starts three brokers that also serve Kafka's protocol.
     pub(crate) fn start_cluster(options: &BrokerOptions) -> Headwater {
         let options = (0..BROKERS).map(|_| with_kafka_listener(options.clone()));
-        let (mut brokers, secret) = headwater_e2e::start_cluster(options);
+        let (brokers, secret) = headwater_e2e::start_cluster(options);
+        Headwater::from_cluster(brokers, secret)
+    }
+
+    pub(crate) fn from_cluster(mut brokers: Vec<Broker>, secret: TempDir) -> Headwater {
         Headwater {
             broker: brokers.remove(0),
             others: Some((brokers, secret)),

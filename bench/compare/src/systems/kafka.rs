@@ -2,7 +2,7 @@
 //! `Load` program where those do not suffice.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -202,6 +202,40 @@ impl Kafka {
             node.controller_port
         );
         Kafka::start_nodes(tools, vec![node])
+    }
+
+    /// Starts a node in each directory, on all cores. The nodes reach each other at the address
+    /// that `relay` returns for a port. Clients connect directly.
+    pub(crate) fn start_in(
+        tools: &Tools,
+        directories: &[&Path],
+        mut relay: impl FnMut(u16) -> Result<String>,
+    ) -> Result<Kafka> {
+        let (mut nodes, mut voters) = (Vec::new(), Vec::new());
+        for (directory, id) in directories.iter().zip(1..) {
+            let node = Node {
+                is_pinned: false,
+                directory: tempfile::tempdir_in(directory)?,
+                ..Node::new(id)?
+            };
+            voters.push(format!("{id}@{}", relay(node.controller_port)?));
+            nodes.push(node);
+        }
+        for node in &mut nodes {
+            let (direct, port) = (format!("PLAINTEXT://127.0.0.1:{}", node.port), free_port());
+            node.overrides = format!(
+                "listeners={direct},RELAYED://127.0.0.1:{port},CONTROLLER://127.0.0.1:{}\n\
+                 advertised.listeners={direct},RELAYED://{}\n\
+                 listener.security.protocol.map=PLAINTEXT:PLAINTEXT,RELAYED:PLAINTEXT,CONTROLLER:PLAINTEXT\n\
+                 inter.broker.listener.name=RELAYED\n\
+                 controller.quorum.voters={}\n\
+                 log.initial.task.delay.ms=1000\n",
+                node.controller_port,
+                relay(port)?,
+                voters.join(",")
+            );
+        }
+        Kafka::start_nodes(tools, nodes)
     }
 
     fn start_nodes(tools: &Tools, nodes: Vec<Node>) -> Result<Kafka> {
