@@ -51,6 +51,7 @@ async fn timestamp_lookups_decompress_one_batch_at_a_time() {
     let request = v1::CreateTopicRequest {
         topic: Some(topic),
         validate_only: false,
+        extended_config: None,
     };
     topics.create_topic(request).await.unwrap();
     let batch = zeros();

@@ -1,5 +1,6 @@
 //! The admin client: topics, cluster information and tiered storage.
 
+mod extended_topic;
 mod groups;
 mod mirrors;
 mod operations;
@@ -17,6 +18,7 @@ use headwater_proto::v1;
 use tokio::time::{sleep, timeout};
 use tonic::{Response, Status};
 
+pub use extended_topic::{ExtendedTopic, ExtendedTopicConfig, ReplicationTransport};
 pub use groups::ResetTo;
 pub use mirrors::{
     Mirror, MirrorConfig, MirrorState, MirrorVerification, MirroredPartition, MirroredTopic,
@@ -106,39 +108,14 @@ impl Admin {
     ///
     /// Unlike [`create_topic`](Admin::create_topic), this can also set `replication_factor`.
     pub async fn create_topic_as(&self, topic: Topic, validate_only: bool) -> Result<Topic, Error> {
-        // An older broker ignores the fields that it does not know.
-        if topic.config.as_ref().is_some_and(needs_compaction_level) {
-            let validated = self.send_create_topic(topic.clone(), true).await?;
-            let effective = validated.effective_config.as_ref();
-            if effective.is_some_and(|config| !needs_compaction_level(config)) {
-                return Err(Error::invalid_config(
-                    "the broker is too old for the compaction settings and the timestamp type; \
-                     upgrade it, or leave them out",
-                ));
-            }
-        }
-        self.send_create_topic(topic, validate_only).await
-    }
-
-    async fn send_create_topic(&self, topic: Topic, validate_only: bool) -> Result<Topic, Error> {
-        let request = v1::CreateTopicRequest {
-            topic: Some(topic),
-            validate_only,
-        };
-        let request = self.transport().unary_request(request);
-        let response =
-            self.unwrap_response(self.transport().topic_service().create_topic(request).await)?;
-        required(response.topic, "CreateTopicResponse.topic")
+        let created =
+            self.create_extended_topic(topic, ExtendedTopicConfig::default(), validate_only);
+        Ok(created.await?.topic)
     }
 
     /// Returns the topic with the given name.
     pub async fn get_topic(&self, name: &str) -> Result<Topic, Error> {
-        let request = self.transport().unary_request(v1::GetTopicRequest {
-            name: name.to_owned(),
-        });
-        let response =
-            self.unwrap_response(self.transport().topic_service().get_topic(request).await)?;
-        required(response.topic, "GetTopicResponse.topic")
+        Ok(self.get_extended_topic(name).await?.topic)
     }
 
     /// Lists the topics of one namespace, or of all namespaces if `namespace` is `None`, sorted by
@@ -181,18 +158,9 @@ impl Admin {
         paths: &[&str],
         validate_only: bool,
     ) -> Result<Topic, Error> {
-        let paths = paths
-            .iter()
-            .map(|path| (*path).to_owned())
-            .collect::<Vec<_>>();
-        let request = self.transport().unary_request(v1::UpdateTopicRequest {
-            topic: Some(topic),
-            update_mask: (!paths.is_empty()).then_some(prost_types::FieldMask { paths }),
-            validate_only,
-        });
-        let response =
-            self.unwrap_response(self.transport().topic_service().update_topic(request).await)?;
-        required(response.topic, "UpdateTopicResponse.topic")
+        let updated =
+            self.update_extended_topic(topic, ExtendedTopicConfig::default(), paths, validate_only);
+        Ok(updated.await?.topic)
     }
 
     /// Permanently deletes a topic and its records.

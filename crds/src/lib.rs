@@ -56,8 +56,8 @@ pub use security::{
     TlsSpec, TopicGrant,
 };
 pub use settings::{
-    CleanupPolicy, Compaction, Compression, DeletionPolicy, Durability, LocalRetention, Retention,
-    TimestampType, reserved_setting, specified_settings,
+    CleanupPolicy, Compaction, Compression, DeletionPolicy, Durability, LocalRetention,
+    ReplicationTransport, Retention, TimestampType, reserved_setting, specified_settings,
 };
 pub use tier::{CredentialsSecret, TierBackend, TierSpec, bucket_of};
 pub use topic::{

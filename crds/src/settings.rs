@@ -65,6 +65,16 @@ pub enum TimestampType {
     AppendTime,
 }
 
+/// The path of records from a leader to its followers in other zones.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum ReplicationTransport {
+    /// The connections between the brokers.
+    Direct,
+    /// The tier's bucket.
+    Bucket,
+}
+
 /// Schema pattern for sizes. It matches everything that `headwater_settings::size` parses, and
 /// little else.
 pub(crate) const SIZE: &str = r"^[0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?$";

@@ -22,7 +22,7 @@ use crate::quantity::ConfigText;
 use crate::security::TopicGrant;
 use crate::settings::{
     AMOUNT_MAX, CleanupPolicy, Compaction, Compression, DeletionPolicy, Durability, LocalRetention,
-    Retention, SIZE, TimestampType,
+    ReplicationTransport, Retention, SIZE, TimestampType,
 };
 
 /// The desired state of a topic.
@@ -161,6 +161,11 @@ pub struct TopicSpec {
     /// `append_time` replaces them with the leader's time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub timestamp_type: Option<TimestampType>,
+
+    /// The path of records to followers in other zones: `direct` (the default), or `bucket`, which
+    /// saves traffic between zones and delays commits. `bucket` needs the Cluster's `spec.tier`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replication_transport: Option<ReplicationTransport>,
 
     /// Whether sealed segments are uploaded to the Cluster's tier. Disabling it stops further
     /// uploads; data already in the tier remains readable until retention deletes it. Has no effect

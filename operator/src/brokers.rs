@@ -1,6 +1,7 @@
 //! The operator's gRPC client for the brokers' internal listener.
 
 mod channels;
+mod extended_config;
 mod mirrors;
 mod queues;
 #[cfg(test)]
@@ -186,6 +187,16 @@ pub trait Brokers: Send + Sync + 'static {
         topic: v1::Topic,
         paths: Vec<String>,
     ) -> ResponseFuture<v1::Topic>;
+    /// Sets a topic's extended settings, and returns whether they differed. The default
+    /// implementation reports no change.
+    fn declare_extended_config(
+        &self,
+        _endpoint: &BrokerEndpoint,
+        _topic: String,
+        _config: v1::ExtendedTopicConfig,
+    ) -> ResponseFuture<bool> {
+        async { Ok(false) }.boxed()
+    }
     /// Dry run of `update_topic`. Returns the topic as it would be after the update.
     fn dry_run_update_topic(
         &self,
@@ -345,6 +356,7 @@ impl GrpcBrokers {
             topic: Some(topic),
             update_mask: Some(prost_types::FieldMask { paths }),
             validate_only,
+            extended_config: None,
         };
         self.call(endpoint, async move |connection| {
             require_topic(
@@ -405,6 +417,17 @@ fn require_topic(topic: Option<v1::Topic>) -> Result<v1::Topic, Status> {
 }
 
 impl Brokers for GrpcBrokers {
+    fn declare_extended_config(
+        &self,
+        endpoint: &BrokerEndpoint,
+        topic: String,
+        config: v1::ExtendedTopicConfig,
+    ) -> ResponseFuture<bool> {
+        self.call(endpoint, move |connection| {
+            extended_config::declare(connection, topic, config)
+        })
+    }
+
     fn mirror_of_topic(
         &self,
         endpoint: &BrokerEndpoint,
@@ -522,6 +545,7 @@ impl Brokers for GrpcBrokers {
         let request = v1::CreateTopicRequest {
             topic: Some(topic),
             validate_only: false,
+            extended_config: None,
         };
         self.call(endpoint, async move |connection| {
             require_topic(

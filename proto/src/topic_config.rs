@@ -17,7 +17,7 @@ macro_rules! by_table {
                 }
             }
 
-            /// Sets a setting from its numeric value.
+            /// Sets a setting from its numeric value. Ignores those of `ExtendedTopicConfig`.
             ///
             /// # Errors
             /// If the number does not fit the field. The text is phrased to follow the value in a
@@ -32,7 +32,7 @@ macro_rules! by_table {
         }
     };
 }
-topic_settings!(by_table);
+topic_settings!(by_table, []);
 
 fn field<T: Field>(setting: &Setting, number: i64) -> Result<T, String> {
     T::from_number(number).ok_or_else(|| setting.form.out_of_range())

@@ -309,6 +309,32 @@ pub const REDIRECTS_MAX: usize = 1_000;
 /// Delay before a follower refetches a response that it could not append because its disk was full.
 pub const REPLICATION_REFETCH_DELAY_MS: u64 = 1_000;
 
+/// Interval at which a leader packs new batches into transfer objects. Each flush costs a PUT, and a
+/// commit waits for half of the interval on average.
+pub const TRANSFER_INTERVAL_MS: u64 = 100;
+/// A flush starts another object at this size, because one request has a limited bandwidth.
+pub const TRANSFER_OBJECT_BYTES: usize = 4 << 20;
+/// The traffic between zones that costs as much as a PUT on AWS: $5 per million, and $0.02 per GiB.
+pub const TRANSFER_PUT_COST_BYTES: usize = 262 << 10;
+/// The same for a GET, at $0.40 per million.
+pub const TRANSFER_GET_COST_BYTES: usize = 21 << 10;
+/// The traffic of one such window decides whether the next one uses the bucket. It spans several
+/// commits, so that producers which wait for acknowledgements do not count as idle.
+pub const TRANSFER_RATE_WINDOW_MS: u64 = 1_000;
+/// Time from a flush until a follower must have its object. Below [`PROBE_LAG_MS`], so that a slow
+/// store is not mistaken for a faulty network.
+pub const TRANSFER_TIMEOUT_MS: u64 = 1_000;
+/// Time from a flush until its objects are forgotten. A follower with a slow disk then fetches directly.
+pub const TRANSFER_LIFETIME_MS: u64 = 3 * TRANSFER_TIMEOUT_MS;
+/// The bucket is avoided for this long after a failure. All transfers in flight end within it.
+pub const TRANSFER_BACKOFF_MS_MIN: u64 = 2 * TRANSFER_TIMEOUT_MS;
+/// The backoff doubles up to this. Each attempt may delay commits by [`TRANSFER_TIMEOUT_MS`].
+pub const TRANSFER_BACKOFF_MS_MAX: u64 = 64_000;
+/// Failures are forgotten this long after the end of their backoff.
+pub const TRANSFER_RECOVERY_MS: u64 = 5_000;
+/// Interval at which used transfer objects are deleted. The listing adds 1% to the cost of the PUTs.
+pub const TRANSFER_SWEEP_INTERVAL_MS: u64 = 10_000;
+
 /// Maximum size of the records after which a follower syncs before it fetches again. A leader that
 /// sends more probably has further records waiting.
 pub const DELAYED_FETCH_BYTES_MAX: usize = 128 << 10;

@@ -9,12 +9,12 @@ use headwater_broker_service::runtime::auth::{Action, Principal, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::{CONCURRENT_DELETIONS_MAX, LIST_PAGE_SIZE_MAX};
 use headwater_core::ids::PartitionIdx;
-use headwater_core::metadata::{Topic, TopicConfig};
+use headwater_core::metadata::{ReplicationTransport, Topic, TopicConfig};
 use headwater_core::names::{NameError, TopicName};
 use headwater_proto::v1;
 use headwater_proto::v1::topic_service_server::TopicService;
 use headwater_record::Offset;
-use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
+use headwater_settings::{Form, REPLICATION_TRANSPORT_PATH, Setting, TOPIC_SETTINGS};
 use tonic::{Request, Response, Status};
 
 use super::{Service, convert, status};
@@ -27,13 +27,16 @@ impl TopicService for Service {
     ) -> Result<Response<v1::CreateTopicResponse>, Status> {
         let principal = self.principal(&request);
         let request = request.into_inner();
-        let plan = parse_plan(request.topic)?;
+        let plan = parse_plan(request.topic, request.extended_config)?;
         let topic = self
             .broker
             .create_topic(&principal, plan, request.validate_only)
             .await?;
-        let topic = Some(to_wire(&self.broker, &principal, &topic));
-        Ok(Response::new(v1::CreateTopicResponse { topic }))
+        let (topic, extended_config) = to_response(&self.broker, &principal, &topic);
+        Ok(Response::new(v1::CreateTopicResponse {
+            topic,
+            extended_config,
+        }))
     }
 
     async fn get_topic(
@@ -44,8 +47,11 @@ impl TopicService for Service {
         let topic = self
             .broker
             .get_topic(&principal, &request.into_inner().name)?;
-        let topic = Some(to_wire(&self.broker, &principal, &topic));
-        Ok(Response::new(v1::GetTopicResponse { topic }))
+        let (topic, extended_config) = to_response(&self.broker, &principal, &topic);
+        Ok(Response::new(v1::GetTopicResponse {
+            topic,
+            extended_config,
+        }))
     }
 
     async fn list_topics(
@@ -90,7 +96,7 @@ impl TopicService for Service {
             .update_mask
             .map(|mask| mask.paths)
             .unwrap_or_default();
-        let change = parse_change(request.topic, &paths)?;
+        let change = parse_change(request.topic, request.extended_config, &paths)?;
         let edit = |topic: &Topic| Ok(without_unchanged(change.clone(), &paths, topic));
         let topic = self
             .broker
@@ -102,8 +108,11 @@ impl TopicService for Service {
                 edit,
             )
             .await?;
-        let topic = Some(to_wire(&self.broker, &principal, &topic));
-        Ok(Response::new(v1::UpdateTopicResponse { topic }))
+        let (topic, extended_config) = to_response(&self.broker, &principal, &topic);
+        Ok(Response::new(v1::UpdateTopicResponse {
+            topic,
+            extended_config,
+        }))
     }
 
     async fn delete_topic(
@@ -280,7 +289,10 @@ fn parse_before_offset(offset: i64) -> Result<Option<Offset>, BrokerError> {
     }
 }
 
-fn parse_plan(topic: Option<v1::Topic>) -> Result<TopicPlan, BrokerError> {
+fn parse_plan(
+    topic: Option<v1::Topic>,
+    extended: Option<v1::ExtendedTopicConfig>,
+) -> Result<TopicPlan, BrokerError> {
     let Some(topic) = topic else {
         return Err(BrokerError::invalid("topic", "required"));
     };
@@ -300,7 +312,7 @@ fn parse_plan(topic: Option<v1::Topic>) -> Result<TopicPlan, BrokerError> {
         partitions: parse_count("topic.partitions", topic.partitions)?,
         replication_factor: parse_count("topic.replication_factor", topic.replication_factor)?,
         assignments: Vec::new(),
-        config: parse_config(topic.config.unwrap_or_default())?,
+        config: parse_config(topic.config.unwrap_or_default(), extended)?,
         name: topic.name,
     })
 }
@@ -314,7 +326,11 @@ fn parse_count(field: &str, value: i32) -> Result<Option<u32>, BrokerError> {
     }
 }
 
-fn parse_change(topic: Option<v1::Topic>, paths: &[String]) -> Result<TopicChange, BrokerError> {
+fn parse_change(
+    topic: Option<v1::Topic>,
+    extended: Option<v1::ExtendedTopicConfig>,
+    paths: &[String],
+) -> Result<TopicChange, BrokerError> {
     let Some(topic) = topic else {
         return Err(BrokerError::invalid("topic", "required"));
     };
@@ -336,12 +352,14 @@ fn parse_change(topic: Option<v1::Topic>, paths: &[String]) -> Result<TopicChang
         );
         return Err(BrokerError::invalid("update_mask", message));
     }
-    let config = parse_config(topic.config.unwrap_or_default())?;
+    let config = parse_config(topic.config.unwrap_or_default(), extended)?;
     let changes = |setting: &&Setting| {
         if paths.is_empty() {
             config.get(setting).is_some()
         } else {
-            named("config") || named(setting.path)
+            // An older client that writes back `config` has not seen the extended settings.
+            let is_covered = extended.is_some() || setting.path != REPLICATION_TRANSPORT_PATH;
+            (named("config") && is_covered) || named(setting.path)
         }
     };
     let settings = TOPIC_SETTINGS.iter().filter(changes);
@@ -371,12 +389,21 @@ fn without_unchanged(mut change: TopicChange, paths: &[String], topic: &Topic) -
     change
 }
 
-fn parse_config(wire: v1::TopicConfig) -> Result<TopicConfig, BrokerError> {
+fn parse_config(
+    wire: v1::TopicConfig,
+    extended: Option<v1::ExtendedTopicConfig>,
+) -> Result<TopicConfig, BrokerError> {
     let mut config = TopicConfig::default();
     for setting in TOPIC_SETTINGS {
         // In the API's enums, 0 means unspecified.
         let is_specified = |number: &i64| *number != 0 || !matches!(setting.form, Form::Choice(_));
-        if let Some(number) = wire.get(setting).filter(is_specified) {
+        let given = match setting.path {
+            REPLICATION_TRANSPORT_PATH => extended
+                .and_then(|it| it.replication_transport)
+                .map(i64::from),
+            _ => wire.get(setting),
+        };
+        if let Some(number) = given.filter(is_specified) {
             config.set(setting, number).map_err(|error| {
                 let message = format!("{number} is out of range; {}", error.allowed);
                 BrokerError::invalid(setting.path, message)
@@ -384,6 +411,22 @@ fn parse_config(wire: v1::TopicConfig) -> Result<TopicConfig, BrokerError> {
         }
     }
     Ok(config)
+}
+
+fn to_response(
+    broker: &Broker,
+    principal: &Principal,
+    topic: &Topic,
+) -> (Option<v1::Topic>, Option<v1::ExtendedTopicConfig>) {
+    let wire = to_wire(broker, principal, topic);
+    let replication_transport = topic.config.replication_transport.map(|it| match it {
+        ReplicationTransport::Direct => v1::ReplicationTransport::Direct.into(),
+        ReplicationTransport::Bucket => v1::ReplicationTransport::Bucket.into(),
+    });
+    let extended = wire.config.and(Some(v1::ExtendedTopicConfig {
+        replication_transport,
+    }));
+    (Some(wire), extended)
 }
 
 fn to_wire(broker: &Broker, principal: &Principal, topic: &Topic) -> v1::Topic {

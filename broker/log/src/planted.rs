@@ -260,6 +260,16 @@ pub enum Bug {
     QueueAcceptsStaleReceipt,
     /// A queue keeps the state of offsets that were lost and are assigned again.
     QueueIgnoresLoss,
+    /// A follower accepts a transfer object without comparing its checksum.
+    TransferChecksumIgnored,
+    /// A fetch waits for a transfer object without a timeout.
+    TransferNeverTimesOut,
+    /// A response references a transfer object that the follower is still downloading.
+    TransferReferencedEarly,
+    /// A response references batches that were packed in an earlier leader epoch.
+    TransferOfEarlierEpoch,
+    /// The transfer objects of a broker's earlier processes are never deleted.
+    TransferOrphansKept,
 }
 
 #[cfg(feature = "planted")]

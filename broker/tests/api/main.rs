@@ -181,6 +181,7 @@ impl Harness {
             ..v1::Topic::default()
         };
         let request = CreateTopicRequest {
+            extended_config: None,
             topic: Some(topic),
             validate_only: false,
         };

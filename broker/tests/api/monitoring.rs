@@ -117,6 +117,7 @@ async fn metrics_show_a_stopped_broker_and_then_the_lost_quorum() {
             ..v1::Topic::default()
         };
         let request = CreateTopicRequest {
+            extended_config: None,
             topic: Some(topic),
             validate_only: false,
         };
@@ -168,6 +169,7 @@ async fn lag_counts_partitions_that_the_coordinator_does_not_hold() {
     brokers[0]
         .topics
         .create_topic(CreateTopicRequest {
+            extended_config: None,
             topic,
             validate_only: false,
         })

@@ -26,6 +26,7 @@ async fn start_cluster_with_topic() -> Vec<Harness> {
         ..v1::Topic::default()
     };
     let create = CreateTopicRequest {
+        extended_config: None,
         topic: Some(topic),
         validate_only: false,
     };

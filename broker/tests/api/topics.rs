@@ -154,6 +154,7 @@ async fn a_change_for_an_old_revision_is_rejected(mut harness: Harness) {
 
 async fn validate_only_checks_and_changes_nothing(mut harness: Harness) {
     let request = CreateTopicRequest {
+        extended_config: None,
         topic: Some(v1::Topic {
             partitions: 1,
             ..named("t")

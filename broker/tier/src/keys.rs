@@ -1,5 +1,7 @@
 //! Object keys (`docs/internals/format/tier.md`). They contain UUIDs and numbers, never names.
 
+use headwater_core::ids::{BrokerEpoch, BrokerId, Peer};
+use headwater_core::node::transfer::ObjectId;
 use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
@@ -110,6 +112,34 @@ pub fn clock_prefix(cluster: Uuid) -> String {
 /// Key of a temporary object written to read the store's clock or to probe the store.
 pub fn clock(cluster: Uuid, upload: Uuid) -> String {
     format!("{cluster}/clock/{upload}")
+}
+
+/// Prefix of the transfer objects of one broker, or of all.
+pub fn transfer_prefix(cluster: Uuid, broker: Option<BrokerId>) -> String {
+    let broker = broker.map(|it| format!("{:010}-", it.0));
+    format!("{cluster}/transfer/{}", broker.unwrap_or_default())
+}
+
+/// Key of a transfer object.
+pub fn transfer(cluster: Uuid, ObjectId { leader, sequence }: ObjectId) -> String {
+    let prefix = transfer_prefix(cluster, Some(leader.broker));
+    format!("{prefix}{:020}-{sequence:020}", leader.epoch.0)
+}
+
+/// Returns `None` for any key that [`transfer`] does not return.
+pub fn parse_transfer(cluster: Uuid, key: &str) -> Option<ObjectId> {
+    let (broker, rest) = key
+        .strip_prefix(&transfer_prefix(cluster, None))?
+        .split_once('-')?;
+    let (epoch, sequence) = rest.split_once('-')?;
+    let leader = Peer {
+        broker: BrokerId(digits(broker, 10)?.try_into().ok()?),
+        epoch: BrokerEpoch(digits(epoch, 20)?),
+    };
+    Some(ObjectId {
+        leader,
+        sequence: digits(sequence, 20)?,
+    })
 }
 
 /// An object under a partition's prefix.

@@ -33,6 +33,7 @@ mod retain;
 mod state;
 pub mod store;
 mod tier;
+mod transfer;
 mod upload;
 mod verify;
 mod wire;

@@ -183,3 +183,6 @@ pub const SURVEY_INTERVAL_MS_MIN: u64 = 1_000;
 
 /// Longest sleep of a throttled step, which bounds its bursts and the delay of a cancellation.
 pub const THROTTLE_SLICE_MS: u64 = 250;
+
+/// Concurrent deletions of transfer objects. At 50 ms each, they keep up with 160 uploads per second.
+pub const TRANSFER_DELETIONS_MAX: usize = 8;

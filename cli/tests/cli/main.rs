@@ -58,4 +58,5 @@ mod terminal;
 mod tier;
 #[cfg(feature = "embedded")]
 mod transactions;
+mod transport;
 mod usage;

@@ -142,7 +142,10 @@ impl TopicService for FakeState {
     ) -> Result<Response<v1::GetTopicResponse>, Status> {
         let config = *self.config.lock().expect("the lock is not poisoned");
         let topic = Some(self.topic(config));
-        Ok(Response::new(v1::GetTopicResponse { topic }))
+        Ok(Response::new(v1::GetTopicResponse {
+            extended_config: None,
+            topic,
+        }))
     }
 
     async fn update_topic(
@@ -160,7 +163,10 @@ impl TopicService for FakeState {
             *self.config.lock().expect("the lock is not poisoned") = config;
         }
         let topic = Some(self.topic(config));
-        Ok(Response::new(v1::UpdateTopicResponse { topic }))
+        Ok(Response::new(v1::UpdateTopicResponse {
+            extended_config: None,
+            topic,
+        }))
     }
 }
 

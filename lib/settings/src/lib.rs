@@ -23,8 +23,8 @@ pub use home::expand_home;
 pub use lag::LagTotal;
 pub use shell::shell_word;
 pub use topic::{
-    BATCH_PREFIX_BYTES, MESSAGE_BYTES_MAX, MIRRORED_KEYS, REPLICATION_FACTOR_DEFAULT, Setting,
-    TIME_MS_MAX, TOPIC_SETTINGS,
+    BATCH_PREFIX_BYTES, MESSAGE_BYTES_MAX, MIRRORED_KEYS, REPLICATION_FACTOR_DEFAULT,
+    REPLICATION_TRANSPORT_PATH, Setting, TIME_MS_MAX, TOPIC_SETTINGS,
 };
 pub use units::{
     format_bytes, format_count, format_size, format_time, parse_number, parse_size, parse_time_ms,

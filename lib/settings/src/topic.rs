@@ -1,5 +1,5 @@
 //! The table of topic settings. A new setting needs a row here and a field in the API's
-//! `TopicConfig`, in the `Topic` resource, and in the persisted `TopicConfig` of
+//! `ExtendedTopicConfig`, in the `Topic` resource, and in the persisted `TopicConfig` of
 //! `proto/headwater/storage/metadata/v1/types.proto`. An omission fails to compile or fails a test.
 
 use crate::form::Form;
@@ -30,6 +30,9 @@ pub const MIRRORED_KEYS: [&str; 11] = [
     "retention.ms",
 ];
 
+/// The path of the only setting in the API's `ExtendedTopicConfig`.
+pub const REPLICATION_TRANSPORT_PATH: &str = "config.replication_transport";
+
 /// A setting of a topic.
 #[derive(Debug)]
 pub struct Setting {
@@ -50,7 +53,7 @@ pub struct Setting {
     /// Its path in the `spec` of a `Topic` resource, and in a `Cluster`'s `topicDefaults` if that
     /// has the field.
     pub field: &'static str,
-    /// Its name for Kafka clients, if Kafka has the same setting.
+    /// Its name for Kafka clients, if they can set it.
     pub kafka: Option<&'static str>,
     /// The minimum feature level for setting it, because older brokers would drop it.
     pub level: u32,
@@ -58,10 +61,24 @@ pub struct Setting {
 
 /// Invokes a macro with every setting, in API order: its name, its type in the broker, its field
 /// number in the API and in persisted metadata, its help text, and the remaining fields of its
-/// [`Setting`].
+/// [`Setting`]. With `[]` as a second argument, it passes only those of the API's `TopicConfig`,
+/// which cannot grow (ADR 44).
 #[macro_export]
 macro_rules! topic_settings {
     ($macro:ident) => {
+        $crate::topic_settings! { $macro, [
+            replication_transport: ReplicationTransport = 19, "direct sends records to followers over the network, bucket through the tier if they are in another rack." {
+                form: Form::Choice(&["direct", "bucket"]),
+                key: None,
+                default: "direct",
+                flags: &["replication-transport"],
+                field: "replicationTransport",
+                kafka: Some("replication.transport"),
+                level: 13,
+            }
+        ] }
+    };
+    ($macro:ident, [$($extended:tt)*]) => {
         $macro! {
             retention_ms: Retention = 1, "Records are deleted this long after they were appended." {
                 form: Form::TimeOrForever(1_000, TIME_MS_MAX),
@@ -229,6 +246,7 @@ macro_rules! topic_settings {
                 kafka: Some("message.timestamp.type"),
                 level: 11,
             }
+            $($extended)*
         }
     };
 }

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use headwater_crds::{Readiness, Reason, Topic};
+use headwater_crds::{Readiness, Reason, ReplicationTransport, Topic};
 use headwater_proto::v1;
+use headwater_settings::REPLICATION_TRANSPORT_PATH;
 use headwater_settings::reason::Reason as BrokerReason;
 
 use super::fields::{FieldGroup, SkippedFields};
@@ -54,6 +55,8 @@ pub(super) async fn converge(
         applied => applied,
     };
     let actual = applied.map_err(failed)?;
+    let rejected = apply_transport(context, topic, &valid).await;
+    applicable.skipped.extend(rejected.map_err(failed)?);
     if before.as_ref() != Some(&actual) {
         partitions = list_partitions().await.map_err(failed)?;
     }
@@ -160,6 +163,39 @@ async fn apply(
     };
     events::normal(context, topic, reason, summary).await;
     Ok(updated)
+}
+
+/// Applies `spec.replicationTransport`. Returns it as skipped if the cluster rejects it.
+async fn apply_transport(
+    context: &Context,
+    topic: &Topic,
+    valid: &ValidTopic,
+) -> Result<Option<SkippedFields>, BrokerError> {
+    let (transport, text) = match topic.spec.replication_transport {
+        None => (None, "default"),
+        Some(ReplicationTransport::Direct) => (Some(v1::ReplicationTransport::Direct), "direct"),
+        Some(ReplicationTransport::Bucket) => (Some(v1::ReplicationTransport::Bucket), "bucket"),
+    };
+    let config = v1::ExtendedTopicConfig {
+        replication_transport: transport.map(i32::from),
+    };
+    let declared =
+        context
+            .brokers
+            .declare_extended_config(&valid.endpoint, valid.name.clone(), config);
+    match declared.await {
+        Ok(false) => Ok(None),
+        Ok(true) => {
+            let note = format!("replicationTransport to {text}");
+            events::normal(context, topic, "TopicChanged", note).await;
+            Ok(None)
+        }
+        Err(error @ BrokerError::Rejected { .. }) => Ok(Some(SkippedFields {
+            group: FieldGroup::of(REPLICATION_TRANSPORT_PATH),
+            cause: error_readiness(topic, &error),
+        })),
+        Err(error) => Err(error),
+    }
 }
 
 async fn report_creation(context: &Context, topic: &Topic, created: &v1::Topic) {

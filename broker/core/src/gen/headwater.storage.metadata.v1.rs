@@ -374,6 +374,9 @@ pub struct TopicConfig {
     /// The number of `headwater.v1.TimestampType`.
     #[prost(int64, optional, tag = "18")]
     pub timestamp_type: ::core::option::Option<i64>,
+    /// The number of `headwater.v1.ReplicationTransport`. Level 13.
+    #[prost(int64, optional, tag = "19")]
+    pub replication_transport: ::core::option::Option<i64>,
     /// Kafka settings that the other fields cannot hold exactly, sorted by key and formatted as Kafka prints them. Level 8.
     #[prost(btree_map = "string, string", tag = "100")]
     pub kafka: ::prost::alloc::collections::BTreeMap<

@@ -193,6 +193,9 @@ findings! {
     TierUnavailable "TIER_UNAVAILABLE" Warning,
         "Requests to the object store have been failing, or have had no response, for 15 seconds.",
         "check the store, the network and the credentials; uploads resume automatically, and produce works until the disk is full";
+    BucketReplicationBypassed "BUCKET_REPLICATION_BYPASSED" Warning,
+        "Topics with `replication_transport: bucket` replicate directly, because transfers keep failing or the broker has no shared tier or no rack. No record is at risk, but traffic between zones rises.",
+        "check the store's latency, and the tier, credentials and memory of each broker; the leader retries automatically";
     TierBacklog "TIER_BACKLOG" Warning,
         "Uploads are slower than the producers, or a sealed segment has waited 15 minutes for upload.",
         "check the store and its network; if they are healthy, raise the memory limit or tier.upload_concurrency";

@@ -28,8 +28,8 @@ pub use self::queue::{QueueSettings, ResetPolicy};
 pub use self::syntax::Syntax;
 use super::feature_level::{COMPACTION_LEVEL, KAFKA_LEVEL, RECOVERY_LEVEL};
 use super::topic_config::{
-    CleanupPolicy, Durability, EffectiveConfig, TimestampType, TopicConfig, Value as _,
-    allowed_range, compaction_level_settings,
+    CleanupPolicy, Durability, EffectiveConfig, ReplicationTransport, TimestampType, TopicConfig,
+    Value as _, allowed_range, compaction_level_settings,
 };
 use crate::limits::{KAFKA_VALUE_BYTES_MAX, KAFKA_VALUE_BYTES_SHORT};
 
@@ -378,6 +378,10 @@ fn clamp(setting: &Setting, value: &str) -> i64 {
         _ if setting.name == "timestamp_type" => match value {
             LOG_APPEND_TIME => TimestampType::AppendTime.number(),
             _ => TimestampType::CreateTime.number(),
+        },
+        _ if setting.name == "replication_transport" => match value {
+            "bucket" => ReplicationTransport::Bucket.number(),
+            _ => ReplicationTransport::Direct.number(),
         },
         (Form::Switch, _) => i64::from(value == "true"),
         (Form::Choice(_), _) => match (value.contains("compact"), value.contains("delete")) {

@@ -79,7 +79,8 @@ pub use tier::{
     CommitTierHeads, RestoredFrom, TierHead, TierHeadCommit, TierHeadRejected, TierHeadResults,
 };
 pub use topic_config::{
-    CleanupPolicy, ConfigError, Durability, EffectiveConfig, Retention, TimestampType, TopicConfig,
+    CleanupPolicy, ConfigError, Durability, EffectiveConfig, ReplicationTransport, Retention,
+    TimestampType, TopicConfig,
 };
 pub use typed_command::TypedCommand;
 pub use wire::{Digest, WireError};

@@ -42,6 +42,15 @@ pub enum TimestampType {
     AppendTime,
 }
 
+/// The path of records from a leader to its followers in other racks.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum ReplicationTransport {
+    #[default]
+    Direct,
+    /// The tier's bucket, while it works and is cheaper.
+    Bucket,
+}
+
 /// A retention limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Retention {
@@ -248,6 +257,20 @@ impl Value for TimestampType {
     }
 }
 
+impl Value for ReplicationTransport {
+    fn from_number(number: i64) -> Option<ReplicationTransport> {
+        let all = [ReplicationTransport::Direct, ReplicationTransport::Bucket];
+        all.into_iter().find(|value| value.number() == number)
+    }
+
+    fn number(self) -> i64 {
+        match self {
+            ReplicationTransport::Direct => 1,
+            ReplicationTransport::Bucket => 2,
+        }
+    }
+}
+
 impl Value for Compression {
     fn from_number(number: i64) -> Option<Compression> {
         use Compression::{Gzip, Lz4, None, Snappy, Zstd};
@@ -365,11 +388,14 @@ impl TopicConfig {
             && !self.kafka.has_empty_policy()
     }
 
-    /// Returns the settings that a cluster stores as its topic defaults. Those of
-    /// [`COMPACTION_LEVEL`] have no configurable default, and storing them would raise the level.
+    /// Returns the settings that a cluster stores as its topic defaults. Those from
+    /// [`COMPACTION_LEVEL`] on have no configurable default, and storing them would raise the level.
     pub fn from_defaults(defaults: EffectiveConfig) -> TopicConfig {
         let mut config = TopicConfig::from(defaults);
-        let names: Vec<_> = compaction_level_settings().map(|it| it.name).collect();
+        let recent = TOPIC_SETTINGS
+            .iter()
+            .filter(|it| it.level >= COMPACTION_LEVEL);
+        let names: Vec<_> = recent.map(|it| it.name).collect();
         config.copy_settings(&names, &TopicConfig::default());
         config
     }

@@ -26,6 +26,7 @@ mod storage;
 mod syncer;
 #[cfg(test)]
 mod tests;
+pub mod transfer;
 
 pub use changes::Changes;
 pub use clock::{AnomalyDetector, ClockAnomaly};

@@ -23,6 +23,7 @@ mod storage;
 mod support;
 mod tier;
 mod transactions;
+mod transfers;
 mod waiting;
 
 use std::sync::Arc;

@@ -68,8 +68,8 @@ impl Defaults {
 }
 
 fn value(defaults: &TopicConfig, key: &KafkaKey) -> Option<String> {
-    let fixed = || key.default.map(str::to_owned);
-    defaults.kafka_value(key).or_else(fixed)
+    let fixed = key.default?;
+    defaults.kafka_value(key).or_else(|| Some(fixed.to_owned()))
 }
 
 /// Describes all settings of a topic.

@@ -6,6 +6,7 @@ mod recovery_point;
 mod resolve;
 mod tenants;
 mod transactions;
+mod transfers;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -107,6 +108,7 @@ impl Broker {
         if let Some(tls) = &self.tls {
             findings.extend(tls.findings(self.clock.now().wall_ms));
         }
+        findings.extend(self.transfer_findings());
         findings.extend(self.security_findings());
         findings.extend(self.tenant_findings());
         findings.extend(

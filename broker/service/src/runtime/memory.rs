@@ -17,6 +17,7 @@ mod share;
 mod split;
 #[cfg(test)]
 mod tests;
+mod transfers;
 
 pub use followers::FollowerMemory;
 use headwater_core::groups_topic::GroupMemory;
@@ -30,6 +31,7 @@ pub use split::{
     BASELINE_BYTES, CONNECTION_BYTES, IN_FLIGHT_BYTES_MIN, LimitSource, MemoryLimit,
     MemoryLimitTooSmall, MemoryNeeds, MemorySplit, PARTITION_BYTES, TierSize, UPLOAD_BYTES,
 };
+pub use transfers::TransferBudget;
 
 /// The shares from which requests and responses reserve memory.
 pub struct Memory {
@@ -39,6 +41,8 @@ pub struct Memory {
     pub mirrors: MirrorBudget,
     /// Responses to clients, until they are sent.
     pub responses: ResponseBudget,
+    /// The part of `responses` that transfer objects may use.
+    pub transfers: TransferBudget,
     /// The cluster's internal requests, until they are completed.
     pub peers: PeerBudget,
     /// Requests forwarded by other brokers, until they are completed.
@@ -60,10 +64,12 @@ impl Memory {
     /// tier reads.
     pub fn new(split: &MemorySplit, has_tier: bool) -> Memory {
         let ingest = Pool::new(split.produce_bytes);
+        let responses = ResponseBudget::new(split.fetch_bytes, has_tier);
         Memory {
             mirrors: MirrorBudget::new(ingest.clone()),
             ingest: IngestBudget(ingest),
-            responses: ResponseBudget::new(split.fetch_bytes, has_tier),
+            transfers: TransferBudget::new(responses.hot.clone()),
+            responses,
             peers: PeerBudget(Pool::new(split.peers_bytes / 2)),
             forwarded: PeerBudget(Pool::new(split.peers_bytes / 2)),
             interleaved: Pool::new(split.grpc_bytes / 4),

@@ -8,7 +8,7 @@ use super::data::OpenData;
 use crate::background::monitor::{self, MonitorParts};
 use crate::config::Settings;
 use crate::metadata::in_sync;
-use crate::peer::replication::Followers;
+use crate::peer::replication::{Followers, Transfers};
 use crate::peer::{Peers, TrafficClass};
 use crate::runtime::memory::FollowerMemory;
 
@@ -18,6 +18,7 @@ pub(super) fn run(
     data: &OpenData,
     peers: Arc<Peers>,
     memory: FollowerMemory,
+    transfers: Option<Arc<Transfers>>,
     stopped: BoxFuture<'static, ()>,
 ) -> impl Future<Output = ()> + use<> {
     let monitor = monitor::run(MonitorParts {
@@ -37,6 +38,7 @@ pub(super) fn run(
         fetches: data.replication.fetches.clone(),
         registry: data.registry.clone(),
         memory,
+        transfers,
         clock: data.clock.clone(),
         connect: Arc::new(move |image, broker| {
             peers.channel_for(image, broker, TrafficClass::Replication)

@@ -26,7 +26,7 @@ use crate::facade::{Broker, BrokerParts, CLIENT_LISTENER};
 use crate::group::{self, Groups};
 use crate::peer::contact::{self, QuorumConnectivity};
 use crate::peer::forward::Forwarding;
-use crate::peer::replication::Leaders;
+use crate::peer::replication::{Leaders, TransferParts, Transfers};
 use crate::program::restore::report_holds;
 use crate::protocol::external;
 use crate::runtime::auth::Audit;
@@ -61,13 +61,14 @@ impl LogsOpen {
             .peers
             .clone()
             .map(|peers| Arc::new(Forwarding::new(peers, self.data.image_source())));
-        self.start_peer_tasks(&memory);
+        let transfers = self.start_transfers(&memory);
+        self.start_peer_tasks(&memory, transfers.clone());
         let (metadata, clock) = (self.data.metadata.clone(), self.data.clock.clone());
         self.base
             .process
             .spawn_until_stop(cleanup::end_pause_when_due(metadata, clock));
         self.start_coordinators(&groups, &memory);
-        let leaders = Arc::new(self.leaders(&memory));
+        let leaders = Arc::new(self.leaders(&memory, transfers.clone()));
         let (base, data) = (&self.base, &self.data);
         let broker = Arc::new(Broker::new(BrokerParts {
             settings: base.settings.clone(),
@@ -84,6 +85,7 @@ impl LogsOpen {
             findings: data.findings.clone(),
             tls: base.tls.clone(),
             tier: self.tier.clone(),
+            transfers,
             registry: data.registry.clone(),
             groups: groups.clone(),
             forwarding: forwarding.clone(),
@@ -117,9 +119,30 @@ impl LogsOpen {
         Ok(self.start_listeners(broker))
     }
 
+    /// Starts replication through the bucket, if there can be other brokers that reach the tier.
+    fn start_transfers(&mut self, memory: &Memory) -> Option<Arc<Transfers>> {
+        let LogsOpen {
+            base, data, tier, ..
+        } = self;
+        let transfers = Transfers::new(TransferParts {
+            tier: tier
+                .clone()
+                .filter(|it| !it.is_private && base.peers.is_some())?,
+            registration: data.registration,
+            image: data.image_source(),
+            registry: data.registry.clone(),
+            clock: data.clock.clone(),
+            memory: memory.transfers.clone(),
+            metrics: base.metrics.transfers.clone(),
+        });
+        let task = transfers.clone().run(base.process.serving_stopped());
+        base.process.tasks.push(spawn(task));
+        Some(transfers)
+    }
+
     /// Starts the tasks that communicate with other brokers. Does nothing without an internal
     /// listener.
-    fn start_peer_tasks(&mut self, memory: &Memory) {
+    fn start_peer_tasks(&mut self, memory: &Memory, transfers: Option<Arc<Transfers>>) {
         let LogsOpen { base, data, .. } = self;
         let Some(peers) = base.peers.clone() else {
             return;
@@ -132,6 +155,7 @@ impl LogsOpen {
             data,
             peers.clone(),
             memory.followers.clone(),
+            transfers,
             process.serving_stopped(),
         );
         process.tasks.push(spawn(replicas));
@@ -179,7 +203,7 @@ impl LogsOpen {
         base.process.tasks.push(spawn(coordinators));
     }
 
-    fn leaders(&self, memory: &Memory) -> Leaders {
+    fn leaders(&self, memory: &Memory, transfers: Option<Arc<Transfers>>) -> Leaders {
         let LogsOpen { base, data, .. } = self;
         Leaders {
             cluster: data.ids.cluster_id,
@@ -189,6 +213,9 @@ impl LogsOpen {
             clock: data.clock.clone(),
             throttle: MoveThrottle::new(base.settings.move_bytes_per_second),
             streams: Default::default(),
+            own_id: data.ids.broker_id,
+            transfers,
+            cross_zone: base.metrics.cross_zone.clone(),
             stopped_serving: base.process.stopped_serving.subscribe(),
         }
     }

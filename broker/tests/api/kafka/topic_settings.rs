@@ -370,3 +370,30 @@ async fn tiering_without_a_tier_is_accepted_and_not_described() {
     let code = replace(&mut kafka, "t", &[("remote.storage.enable", Some("true"))]).await;
     assert_eq!((code, overrides(&mut kafka, "t").await), (0, Vec::new()));
 }
+
+#[tokio::test]
+async fn the_replication_transport_is_shared_by_both_protocols_and_survives_older_clients() {
+    const KEY: &str = "replication.transport";
+    let (mut harness, mut kafka) = start(&[]).await;
+    create(&mut kafka, "t", &[]).await;
+    check(&mut kafka, KEY, "s3", None).await;
+    check(&mut kafka, KEY, "direct", Some("direct")).await;
+    check(&mut kafka, KEY, "bucket", Some("bucket")).await;
+    update(&mut harness, v1::TopicConfig::default(), &["config"]).await;
+    let topic = harness
+        .topics
+        .get_topic(message!(GetTopicRequest { name: "t" }))
+        .await;
+    let config = topic.unwrap().into_inner().extended_config.unwrap();
+    assert_eq!(
+        config.replication_transport(),
+        v1::ReplicationTransport::Bucket
+    );
+    update(
+        &mut harness,
+        v1::TopicConfig::default(),
+        &["config.replication_transport"],
+    )
+    .await;
+    assert!(overrides(&mut kafka, "t").await.is_empty());
+}

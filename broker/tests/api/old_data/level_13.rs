@@ -10,6 +10,7 @@ use headwater_broker::program::restore::{RestoreOptions, RestoreReport, restore}
 use headwater_broker::runtime::auth::Principal;
 use headwater_broker::tier::store::{self, StoreMetrics, StoreOptions};
 use headwater_core::metadata::LocalBackend;
+use headwater_core::node::transfer::uses_bucket;
 use headwater_log::OsDisk;
 use headwater_tier::recovery::{OffsetChoice, RestorePlan, ScanOptions};
 use headwater_tier::{CacheLimits, Tier};
@@ -119,6 +120,13 @@ async fn verify_broker(root: &Path, name: &str, committed: &[&str], group_offset
         harness.values("kept", 1).await,
     ];
     assert_eq!(kept.concat(), flights(40));
+    let image = harness.broker.image();
+    let through_bucket = image.topics().filter(|it| uses_bucket(it));
+    assert!(
+        through_bucket
+            .map(|it| it.name.as_str())
+            .eq(["default/kept"])
+    );
     assert_eq!(
         keyed_records(&mut harness, "stock").await.0,
         ["1 fig=1", "2 pear=2"]

@@ -312,6 +312,7 @@ impl TestBroker {
         let request = v1::CreateTopicRequest {
             topic: Some(topic),
             validate_only: false,
+            extended_config: None,
         };
         self.topics.create_topic(request).await.unwrap();
     }

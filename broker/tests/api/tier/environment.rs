@@ -110,6 +110,7 @@ async fn profile_keys_are_reloaded_once_they_are_rejected() {
     let request = v1::CreateTopicRequest {
         topic: Some(topic),
         validate_only: false,
+        extended_config: None,
     };
     topics.create_topic(request).await.unwrap();
     WAIT.until("the bucket knows the topic", async || has("/topic-"))

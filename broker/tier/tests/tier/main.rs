@@ -13,5 +13,6 @@ mod read;
 mod retention;
 mod survivor;
 mod topic_objects;
+mod transfer;
 mod unset_timestamps;
 mod write;

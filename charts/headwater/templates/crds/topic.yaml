@@ -256,6 +256,13 @@ spec:
                 minimum: 1.0
                 nullable: true
                 type: integer
+              replicationTransport:
+                description: The path of records from a leader to its followers in other zones.
+                enum:
+                - direct
+                - bucket
+                nullable: true
+                type: string
               retention:
                 description: Retention limits for records. Changes take effect without a restart.
                 nullable: true

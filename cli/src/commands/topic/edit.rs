@@ -5,7 +5,7 @@ use headwater_client::types::Topic;
 use headwater_settings::RETENTION_PATHS;
 
 use super::settings::SettingArgs;
-use super::{get_topic, print_topic, tiering, topic_failure, unapplied};
+use super::{get_extended_topic, print_topic, tiering, topic_failure, unapplied};
 use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::output::OutputArgs;
@@ -32,7 +32,11 @@ pub(crate) struct Args {
 
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let ConfirmArgs { dry_run, yes } = args.confirm;
-    let SettingArgs { config, mut paths } = args.settings;
+    let SettingArgs {
+        config,
+        extended,
+        mut paths,
+    } = args.settings;
     paths.extend(args.replication_factor.map(|_| "replication_factor"));
     if paths.is_empty() && args.read_only.is_none() {
         return Err(Failure::usage("no setting was given").fix(format!(
@@ -57,16 +61,16 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         tiering::preview(&admin, session, &mut desired, &paths, skip_prompt).await?;
     }
     let mut changed = if paths.is_empty() {
-        get_topic(&admin, &name).await?
+        get_extended_topic(&admin, &name).await?
     } else {
         admin
-            .update_topic(desired, &paths, dry_run)
+            .update_extended_topic(desired, extended, &paths, dry_run)
             .await
             .map_err(failed)?
     };
     if let Some(read_only) = args.read_only.filter(|_| !dry_run) {
         match admin.set_topic_read_only(&name, read_only).await {
-            Ok(()) => changed = get_topic(&admin, &name).await?,
+            Ok(()) => changed = get_extended_topic(&admin, &name).await?,
             Err(error) if paths.is_empty() => return Err(failed(error)),
             Err(error) => {
                 session
@@ -81,14 +85,14 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     } else {
         "changed"
     };
-    session.ui.note(format!("{} {done}", changed.name));
+    session.ui.note(format!("{} {done}", changed.topic.name));
     // A new replication factor takes effect only as the replicas move.
     let requested = Topic {
         config: Some(config),
         ..Topic::default()
     };
-    unapplied::warn(session.ui, &requested, &changed);
-    print_topic(args.output, &changed)
+    unapplied::warn(session.ui, &requested, &changed.topic);
+    print_topic(args.output, changed)
 }
 
 /// Fails before any other setting changes, and also in a dry run.

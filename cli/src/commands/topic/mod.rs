@@ -11,7 +11,7 @@ mod unapplied;
 mod views;
 
 use headwater_client::types::Topic;
-use headwater_client::{Admin, Error};
+use headwater_client::{Admin, Error, ExtendedTopic};
 use settings::SettingArgs;
 use views::{TopicDescription, TopicView};
 
@@ -99,26 +99,30 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 config: Some(settings.config),
                 ..Topic::default()
             };
-            match admin.create_topic_as(desired.clone(), dry_run).await {
+            match admin
+                .create_extended_topic(desired.clone(), settings.extended.clone(), dry_run)
+                .await
+            {
                 Ok(created) => {
                     let done = if dry_run {
                         "could be created"
                     } else {
                         "created"
                     };
-                    let partitions = pluralize(created.partitions, "partition");
-                    let note = format!("{} {done} with {partitions}", created.name);
+                    let partitions = pluralize(created.topic.partitions, "partition");
+                    let note = format!("{} {done} with {partitions}", created.topic.name);
                     session.ui.note(note);
-                    unapplied::warn(session.ui, &desired, &created);
-                    print_topic(output, &created)
+                    unapplied::warn(session.ui, &desired, &created.topic);
+                    print_topic(output, created)
                 }
                 Err(error) if if_not_exists && Failure::topic_exists(&error) => {
-                    let existing = get_topic(&admin, &name).await?;
+                    let existing = get_extended_topic(&admin, &name).await?;
                     session
                         .ui
-                        .note(format!("{} is there already", existing.name));
-                    unapplied::warn(session.ui, &desired, &existing);
-                    print_topic(output, &existing)
+                        .note(format!("{} is there already", existing.topic.name));
+                    unapplied::warn(session.ui, &desired, &existing.topic);
+                    unapplied::warn_extended(session.ui, &settings.extended, &existing);
+                    print_topic(output, existing)
                 }
                 Err(error) => Err(topic_failure("create", &name, &error)),
             }
@@ -127,7 +131,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         Command::Describe { topic, output } => {
             let (admin, target, coverage) = session.connect_for_report("describe a topic").await?;
             let name = target.qualify_name(&topic);
-            let topic = get_topic(&admin, &name).await?;
+            let topic = get_extended_topic(&admin, &name).await?;
             let listed = admin
                 .describe_partitions(&name)
                 .await
@@ -163,7 +167,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 .map_err(|error| topic_failure("grow", &name, &error))?;
             let partitions = pluralize(grown.partitions, "partition");
             session.ui.note(format!("{} has {partitions}", grown.name));
-            print_topic(output, &grown)
+            print_topic(output, grown)
         }
         Command::Delete(args) => delete::delete_topics(args, session).await,
         Command::DeleteRecords(args) => delete::delete_records(args, session).await,
@@ -172,16 +176,20 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
 
 /// Prints the topic after a change. Prints nothing in table format, because the table would only
 /// repeat the message that reported the change.
-fn print_topic(output: OutputArgs, topic: &Topic) -> Outcome {
+fn print_topic(output: OutputArgs, topic: impl Into<TopicView>) -> Outcome {
     match output.output {
         crate::output::Format::Table => Ok(()),
-        format => print(format, &TopicView::from(topic.clone())),
+        format => print(format, &topic.into()),
     }
 }
 
 async fn get_topic(admin: &Admin, name: &str) -> Outcome<Topic> {
+    Ok(get_extended_topic(admin, name).await?.topic)
+}
+
+async fn get_extended_topic(admin: &Admin, name: &str) -> Outcome<ExtendedTopic> {
     admin
-        .get_topic(name)
+        .get_extended_topic(name)
         .await
         .map_err(|error| topic_failure("find", name, &error))
 }

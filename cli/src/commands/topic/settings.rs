@@ -4,7 +4,8 @@ use clap::builder::ValueParser;
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Command, Error};
 use headwater_client::types::TopicConfig;
-use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
+use headwater_client::{ExtendedTopicConfig, ReplicationTransport};
+use headwater_settings::{Form, REPLICATION_TRANSPORT_PATH, Setting, TOPIC_SETTINGS};
 
 use super::assignment::{Assignment, parse_assignments};
 
@@ -14,6 +15,7 @@ use super::assignment::{Assignment, parse_assignments};
 pub(crate) struct SettingArgs {
     /// The values that were given.
     pub(crate) config: TopicConfig,
+    pub(crate) extended: ExtendedTopicConfig,
     /// The API field paths of all given settings, including those reset to `default`.
     pub(crate) paths: Vec<&'static str>,
 }
@@ -80,7 +82,11 @@ impl clap::FromArgMatches for SettingArgs {
                 return Err(Error::raw(ErrorKind::ArgumentConflict, message));
             }
             args.paths.push(setting.path);
-            if let Some(number) = given {
+            if setting.path == REPLICATION_TRANSPORT_PATH {
+                let all = [ReplicationTransport::Direct, ReplicationTransport::Bucket];
+                args.extended.replication_transport =
+                    all.into_iter().find(|it| given == Some(*it as i64));
+            } else if let Some(number) = given {
                 args.config.set(setting, number).map_err(|problem| {
                     let message = format!("--{} {problem}\n", setting.flags[0]);
                     Error::raw(ErrorKind::ValueValidation, message)

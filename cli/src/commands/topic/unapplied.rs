@@ -1,6 +1,7 @@
 //! Warns of requested settings that have no effect.
 
 use headwater_client::types::{CleanupPolicy, Topic};
+use headwater_client::{ExtendedTopic, ExtendedTopicConfig};
 use headwater_settings::TOPIC_SETTINGS;
 
 use crate::ui::Ui;
@@ -44,5 +45,17 @@ pub(super) fn warn(ui: Ui, requested: &Topic, actual: &Topic) {
         } else if is_unused {
             ui.warn(format!("--{flag} has no effect with this cleanup policy; --cleanup-policy compact_and_delete applies retention and compaction"));
         }
+    }
+}
+
+pub(super) fn warn_extended(ui: Ui, requested: &ExtendedTopicConfig, actual: &ExtendedTopic) {
+    if let (Some(requested), Some(config)) =
+        (requested.replication_transport, &actual.extended_config)
+        && requested != config.replication_transport.unwrap_or_default()
+    {
+        ui.warn(format!(
+            "--replication-transport is not applied: {} has the other one",
+            actual.topic.name
+        ));
     }
 }

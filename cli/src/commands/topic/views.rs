@@ -1,8 +1,8 @@
 //! Output views of topics. Field names match the API.
 
-use headwater_client::TopicReadOnly;
 use headwater_client::types::{CleanupPolicy, Partition, Topic, TopicConfig};
-use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
+use headwater_client::{ExtendedTopic, ReplicationTransport, TopicReadOnly};
+use headwater_settings::{Form, REPLICATION_TRANSPORT_PATH, Setting, TOPIC_SETTINGS};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
@@ -25,7 +25,7 @@ pub(super) struct TopicView {
 }
 
 /// Topic settings. Absent ones use the broker's defaults.
-struct ConfigView(TopicConfig);
+struct ConfigView(TopicConfig, Option<ReplicationTransport>);
 
 impl From<Topic> for TopicView {
     fn from(topic: Topic) -> TopicView {
@@ -34,11 +34,22 @@ impl From<Topic> for TopicView {
             topic_id: topic.topic_id,
             partitions: topic.partitions,
             replication_factor: topic.replication_factor,
-            config: ConfigView(topic.config.unwrap_or_default()),
-            effective_config: ConfigView(topic.effective_config.unwrap_or_default()),
+            config: ConfigView(topic.config.unwrap_or_default(), None),
+            effective_config: ConfigView(topic.effective_config.unwrap_or_default(), None),
             revision: topic.revision,
             create_time_ms: topic.create_time_ms,
         }
+    }
+}
+
+impl From<ExtendedTopic> for TopicView {
+    fn from(topic: ExtendedTopic) -> TopicView {
+        let mut view = TopicView::from(topic.topic);
+        if let Some(config) = topic.extended_config {
+            view.config.1 = config.replication_transport;
+            view.effective_config.1 = Some(config.replication_transport.unwrap_or_default());
+        }
+        view
     }
 }
 
@@ -57,8 +68,15 @@ impl Serialize for ConfigView {
 }
 
 impl ConfigView {
+    fn get(&self, setting: &Setting) -> Option<i64> {
+        match setting.path {
+            REPLICATION_TRANSPORT_PATH => self.1.map(|it| it as i64),
+            _ => self.0.get(setting),
+        }
+    }
+
     fn present_settings(&self) -> impl Iterator<Item = (&'static Setting, i64)> {
-        let given = |setting: &'static Setting| Some((setting, self.0.get(setting)?));
+        let given = |setting: &'static Setting| Some((setting, self.get(setting)?));
         TOPIC_SETTINGS.iter().filter_map(given)
     }
 }
@@ -193,7 +211,7 @@ impl From<Partition> for PartitionView {
 
 impl TopicDescription {
     pub(super) fn new(
-        topic: Topic,
+        topic: ExtendedTopic,
         state: TopicReadOnly,
         partitions: Vec<Partition>,
     ) -> TopicDescription {
@@ -227,7 +245,7 @@ impl Printable for TopicDescription {
         summary.extend(self.mirror.clone().map(|name| ("mirror", name)));
         let summary = key_values(&summary);
         let setting = |(setting, number): (&Setting, i64)| {
-            let source = match self.topic.config.0.get(setting) {
+            let source = match self.topic.config.get(setting) {
                 Some(_) => "set",
                 None => "default",
             };

@@ -40,6 +40,7 @@ fn effective(config: v1::TopicConfig) -> v1::TopicConfig {
 struct FakeBrokers {
     config: v1::TopicConfig,
     mirror: Option<String>,
+    extended_config: Mutex<v1::ExtendedTopicConfig>,
     log: RequestLog,
     /// The events that had been published when the update was requested.
     events_at_update: Mutex<Option<Vec<[String; 3]>>>,
@@ -159,6 +160,15 @@ impl Brokers for FakeBrokers {
 
     fn mirror_of_topic(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Option<String>> {
         respond(self.mirror.clone())
+    }
+
+    fn declare_extended_config(
+        &self,
+        _: &BrokerEndpoint,
+        _: String,
+        config: v1::ExtendedTopicConfig,
+    ) -> ResponseFuture<bool> {
+        respond(std::mem::replace(&mut *self.extended_config.lock().unwrap(), config) != config)
     }
 
     fn create_topic(&self, _: &BrokerEndpoint, _: v1::Topic) -> ResponseFuture<v1::Topic> {
@@ -422,4 +432,37 @@ async fn copied_settings_stay_until_the_promotion_and_their_omission_then_delete
             reason
         );
     }
+}
+
+#[tokio::test]
+async fn the_replication_transport_is_set_and_reset() {
+    let (client, log) = server(Vec::new());
+    let brokers = Arc::new(FakeBrokers::default());
+    let context = Context::new(
+        client,
+        Settings::default(),
+        brokers.clone(),
+        Metrics::default(),
+    );
+    for (field, expected) in [
+        (
+            "  replicationTransport: bucket\n",
+            v1::ReplicationTransport::Bucket,
+        ),
+        ("", v1::ReplicationTransport::Unspecified),
+    ] {
+        let spec = format!("  partitions: 6\n{field}");
+        converge(&context, &topic(&spec), valid(&spec))
+            .await
+            .unwrap();
+        assert_eq!(
+            brokers
+                .extended_config
+                .lock()
+                .unwrap()
+                .replication_transport(),
+            expected
+        );
+    }
+    assert_eq!(log.events()[0][2], "replicationTransport to bucket");
 }

@@ -5,6 +5,7 @@ mod group_settings;
 mod mirrors;
 mod outcomes;
 mod security;
+mod transport;
 
 use std::sync::Arc;
 

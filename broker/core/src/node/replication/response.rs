@@ -7,6 +7,7 @@ use headwater_log::{LogError, PartitionKey, ReadSlice};
 use headwater_record::{LeaderEpoch, Offset, RecordError, batches};
 
 use crate::node::PublishedState;
+use crate::node::transfer::ObjectRange;
 use crate::replica::{Diverged, Fetch, FetchedRecords, Input};
 
 /// A response whose payload has yet to be read from the log.
@@ -17,13 +18,18 @@ pub struct PlannedResponse {
     pub(super) published: Arc<PublishedState>,
     pub(super) update: Update,
     pub(super) is_throttled: bool,
+    /// Whether the records may use the bucket, even if this response does not.
+    pub(super) is_routed: bool,
 }
 
 /// The kind of a response.
 pub(super) enum Update {
     /// Only the high watermark, the log start or the tombstone removal offset has changed.
     Bounds,
-    Records,
+    /// The batches that start below this offset.
+    Records(Offset),
+    /// Batches that the follower has downloaded, and their end offset.
+    References(Vec<ObjectRange>, Offset),
     Divergence(Diverged),
 }
 
@@ -39,9 +45,9 @@ impl PlannedResponse {
     pub fn read_nowait(&self, bytes_max: usize) -> Option<Payload> {
         let (view, from) = (&self.published.view, self.fetch.fetch_offset);
         match self.update {
-            Update::Bounds => Some(Payload::None),
-            Update::Records => view
-                .read_nowait(from, Offset::MAX, bytes_max)
+            Update::Bounds | Update::References(..) => Some(Payload::None),
+            Update::Records(limit) => view
+                .read_nowait(from, limit, bytes_max)
                 .map(Payload::Records),
             Update::Divergence(_) => None,
         }
@@ -52,8 +58,9 @@ impl PlannedResponse {
     pub fn read(&self, bytes_max: usize) -> Result<Payload, LogError> {
         let (view, from) = (&self.published.view, self.fetch.fetch_offset);
         Ok(match &self.update {
-            Update::Bounds => Payload::None,
-            Update::Records => Payload::Records(view.read_copy(from, bytes_max)?),
+            Update::Bounds | Update::References(..) => Payload::None,
+            Update::Records(Offset::MAX) => Payload::Records(view.read_copy(from, bytes_max)?),
+            Update::Records(limit) => Payload::Records(view.read(from, *limit, bytes_max)?),
             Update::Divergence(diverged) => {
                 Payload::Divergence(diverged.clone().with_producers(view)?)
             }
@@ -77,20 +84,29 @@ pub struct FetchResponse {
     pub divergence: Option<Diverged>,
     /// Not yet verified.
     pub batches: Bytes,
+    /// Set instead of `batches`, for the follower's [`Resolver`](crate::node::transfer::Resolver).
+    pub references: Vec<ObjectRange>,
 }
 
 impl FetchResponse {
     /// Whether the fetch is complete. After a response with bounds only, it is still pending.
     pub fn completes_fetch(&self) -> bool {
-        self.divergence.is_some() || !self.batches.is_empty()
+        self.divergence.is_some() || !self.batches.is_empty() || !self.references.is_empty()
+    }
+
+    pub fn referenced_bytes(&self) -> usize {
+        self.references.iter().map(|it| it.bytes.len()).sum()
     }
 
     pub fn payload_bytes(&self) -> usize {
         let producers = self.divergence.as_ref().map_or(0, |it| it.producers.len());
-        self.batches.len() + producers + size_of_val(&*self.append_markers)
+        self.batches.len()
+            + producers
+            + size_of_val(&*self.append_markers)
+            + size_of_val(&*self.references)
     }
 
-    /// Verifies the batches, and returns the input for the follower.
+    /// Verifies the batches, and returns the input for the follower. Ignores `references`.
     pub fn into_input(self) -> Result<Input, RecordError> {
         if let Some(diverged) = self.divergence {
             return Ok(Input::Diverged(diverged));

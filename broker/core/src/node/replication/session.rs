@@ -1,5 +1,7 @@
 //! The leader's side of one follower broker's stream: decides which partition gets which response.
 
+mod transfers;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::sync::Arc;
 
@@ -14,6 +16,7 @@ use crate::ids::BrokerId;
 use crate::limits::REPLICATION_HIGH_WATERMARK_DELAY_MS;
 use crate::metadata::Image;
 use crate::node::PublishedState;
+use crate::node::transfer::Offers;
 use crate::replica::Fetch;
 
 /// A local partition, as a session sees it.
@@ -43,6 +46,10 @@ pub struct FetchSession<P> {
     deferred_until_ms: Option<u64>,
     /// Deferred partitions whose delay has expired.
     overdue: BTreeSet<usize>,
+    /// `None` without a shared tier.
+    offers: Option<Offers>,
+    /// Tokens of the partitions whose records are on their way through the bucket.
+    awaiting_transfer: BTreeSet<usize>,
 }
 
 struct FollowedPartition<P> {
@@ -86,6 +93,8 @@ impl<P: LeaderPartition> FetchSession<P> {
             deferred: BTreeSet::new(),
             deferred_until_ms: None,
             overdue: BTreeSet::new(),
+            offers: None,
+            awaiting_transfer: BTreeSet::new(),
         }
     }
 
@@ -214,7 +223,7 @@ impl<P: LeaderPartition> FetchSession<P> {
                 }
             };
             let key = partition.key;
-            let is_throttled = matches!(update, Update::Records) && {
+            let is_throttled = matches!(update, Update::Records(_)) && {
                 let is_move = MoveThrottle::applies(image, key, self.follower);
                 let backlog_end = partition.backlog_end.unwrap_or(published.view.end());
                 partition.backlog_end = is_move.then_some(backlog_end);
@@ -228,14 +237,18 @@ impl<P: LeaderPartition> FetchSession<P> {
                 self.defer(token, now_ms);
                 continue;
             }
-            return Some(PlannedResponse {
+            let planned = PlannedResponse {
                 token,
                 key,
                 fetch,
                 published,
                 update,
                 is_throttled,
-            });
+                is_routed: false,
+            };
+            if let Some(planned) = self.route(planned, is_awaited, image, now_ms) {
+                return Some(planned);
+            }
         }
     }
 
@@ -249,14 +262,13 @@ impl<P: LeaderPartition> FetchSession<P> {
     ) -> Option<FetchResponse> {
         let partition = self.partitions.get_mut(&planned.token)?;
         let view = &planned.published.view;
-        let mut append_markers = Vec::new();
-        let (batches, append_time_ms, divergence) = match payload {
-            Ok(Payload::None) => (Bytes::new(), None, None),
-            Ok(Payload::Records(slice)) => {
-                append_markers =
-                    view.copy_append_markers(planned.fetch.fetch_offset..slice.next_offset);
-                (slice.bytes, view.latest_append_ms(slice.next_offset), None)
-            }
+        let (references, referenced_end) = match &planned.update {
+            Update::References(references, end) => (references.clone(), Some(*end)),
+            _ => (Vec::new(), None),
+        };
+        let (batches, end, divergence) = match payload {
+            Ok(Payload::None) => (Bytes::new(), referenced_end, None),
+            Ok(Payload::Records(slice)) => (slice.bytes, Some(slice.next_offset), None),
             Ok(Payload::Divergence(diverged)) => (Bytes::new(), None, Some(diverged)),
             Err(error) => {
                 if !std::mem::replace(&mut partition.has_failed, true) {
@@ -269,6 +281,8 @@ impl<P: LeaderPartition> FetchSession<P> {
         if planned.is_throttled {
             throttle.charge(batches.len(), now.monotonic_ms);
         }
+        let append_time_ms = end.and_then(|end| view.latest_append_ms(end));
+        let markers = end.map(|end| view.copy_append_markers(planned.fetch.fetch_offset..end));
         let response = FetchResponse {
             key: planned.key,
             leader_epoch: planned.fetch.leader_epoch,
@@ -276,10 +290,17 @@ impl<P: LeaderPartition> FetchSession<P> {
             log_start: view.log_start(),
             tombstone_removal_offset: view.compaction().tombstone_removal_offset,
             append_time_ms: append_time_ms.unwrap_or(now.wall_ms),
-            append_markers,
+            append_markers: markers.unwrap_or_default(),
             divergence,
             batches,
+            references,
         };
+        if let Some(offers) = self.offers.as_ref().filter(|_| planned.is_routed) {
+            offers.on_sent(
+                response.batches.len() + response.referenced_bytes(),
+                now.monotonic_ms,
+            );
+        }
         partition.sent_bounds = Some(bounds(&planned.published));
         partition.lacks_response = false;
         partition.sent_high_watermark = response.high_watermark;
@@ -351,7 +372,9 @@ impl<P: LeaderPartition> FollowedPartition<P> {
                 Some(leader) if leader.is_behind_follower(fetch) => return Poll::Pending,
                 _ => Update::Divergence(diverged),
             },
-            None if fetch.fetch_offset < view.end() && !fetch.is_leaving => Update::Records,
+            None if fetch.fetch_offset < view.end() && !fetch.is_leaving => {
+                Update::Records(Offset::MAX)
+            }
             None if self.sent_bounds == Some(bounds(&published)) => {
                 return Poll::Pending;
             }

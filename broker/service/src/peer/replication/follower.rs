@@ -9,6 +9,7 @@ use futures::future::BoxFuture;
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::limits::REPLICATION_REFETCH_DELAY_MS;
 use headwater_core::metadata::Image;
+use headwater_core::node::transfer::Download;
 use headwater_proto::framing::{Receiving, call};
 use headwater_proto::internal::v1;
 use tokio::sync::{Semaphore, mpsc};
@@ -16,13 +17,15 @@ use tokio::task::JoinSet;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
+use super::downloads::Downloads;
 use super::service::REPLICATE;
-use super::wire;
+use super::{Transfers, wire};
 use crate::peer::{ImageSource, PeerChannel};
 use crate::runtime::clock::Clock;
 use crate::runtime::limits::{
     REPLICATION_BACKOFF_MAX, REPLICATION_BACKOFF_MIN, REPLICATION_FETCHES_PER_MESSAGE,
     REPLICATION_RESPONSE_BYTES_MAX, REPLICATION_RESPONSES_IN_FLIGHT,
+    TRANSFER_DOWNLOADS_PER_MESSAGE,
 };
 use crate::runtime::memory::FollowerMemory;
 use crate::storage::partition::message::Message;
@@ -46,6 +49,8 @@ pub struct Followers {
     pub clock: Clock,
     /// Limits the total memory held by responses from all leaders.
     pub memory: FollowerMemory,
+    /// `None` without a shared tier.
+    pub transfers: Option<Arc<Transfers>>,
 }
 
 impl Followers {
@@ -107,17 +112,18 @@ impl Followers {
         };
         let first = v1::ReplicateRequest {
             follower: Some(follower),
-            fetches: Vec::new(),
-            padding: Default::default(),
+            ..Default::default()
         };
         drop(requests.try_send(first));
         let body = ReceiverStream::new(body);
         let responses = call(channel, REPLICATE, body, REPLICATION_RESPONSE_BYTES_MAX).await?;
         *was_connected = true;
         queue.queue.lock().reset();
+        let (results, downloaded) = mpsc::channel(TRANSFER_DOWNLOADS_PER_MESSAGE);
+        let downloads = Downloads::new(self.transfers.clone(), results);
         tokio::select! {
-            ended = self.send_fetches(queue, requests) => ended,
-            ended = self.receive_responses(queue, responses) => ended,
+            ended = self.send_fetches(queue, downloaded, requests) => ended,
+            ended = self.receive_responses(leader, queue, downloads, responses) => ended,
             ended = refetch_periodically(queue, &self.clock) => ended,
         }
     }
@@ -125,7 +131,9 @@ impl Followers {
     /// Passes responses to the replicas. Stops reading while too many are unprocessed.
     async fn receive_responses(
         &self,
+        leader: BrokerId,
         queue: &SharedFetchQueue,
+        mut downloads: Downloads,
         mut responses: Receiving<v1::ReplicateResponse>,
     ) -> Result<std::convert::Infallible, Status> {
         let permits = Arc::new(Semaphore::new(REPLICATION_RESPONSES_IN_FLIGHT));
@@ -135,6 +143,8 @@ impl Followers {
             let Some(response) = response? else { break };
             let memory = Arc::new([slot.expect("the semaphore is never closed"), reservation]);
             let now_ms = self.clock.now().monotonic_ms;
+            let notices = wire::decode_notices(leader, response.offers, response.released);
+            downloads.on_notices(notices.map_err(|error| Status::internal(error.to_string()))?);
             for response in response.answers {
                 let response = wire::decode_response(response)
                     .map_err(|error| Status::internal(error.to_string()))?;
@@ -142,7 +152,8 @@ impl Followers {
                 if response.completes_fetch() && !queue.queue.lock().mark_responded(key, now_ms) {
                     continue;
                 }
-                match response.into_input() {
+                let input = downloads.resolver.lock().resolve(response);
+                match input {
                     Ok(input) => self.registry.shard_of(key).send(Message::Replicate {
                         key,
                         input,
@@ -159,10 +170,11 @@ impl Followers {
         Err(Status::unavailable("the leader has closed the stream"))
     }
 
-    /// Sends fetch updates to the leader.
+    /// Sends fetch updates and the results of downloads to the leader.
     async fn send_fetches(
         &self,
         queue: &SharedFetchQueue,
+        mut downloaded: mpsc::Receiver<Download>,
         requests: mpsc::Sender<v1::ReplicateRequest>,
     ) -> Result<std::convert::Infallible, Status> {
         loop {
@@ -172,7 +184,11 @@ impl Followers {
                 .reserve()
                 .await
                 .map_err(|_| Status::unavailable("the connection is closed"))?;
-            let mut updates = queue.next_updates(REPLICATION_FETCHES_PER_MESSAGE).await;
+            let mut downloads = Vec::new();
+            let mut updates = tokio::select! {
+                updates = queue.next_updates(REPLICATION_FETCHES_PER_MESSAGE) => updates,
+                1.. = downloaded.recv_many(&mut downloads, TRANSFER_DOWNLOADS_PER_MESSAGE) => Vec::new(),
+            };
             let now_ms = self.clock.now().monotonic_ms;
             for update in updates.iter_mut().filter(|it| it.wants_records) {
                 let handle = self.registry.get(update.key);
@@ -181,6 +197,7 @@ impl Followers {
             permit.send(v1::ReplicateRequest {
                 follower: None,
                 fetches: updates.iter().map(wire::encode_fetch).collect(),
+                downloads: downloads.into_iter().map(wire::encode_download).collect(),
                 padding: Default::default(),
             });
         }

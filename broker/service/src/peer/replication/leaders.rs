@@ -2,19 +2,21 @@
 
 use std::sync::Arc;
 
-use headwater_core::ids::ClusterId;
+use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::node::MoveThrottle;
 use tokio::sync::watch;
 
-use super::CurrentStreams;
+use super::{CurrentStreams, Transfers};
 use crate::peer::ImageSource;
 use crate::runtime::clock::Clock;
 use crate::runtime::memory::PeerBudget;
+use crate::runtime::metrics::CrossZoneMetrics;
 use crate::storage::partition::registry::Registry;
 
 /// The leader side of replication.
 pub struct Leaders {
     pub cluster: ClusterId,
+    pub own_id: BrokerId,
     /// Returns the newest metadata, against which followers are validated.
     pub image: ImageSource,
     pub registry: Arc<Registry>,
@@ -26,6 +28,9 @@ pub struct Leaders {
     /// Limits the total rate at which replica moves copy records from this broker.
     pub throttle: MoveThrottle,
     pub streams: CurrentStreams,
+    /// `None` without a shared tier.
+    pub transfers: Option<Arc<Transfers>>,
+    pub cross_zone: CrossZoneMetrics,
     /// Becomes `true` when this broker stops serving clients, which ends the streams.
     pub stopped_serving: watch::Receiver<bool>,
 }

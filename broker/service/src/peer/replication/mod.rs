@@ -10,6 +10,7 @@
 //! ```
 
 mod current;
+mod downloads;
 mod follower;
 mod leaders;
 pub mod probe;
@@ -17,8 +18,10 @@ mod service;
 mod session;
 #[cfg(test)]
 mod tests;
+mod transfers;
 mod wire;
 
 pub use current::CurrentStreams;
 pub use follower::{Connect, Followers};
 pub use leaders::Leaders;
+pub use transfers::{TransferParts, Transfers};

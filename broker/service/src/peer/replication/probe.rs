@@ -22,6 +22,7 @@ pub async fn send(channel: Option<PeerChannel>, cluster: ClusterId, own_peer: Pe
             broker_epoch: own_peer.epoch.0 as i64,
         }),
         fetches: Vec::new(),
+        downloads: Vec::new(),
         padding: vec![0; PROBE_BYTES].into(),
     };
     let requests = tokio_stream::once(request);

@@ -15,7 +15,7 @@ use tonic::body::Body;
 use tonic::{Response, Status};
 
 use super::leaders::Leaders;
-use super::session::Session;
+use super::session::{Request, Session};
 use super::wire;
 use crate::peer::rpc::{RawService, into_http_response, status_with_reason};
 use crate::runtime::limits::{REPLICATION_REQUEST_BYTES_MAX, REPLICATION_REQUESTS_WAITING_MAX};
@@ -113,7 +113,7 @@ impl Leaders {
         follower: Peer,
         mut request: v1::ReplicateRequest,
         mut requests: Receiving<v1::ReplicateRequest>,
-        fetch_sender: &mpsc::Sender<Result<Vec<FetchUpdate>, Status>>,
+        fetch_sender: &mpsc::Sender<Result<Request, Status>>,
     ) -> Result<(), Status> {
         // A probe sends no fetches, and must not supersede the follower's stream.
         while request.fetches.is_empty() {
@@ -140,7 +140,15 @@ impl Leaders {
                 }
             });
             updates.retain(|updates| updates.wants_records);
-            if !updates.is_empty() && fetch_sender.send(Ok(updates)).await.is_err() {
+            let downloads =
+                Vec::from_iter(request.downloads.into_iter().map(wire::decode_download));
+            let is_empty = updates.is_empty() && downloads.is_empty();
+            if !is_empty
+                && fetch_sender
+                    .send(Ok(Request { updates, downloads }))
+                    .await
+                    .is_err()
+            {
                 return Ok(());
             }
             let next = tokio::select! {

@@ -8,6 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use headwater_core::ids::BrokerId;
+use headwater_core::metadata::Image;
+use headwater_core::node::transfer::Download;
 use headwater_core::node::{
     FetchResponse, FetchSession, FetchUpdate, LeaderPartition, PlannedResponse, PublishedState,
 };
@@ -26,15 +28,23 @@ use crate::runtime::memory::Reservation;
 use crate::storage::partition::handle::PartitionHandle;
 use crate::storage::partition::wait::Waiter;
 
+/// The parts of a follower's message that concern its session.
+pub(super) struct Request {
+    pub(super) updates: Vec<FetchUpdate>,
+    pub(super) downloads: Vec<Download>,
+}
+
 /// The response stream to one follower broker.
 pub(super) struct Session {
     leaders: Arc<Leaders>,
+    follower: BrokerId,
     state: FetchSession<WatchedPartition>,
-    fetches: mpsc::Receiver<Result<Vec<FetchUpdate>, Status>>,
+    fetches: mpsc::Receiver<Result<Request, Status>>,
     /// The task that reads requests. It is aborted with the session.
     _reading: AbortOnDropHandle<()>,
     waiter: Arc<Waiter>,
     replica_added: watch::Receiver<()>,
+    packer_changed: Option<watch::Receiver<()>>,
     /// Memory reserved for the message that is being sent.
     memory: Option<Reservation>,
     stopped_serving: watch::Receiver<bool>,
@@ -64,14 +74,17 @@ impl Session {
     pub(super) fn new(
         leaders: Arc<Leaders>,
         follower: BrokerId,
-        fetches: mpsc::Receiver<Result<Vec<FetchUpdate>, Status>>,
+        fetches: mpsc::Receiver<Result<Request, Status>>,
         reading: AbortOnDropHandle<()>,
     ) -> Session {
+        let transfers = leaders.transfers.as_ref();
         Session {
             replica_added: leaders.registry.watch_added(),
             stopped_serving: leaders.stopped_serving.clone(),
+            packer_changed: transfers.map(|it| it.changed.subscribe()),
+            state: FetchSession::new(follower).with_packer(transfers.map(|it| it.packer.clone())),
             leaders,
-            state: FetchSession::new(follower),
+            follower,
             fetches,
             _reading: reading,
             waiter: Arc::default(),
@@ -84,9 +97,21 @@ impl Session {
     pub(super) async fn next(&mut self) -> Option<Result<v1::ReplicateResponse, Status>> {
         self.memory = None;
         while !self.has_ended {
+            let notices = self
+                .state
+                .poll_transfers(self.leaders.clock.now().monotonic_ms);
             let responses = self.collect_responses().await;
-            if !responses.is_empty() {
-                return Some(Ok(v1::ReplicateResponse { answers: responses }));
+            if let Some(transfers) = &self.leaders.transfers
+                && self.state.has_transfers()
+            {
+                transfers.needed.notify_one();
+            }
+            if !responses.is_empty() || !notices.is_empty() {
+                return Some(Ok(v1::ReplicateResponse {
+                    answers: responses,
+                    offers: notices.offers.into_iter().map(wire::encode_offer).collect(),
+                    released: notices.released,
+                }));
             }
             if let Err(status) = self.wait().await {
                 self.has_ended = true;
@@ -108,6 +133,7 @@ impl Session {
             tokio::time::sleep(Duration::from_millis(wait_ms)).await;
         };
         let is_stopped = async { drop(self.stopped_serving.wait_for(|stopped| *stopped).await) };
+        let packer_changed = async { self.packer_changed.as_mut()?.changed().await.ok() };
         let lookup = |key: PartitionKey| {
             Some(WatchedPartition {
                 handle: leaders.registry.get(key)?,
@@ -115,8 +141,14 @@ impl Session {
             })
         };
         tokio::select! {
-            updates = self.fetches.recv() => match updates {
-                Some(updates) => updates?.into_iter().for_each(|it| state.add_fetch(it, lookup)),
+            Some(()) = packer_changed, if state.has_transfers() => {}
+            request = self.fetches.recv() => match request.transpose()? {
+                Some(Request { updates, downloads }) => {
+                    updates.into_iter().for_each(|it| state.add_fetch(it, lookup));
+                    for download in downloads {
+                        state.on_download(download, leaders.clock.now().monotonic_ms);
+                    }
+                }
                 None => self.has_ended = true,
             },
             updated = waiter.updated() => updated.into_iter().for_each(|token| state.wake(token)),
@@ -151,11 +183,30 @@ impl Session {
         {
             if let Some(response) = self.read(planned, capacity).await {
                 capacity = capacity.saturating_sub(response.payload_bytes());
+                self.observe(&image, &response);
                 responses.push(wire::encode_response(response));
             }
         }
         self.memory = memory.filter(|_| !responses.is_empty());
         responses
+    }
+
+    fn observe(&self, image: &Image, response: &FetchResponse) {
+        let Leaders {
+            own_id,
+            cross_zone,
+            transfers,
+            ..
+        } = &*self.leaders;
+        if let bytes @ 1.. = response.batches.len() {
+            cross_zone.observe_replication(image, *own_id, self.follower, response.key, bytes);
+        } else if let Some(transfers) = transfers {
+            transfers
+                .parts
+                .metrics
+                .replicated_bytes
+                .inc_by(response.referenced_bytes() as u64);
+        }
     }
 
     async fn read(&mut self, planned: PlannedResponse, bytes_max: usize) -> Option<FetchResponse> {

@@ -1,5 +1,7 @@
 //! Converts replication messages between wire and domain types.
 
+use headwater_core::ids::{BrokerEpoch, BrokerId, Peer};
+use headwater_core::node::transfer::{Download, Notices, ObjectId, ObjectRange, Offer};
 use headwater_core::node::{FetchResponse, FetchUpdate};
 use headwater_core::replica::{Diverged, Fetch};
 use headwater_log::PartitionKey;
@@ -84,6 +86,7 @@ pub(super) fn encode_response(response: FetchResponse) -> v1::ReplicateAnswer {
         divergence: response.divergence.as_ref().map(encode_divergence),
         batches: response.batches,
         append_markers: response.append_markers.into_iter().map(marker).collect(),
+        references: response.references.into_iter().map(encode_range).collect(),
     }
 }
 
@@ -106,6 +109,11 @@ pub(super) fn decode_response(response: v1::ReplicateAnswer) -> Result<FetchResp
             .map(|it| decode_divergence(it, leader_epoch))
             .transpose()?,
         batches: response.batches,
+        references: response
+            .references
+            .into_iter()
+            .map(decode_range)
+            .collect::<Result<_, _>>()?,
     })
 }
 
@@ -133,6 +141,63 @@ fn decode_divergence(
         log_start: offset(divergence.log_start)?,
         producers: divergence.producers,
     })
+}
+
+pub(super) fn encode_offer(offer: Offer) -> v1::TransferOffer {
+    let (sequence, bytes) = (offer.object.sequence, offer.bytes);
+    v1::TransferOffer {
+        broker_epoch: offer.object.leader.epoch.0,
+        range: Some(encode_range(ObjectRange { sequence, bytes })),
+        checksum: offer.checksum,
+    }
+}
+
+pub(super) fn decode_notices(
+    broker: BrokerId,
+    offers: Vec<v1::TransferOffer>,
+    released: Vec<u64>,
+) -> Result<Notices, WireError> {
+    let decode = |offer: v1::TransferOffer| {
+        let ObjectRange { sequence, bytes } = decode_range(offer.range.unwrap_or_default())?;
+        let leader = Peer {
+            broker,
+            epoch: BrokerEpoch(offer.broker_epoch),
+        };
+        Ok(Offer {
+            object: ObjectId { leader, sequence },
+            bytes,
+            checksum: offer.checksum,
+        })
+    };
+    let offers = offers.into_iter().map(decode).collect::<Result<_, _>>()?;
+    Ok(Notices { offers, released })
+}
+
+pub(super) fn encode_download(Download { sequence, error }: Download) -> v1::TransferDownload {
+    v1::TransferDownload { sequence, error }
+}
+
+pub(super) fn decode_download(download: v1::TransferDownload) -> Download {
+    let v1::TransferDownload { sequence, error } = download;
+    Download { sequence, error }
+}
+
+fn encode_range(range: ObjectRange) -> v1::TransferRange {
+    v1::TransferRange {
+        sequence: range.sequence,
+        start: range.bytes.start as u64,
+        end: range.bytes.end as u64,
+    }
+}
+
+fn decode_range(range: v1::TransferRange) -> Result<ObjectRange, WireError> {
+    match [range.start, range.end].map(usize::try_from) {
+        [Ok(start), Ok(end)] if start < end => Ok(ObjectRange {
+            sequence: range.sequence,
+            bytes: start..end,
+        }),
+        _ => Err(WireError("a range of a transfer object")),
+    }
 }
 
 fn key(topic_id: &[u8], partition: i32) -> Result<PartitionKey, WireError> {

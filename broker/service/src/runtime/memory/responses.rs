@@ -14,7 +14,7 @@ use crate::runtime::limits::{
 use crate::runtime::net::CloseHandle;
 
 pub struct ResponseBudget {
-    hot: Pool,
+    pub(super) hot: Pool,
     /// For tier reads, so that `hot` stays available while they wait for the object store.
     cold: Pool,
     /// For responses of up to [`FETCH_STARVED_BYTES`] while `hot` is exhausted.

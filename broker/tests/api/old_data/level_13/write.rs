@@ -60,6 +60,7 @@ async fn write_lost_cluster(root: &Path) -> i64 {
         let values = Vec::from_iter(values.iter().map(String::as_str));
         harness.produce("kept", partition, &values).await;
     }
+    use_bucket_transport(&mut harness, root).await;
     start_queue(&harness).await;
     harness.create("t", 1).await;
     write_transactions(&harness, root, "tiered", 1).await;
@@ -95,6 +96,22 @@ async fn write_lost_cluster(root: &Path) -> i64 {
     .await;
     harness.broker.stop().await.unwrap();
     until_ms
+}
+
+/// Also leaves a transfer object, as a lost cluster of several brokers would.
+async fn use_bucket_transport(harness: &mut Harness, root: &Path) {
+    let request = message!(UpdateTopicRequest {
+        topic: message!(Topic { name: "kept" }),
+        extended_config: message!(ExtendedTopicConfig {
+            replication_transport: v1::ReplicationTransport::Bucket as i32
+        })
+    });
+    harness.topics.update_topic(request).await.unwrap();
+    let cluster = harness.broker.image().cluster().unwrap().id;
+    let directory = root.join(format!("bucket/{cluster}/transfer"));
+    fs::create_dir_all(&directory).unwrap();
+    let name = format!("{:010}-{:020}-{:020}", 2, 7, 0);
+    fs::write(directory.join(name), crate::batch(&["uncommitted"]).bytes()).unwrap();
 }
 
 async fn write_compacted_topic(harness: &mut Harness) {

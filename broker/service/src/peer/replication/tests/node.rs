@@ -226,7 +226,7 @@ impl Node {
         ));
         let image = Arc::new(ArcSwap::from_pointee(image.clone()));
         let peer = peer(&image.load(), id);
-        let relay = runtime.block_on(serve(image.clone(), registry.clone(), clock.clone()));
+        let relay = runtime.block_on(serve(id, image.clone(), registry.clone(), clock.clone()));
         addresses.lock().insert(id, relay.address);
         let (connections, addresses) = (peers.clone(), addresses.clone());
         let connect = move |_: &Image, broker: BrokerId| -> Option<PeerChannel> {
@@ -246,6 +246,7 @@ impl Node {
             // Smaller than many responses, so that every test also checks that a response larger
             // than the budget still arrives.
             memory: FollowerMemory::new(64 << 10),
+            transfers: None,
         };
         runtime.spawn(followers.run(Box::pin(std::future::pending())));
         Node {
@@ -335,6 +336,7 @@ impl Node {
         let first = v1::ReplicateRequest {
             follower: Some(follower),
             fetches: Vec::new(),
+            downloads: Vec::new(),
             padding: Default::default(),
         };
         requests.try_send(first).unwrap();
@@ -355,7 +357,12 @@ impl Node {
 }
 
 /// Serves a broker's partitions to followers.
-async fn serve(image: Arc<ArcSwap<Image>>, registry: Arc<Registry>, clock: Clock) -> Relay {
+async fn serve(
+    own_id: BrokerId,
+    image: Arc<ArcSwap<Image>>,
+    registry: Arc<Registry>,
+    clock: Clock,
+) -> Relay {
     let limit = MemoryLimit {
         bytes: 1 << 30,
         source: LimitSource::Setting,
@@ -370,6 +377,9 @@ async fn serve(image: Arc<ArcSwap<Image>>, registry: Arc<Registry>, clock: Clock
         clock,
         throttle: MoveThrottle::new(u64::MAX),
         streams: Default::default(),
+        own_id,
+        transfers: None,
+        cross_zone: Metrics::register(&mut Default::default()).cross_zone,
         stopped_serving,
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -1,0 +1,76 @@
+//! The part of a session that sends records through the bucket.
+
+use std::sync::Arc;
+
+use super::{FetchSession, LeaderPartition, PlannedResponse, Update};
+use crate::metadata::Image;
+use crate::node::transfer::{Download, Notices, Offers, Packer, Route};
+
+impl<P: LeaderPartition> FetchSession<P> {
+    /// Without a packer, all records are sent directly.
+    #[must_use]
+    pub fn with_packer(self, packer: Option<Arc<Packer>>) -> FetchSession<P> {
+        let offers = packer.map(|packer| Offers::new(packer, self.follower));
+        FetchSession { offers, ..self }
+    }
+
+    /// Whether the packer must tick, and [`FetchSession::poll_transfers`] must follow its changes.
+    pub fn has_transfers(&self) -> bool {
+        !self.awaiting_transfer.is_empty() || self.offers.as_ref().is_some_and(|it| !it.is_empty())
+    }
+
+    pub fn on_download(&mut self, download: Download, now_ms: u64) {
+        if let Some(offers) = &mut self.offers {
+            offers.on_download(download, now_ms);
+        }
+    }
+
+    /// Resumes the waiting fetches. The result must not overtake earlier responses.
+    pub fn poll_transfers(&mut self, now_ms: u64) -> Notices {
+        let has_transfers = self.has_transfers();
+        let offers = self.offers.as_mut().filter(|_| has_transfers);
+        let Some(notices) = offers.and_then(|it| it.poll(now_ms)) else {
+            return Notices::default();
+        };
+        self.ready
+            .extend(std::mem::take(&mut self.awaiting_transfer));
+        notices
+    }
+
+    /// Chooses the path of a response's records. While they wait, only a high watermark that
+    /// consumers await is sent.
+    pub(super) fn route(
+        &mut self,
+        planned: PlannedResponse,
+        is_high_watermark_awaited: bool,
+        image: &Image,
+        now_ms: u64,
+    ) -> Option<PlannedResponse> {
+        let (token, position) = (planned.token, (planned.key, planned.fetch.fetch_offset));
+        let offers = self
+            .offers
+            .as_mut()
+            .filter(|_| matches!(planned.update, Update::Records(_)));
+        let update = match offers
+            .and_then(|it| it.route(position, &planned.published, image, now_ms))
+        {
+            None => return Some(planned),
+            Some(Route::Direct { limit }) => Update::Records(limit),
+            Some(Route::Bucket { references, end }) => Update::References(references, end),
+            Some(Route::Wait) => {
+                self.awaiting_transfer.insert(token);
+                let partition = self.partitions.get_mut(&token)?;
+                if partition.has_readers && !std::mem::replace(&mut partition.is_watched, true) {
+                    partition.handle.watch(token);
+                    self.ready.push_back(token);
+                }
+                is_high_watermark_awaited.then_some(Update::Bounds)?
+            }
+        };
+        Some(PlannedResponse {
+            update,
+            is_routed: true,
+            ..planned
+        })
+    }
+}

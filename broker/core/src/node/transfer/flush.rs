@@ -1,0 +1,166 @@
+//! Reads the new batches of all partitions into transfer objects.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use super::index::{Extent, Object};
+use super::messages::{ObjectId, ObjectRange, Offer, checksum};
+use super::packer::Packer;
+use crate::ids::BrokerId;
+use crate::node::{PublishedState, lock};
+
+/// The records that were new at one tick.
+#[must_use = "fetches wait until the flush has ended"]
+pub struct Flush {
+    packer: Arc<Packer>,
+    sources: VecDeque<Source>,
+    started_ms: u64,
+}
+
+/// The records of a partition from one offset to the end of its view.
+#[derive(Clone)]
+pub(super) struct Source {
+    pub(super) key: PartitionKey,
+    pub(super) published: Arc<PublishedState>,
+    pub(super) from: Offset,
+    pub(super) followers: Vec<BrokerId>,
+}
+
+/// An object to write. The result goes to [`Packer::on_uploaded`].
+pub struct Upload {
+    pub object: ObjectId,
+    pub bytes: Bytes,
+}
+
+/// The result of one read.
+struct Part {
+    source: Source,
+    end: Offset,
+    /// `None` if the records are sent directly.
+    bytes: Option<Range<usize>>,
+}
+
+impl Flush {
+    pub(super) fn new(packer: Arc<Packer>, mut sources: Vec<Source>, started_ms: u64) -> Flush {
+        // A follower downloads one range, which should hold few batches of others.
+        sources.sort_by(|left, right| left.followers.cmp(&right.followers));
+        Flush {
+            packer,
+            sources: sources.into(),
+            started_ms,
+        }
+    }
+
+    /// Returns the next object, or `None` at the end of the flush. Records are sent directly if they
+    /// are too few to pay for an object, or if `reserve` denies their memory. Blocking.
+    pub fn next_upload(&mut self, mut reserve: impl FnMut(usize) -> bool) -> Option<Upload> {
+        while !self.sources.is_empty() {
+            let (parts, bytes) = self.read(&mut reserve);
+            if let Some(object) = self.publish(parts, &bytes) {
+                return Some(Upload { object, bytes });
+            }
+        }
+        None
+    }
+
+    fn read(&mut self, reserve: &mut impl FnMut(usize) -> bool) -> (Vec<Part>, Bytes) {
+        let (mut parts, mut object) = (Vec::new(), Vec::new());
+        let mut has_memory = true;
+        while let capacity @ 1.. = self.packer.config.object_bytes.saturating_sub(object.len())
+            && let Some(source) = self.sources.pop_front()
+        {
+            let view = &source.published.view;
+            let (mut end, mut bytes) = (view.end(), None);
+            // The direct path repeats a failed read, and reports it.
+            if has_memory
+                && let Ok(slice) = view.read(source.from, end, capacity)
+                && !slice.bytes.is_empty()
+            {
+                has_memory = reserve(slice.bytes.len());
+                if has_memory {
+                    let start = object.len();
+                    object.extend_from_slice(&slice.bytes);
+                    (end, bytes) = (slice.next_offset, Some(start..object.len()));
+                }
+            }
+            if end < view.end() {
+                self.sources.push_front(Source {
+                    from: end,
+                    ..source.clone()
+                });
+            }
+            parts.push(Part { source, end, bytes });
+        }
+        (parts, object.into_boxed_slice().into())
+    }
+
+    /// Ends the wait of the parts' fetches. Returns an id if the object is worth its requests.
+    fn publish(&self, parts: Vec<Part>, bytes: &Bytes) -> Option<ObjectId> {
+        let sequence = lock(&self.packer.state).index.next_sequence;
+        let id = ObjectId {
+            leader: self.packer.leader,
+            sequence,
+        };
+        let object = self.describe(id, &parts, bytes);
+        let state = &mut *lock(&self.packer.state);
+        state.version += 1;
+        for Part { source, end, bytes } in parts {
+            if let Some(tail) = state.index.tail(source.key, &source.published) {
+                tail.flushed_end = tail.flushed_end.max(end);
+                tail.extents
+                    .extend(object.as_ref().and(bytes).map(|bytes| Extent {
+                        offsets: source.from..end,
+                        range: ObjectRange { sequence, bytes },
+                        followers: source.followers,
+                    }));
+            }
+        }
+        state.index.objects.insert(sequence, object?);
+        assert_eq!(
+            state.index.next_sequence, sequence,
+            "flushes do not overlap"
+        );
+        state.index.next_sequence += 1;
+        Some(id)
+    }
+
+    fn describe(&self, object: ObjectId, parts: &[Part], bytes: &Bytes) -> Option<Object> {
+        let (mut spans, mut saved_bytes) = (BTreeMap::new(), 0);
+        for part in parts {
+            let Some(range) = &part.bytes else { continue };
+            for follower in &part.source.followers {
+                let (span, extent_count) = spans.entry(*follower).or_insert((range.clone(), 0));
+                span.end = range.end;
+                *extent_count += 1;
+                saved_bytes += range.len();
+            }
+        }
+        if saved_bytes <= self.packer.config.cost_bytes(spans.len()) {
+            return None;
+        }
+        let offers = spans.into_iter().map(|(follower, (span, extent_count))| {
+            let checksum = checksum(&bytes.slice(span.clone()));
+            (
+                follower,
+                (
+                    Offer {
+                        object,
+                        bytes: span,
+                        checksum,
+                    },
+                    extent_count,
+                ),
+            )
+        });
+        Some(Object {
+            flushed_ms: self.started_ms,
+            is_uploaded: false,
+            offers: offers.collect(),
+        })
+    }
+}

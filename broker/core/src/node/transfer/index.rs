@@ -1,0 +1,95 @@
+//! The contents of a leader's recent transfer objects. The index exists only in memory.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
+
+use headwater_log::PartitionKey;
+use headwater_log::planted::{self, Bug};
+use headwater_record::{LeaderEpoch, Offset};
+
+use super::messages::{ObjectRange, Offer};
+use crate::ids::BrokerId;
+use crate::limits::{TRANSFER_LIFETIME_MS, TRANSFER_TIMEOUT_MS};
+use crate::node::PublishedState;
+
+#[derive(Default)]
+pub(super) struct Index {
+    pub(super) tails: BTreeMap<PartitionKey, Tail>,
+    /// By sequence number.
+    pub(super) objects: BTreeMap<u64, Object>,
+    pub(super) next_sequence: u64,
+}
+
+/// The packed batches of one partition.
+pub(super) struct Tail {
+    /// The leader epoch and the log's generation. An offset has one record while both stay the same.
+    history: (Option<LeaderEpoch>, u64),
+    /// The next flush starts here. Earlier records that are in no extent are sent directly.
+    pub(super) flushed_end: Offset,
+    /// In offset order.
+    pub(super) extents: VecDeque<Extent>,
+}
+
+/// Consecutive batches of one partition in one object.
+pub(super) struct Extent {
+    pub(super) offsets: Range<Offset>,
+    pub(super) range: ObjectRange,
+    pub(super) followers: Vec<BrokerId>,
+}
+
+pub(super) struct Object {
+    pub(super) flushed_ms: u64,
+    pub(super) is_uploaded: bool,
+    /// Each with the number of the follower's extents.
+    pub(super) offers: BTreeMap<BrokerId, (Offer, usize)>,
+}
+
+impl Index {
+    /// Forgets old objects.
+    pub(super) fn expire(&mut self, now_ms: u64) {
+        self.objects
+            .retain(|_, it| !it.has_age(TRANSFER_LIFETIME_MS, now_ms));
+        for tail in self.tails.values_mut() {
+            tail.extents
+                .retain(|it| self.objects.contains_key(&it.range.sequence));
+        }
+    }
+
+    /// Returns a partition's tail, unless it belongs to another history of the log.
+    pub(super) fn tail(
+        &mut self,
+        key: PartitionKey,
+        published: &PublishedState,
+    ) -> Option<&mut Tail> {
+        self.tails.get_mut(&key).filter(|it| it.matches(published))
+    }
+}
+
+impl Tail {
+    pub(super) fn new(published: &PublishedState, start: Offset) -> Tail {
+        Tail {
+            history: (published.leading_epoch, published.view.generation()),
+            flushed_end: start,
+            extents: VecDeque::new(),
+        }
+    }
+
+    pub(super) fn matches(&self, published: &PublishedState) -> bool {
+        let history = (published.leading_epoch, published.view.generation());
+        planted::substitute(Bug::TransferOfEarlierEpoch, self.history == history, true)
+    }
+}
+
+impl Object {
+    pub(super) fn is_overdue(&self, now_ms: u64) -> bool {
+        self.has_age(TRANSFER_TIMEOUT_MS, now_ms)
+    }
+
+    fn has_age(&self, age_ms: u64, now_ms: u64) -> bool {
+        planted::substitute(
+            Bug::TransferNeverTimesOut,
+            self.flushed_ms + age_ms <= now_ms,
+            false,
+        )
+    }
+}

@@ -1,0 +1,55 @@
+//! The messages about transfer objects on a replication stream.
+
+use std::ops::Range;
+
+use crc_fast::CrcAlgorithm;
+
+use crate::ids::Peer;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct ObjectId {
+    /// The process that has packed the object.
+    pub leader: Peer,
+    pub sequence: u64,
+}
+
+/// Whole batches in an object of the stream's leader.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ObjectRange {
+    pub sequence: u64,
+    pub bytes: Range<usize>,
+}
+
+/// A request to download the part of an object that holds all batches for one follower.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Offer {
+    pub object: ObjectId,
+    pub bytes: Range<usize>,
+    /// Needed because a batch's own CRC covers neither its offset nor its epoch.
+    pub checksum: u32,
+}
+
+/// A follower's response to an [`Offer`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Download {
+    pub sequence: u64,
+    pub error: Option<String>,
+}
+
+/// The changes of the objects that a follower should hold.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Notices {
+    pub offers: Vec<Offer>,
+    /// Sequence numbers that no later response references.
+    pub released: Vec<u64>,
+}
+
+impl Notices {
+    pub fn is_empty(&self) -> bool {
+        self.offers.is_empty() && self.released.is_empty()
+    }
+}
+
+pub(super) fn checksum(bytes: &[u8]) -> u32 {
+    crc_fast::checksum(CrcAlgorithm::Crc32Iscsi, bytes) as u32
+}

@@ -1,0 +1,102 @@
+//! The followers that may use the bucket, and the traffic from which it is cheaper.
+
+use headwater_log::PartitionKey;
+
+use crate::ids::{BrokerId, TopicId};
+use crate::limits::{
+    TRANSFER_GET_COST_BYTES, TRANSFER_INTERVAL_MS, TRANSFER_OBJECT_BYTES, TRANSFER_PUT_COST_BYTES,
+    TRANSFER_RATE_WINDOW_MS,
+};
+use crate::metadata::{Image, ReplicationTransport, Topic};
+
+/// The sizes that the simulator scales down.
+#[derive(Clone, Copy, Debug)]
+pub struct PackerConfig {
+    /// An object exceeds this by less than one batch.
+    pub object_bytes: usize,
+    pub put_cost_bytes: usize,
+    pub get_cost_bytes: usize,
+}
+
+impl Default for PackerConfig {
+    fn default() -> PackerConfig {
+        PackerConfig {
+            object_bytes: TRANSFER_OBJECT_BYTES,
+            put_cost_bytes: TRANSFER_PUT_COST_BYTES,
+            get_cost_bytes: TRANSFER_GET_COST_BYTES,
+        }
+    }
+}
+
+impl PackerConfig {
+    /// Returns the direct traffic that costs as much as one object.
+    pub(super) fn cost_bytes(&self, follower_count: usize) -> usize {
+        self.put_cost_bytes + follower_count * self.get_cost_bytes
+    }
+}
+
+pub fn uses_bucket(topic: &Topic) -> bool {
+    topic.config.replication_transport == Some(ReplicationTransport::Bucket)
+}
+
+/// Returns the ISR members in other racks, if the topic uses the bucket.
+pub(super) fn remote_followers(
+    image: &Image,
+    key: PartitionKey,
+    leader: BrokerId,
+) -> impl Iterator<Item = BrokerId> {
+    let rack = move |id| {
+        image
+            .broker(id)
+            .map(|it| &it.rack)
+            .filter(|it| !it.is_empty())
+    };
+    let topic = image.topic_by_id(TopicId(key.topic));
+    let partition = topic
+        .filter(|it| uses_bucket(it))
+        .and_then(|_| image.partition(key));
+    let isr = partition.into_iter().flat_map(|it| it.isr.iter().copied());
+    isr.filter(move |id| {
+        rack(leader)
+            .zip(rack(*id))
+            .is_some_and(|(own, other)| own != other)
+    })
+}
+
+/// Measures the bytes for remote followers on either path. Records wait for a flush only while
+/// flushes are likely to pay, so that a quiet broker keeps its latency.
+#[derive(Default)]
+pub(super) struct RateMeter {
+    window: u64,
+    bytes: usize,
+    previous_bytes: usize,
+}
+
+impl RateMeter {
+    pub(super) fn add(&mut self, bytes: usize, now_ms: u64) {
+        self.advance(now_ms);
+        self.bytes += bytes;
+    }
+
+    /// Returns the average of the last complete window.
+    pub(super) fn bytes_per_flush(&mut self, now_ms: u64) -> usize {
+        self.advance(now_ms);
+        self.previous_bytes / (TRANSFER_RATE_WINDOW_MS / TRANSFER_INTERVAL_MS) as usize
+    }
+
+    fn advance(&mut self, now_ms: u64) {
+        let window = now_ms / TRANSFER_RATE_WINDOW_MS;
+        if window > self.window {
+            let previous_bytes = if window == self.window + 1 {
+                self.bytes
+            } else {
+                0
+            };
+            *self = RateMeter {
+                window,
+                bytes: 0,
+                previous_bytes,
+            };
+        }
+    }
+}

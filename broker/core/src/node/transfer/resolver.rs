@@ -1,0 +1,84 @@
+//! The follower's side of transfers: holds downloaded objects, and replaces references with batches.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use headwater_log::planted::{self, Bug};
+use headwater_record::{RecordError, batches};
+
+use super::messages::{Download, Notices, ObjectRange, Offer, checksum};
+use crate::node::FetchResponse;
+use crate::replica::Input;
+
+/// The offered objects of one replication stream.
+#[derive(Default)]
+pub struct Resolver {
+    /// By sequence number, with the bytes once they are verified.
+    objects: BTreeMap<u64, (Offer, Option<Bytes>)>,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum ResolveError {
+    #[error(transparent)]
+    Corrupt(#[from] RecordError),
+    #[error("bytes {:?} of transfer object {} were not downloaded", .0.bytes, .0.sequence)]
+    NotHeld(ObjectRange),
+}
+
+impl Resolver {
+    /// The host then reads the range of each offer, and calls [`Resolver::on_read`].
+    pub fn on_notices(&mut self, notices: &Notices) {
+        for sequence in &notices.released {
+            self.objects.remove(sequence);
+        }
+        for offer in &notices.offers {
+            self.objects
+                .insert(offer.object.sequence, (offer.clone(), None));
+        }
+    }
+
+    /// Verifies a download. Returns the report for the leader, unless that has released the object.
+    pub fn on_read(&mut self, sequence: u64, read: Result<Bytes, String>) -> Option<Download> {
+        let (offer, held) = self.objects.get_mut(&sequence)?;
+        let is_intact = |bytes: &Bytes| {
+            let matches = checksum(bytes) == offer.checksum;
+            bytes.len() == offer.bytes.len()
+                && planted::substitute(Bug::TransferChecksumIgnored, matches, true)
+        };
+        let error = match read {
+            Ok(bytes) if is_intact(&bytes) => {
+                *held = Some(bytes);
+                None
+            }
+            Ok(_) => Some("the object does not match its checksum".to_owned()),
+            Err(error) => Some(error),
+        };
+        Some(Download { sequence, error })
+    }
+
+    /// Verifies the batches of a response on either path, and returns the input for the replica.
+    pub fn resolve(&self, mut response: FetchResponse) -> Result<Input, ResolveError> {
+        let references = std::mem::take(&mut response.references);
+        let mut input = response.into_input()?;
+        if let Input::Replicate(records) = &mut input {
+            for reference in references {
+                let bytes = self
+                    .slice(&reference)
+                    .ok_or(ResolveError::NotHeld(reference))?;
+                for batch in batches(bytes) {
+                    records.batches.push_back(batch?);
+                }
+            }
+        }
+        Ok(input)
+    }
+
+    fn slice(&self, reference: &ObjectRange) -> Option<Bytes> {
+        let (offer, held) = self.objects.get(&reference.sequence)?;
+        let (held, start) = (
+            held.as_ref()?,
+            reference.bytes.start.checked_sub(offer.bytes.start)?,
+        );
+        Some(held.slice_ref(held.get(start..)?.get(..reference.bytes.len())?))
+    }
+}

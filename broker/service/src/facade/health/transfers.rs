@@ -1,0 +1,49 @@
+//! Findings of replication through the bucket.
+
+use headwater_core::node::transfer::{Failure, Step, uses_bucket};
+
+use crate::facade::Broker;
+use crate::runtime::findings::{Finding, FindingReason};
+
+impl Broker {
+    pub(super) fn transfer_findings(&self) -> Vec<Finding> {
+        let (image, own_id) = (self.image(), self.identity.broker_id);
+        let Some(topic) = image
+            .topics()
+            .find(|it| uses_bucket(it) && it.replication_factor > 1)
+        else {
+            return Vec::new();
+        };
+        let finding = |message: String| {
+            Finding::new(
+                FindingReason::BucketReplicationBypassed,
+                format!("broker {own_id}"),
+                message,
+            )
+        };
+        let lacks = |missing: &str, remedy: &str| {
+            let message = format!(
+                "topic {} should replicate through the bucket, but this broker has no {missing}",
+                topic.name
+            );
+            vec![finding(message).with_remedy(remedy)]
+        };
+        let Some(transfers) = &self.transfers else {
+            return lacks(
+                "shared tier",
+                "set tier.url to the same bucket on all brokers",
+            );
+        };
+        if image.broker(own_id).is_some_and(|it| it.rack.is_empty()) {
+            return lacks("rack", "set rack to the broker's zone");
+        }
+        let describe = |Failure { step, error }| match step {
+            Step::Upload => format!("uploads of transfer objects keep failing: {error}"),
+            Step::Download(follower) => {
+                format!("downloads by broker {follower} keep failing: {error}")
+            }
+        };
+        let failures = transfers.packer.failures(self.clock.now().monotonic_ms);
+        failures.into_iter().map(describe).map(finding).collect()
+    }
+}

@@ -1,0 +1,57 @@
+//! Downloads the transfer objects that one leader offers.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use headwater_core::node::transfer::{Download, Notices, Resolver};
+use parking_lot::Mutex;
+use tokio::sync::mpsc;
+use tokio_util::task::AbortOnDropHandle;
+
+use super::Transfers;
+use crate::runtime::task::spawn;
+
+/// Ends with its stream, which frees all objects.
+pub(super) struct Downloads {
+    transfers: Option<Arc<Transfers>>,
+    pub(super) resolver: Arc<Mutex<Resolver>>,
+    results: mpsc::Sender<Download>,
+    /// By sequence number, until the leader releases the object.
+    tasks: HashMap<u64, AbortOnDropHandle<()>>,
+}
+
+impl Downloads {
+    pub(super) fn new(
+        transfers: Option<Arc<Transfers>>,
+        results: mpsc::Sender<Download>,
+    ) -> Downloads {
+        Downloads {
+            transfers,
+            resolver: Arc::default(),
+            results,
+            tasks: HashMap::new(),
+        }
+    }
+
+    pub(super) fn on_notices(&mut self, notices: Notices) {
+        self.resolver.lock().on_notices(&notices);
+        for sequence in notices.released {
+            self.tasks.remove(&sequence);
+        }
+        for offer in notices.offers {
+            let (transfers, resolver) = (self.transfers.clone(), self.resolver.clone());
+            let (results, sequence) = (self.results.clone(), offer.object.sequence);
+            let task = spawn(async move {
+                let read = match transfers {
+                    Some(transfers) => transfers.download(&offer).await,
+                    None => Err("its tier.url names no shared store".to_owned()),
+                };
+                let download = resolver.lock().on_read(sequence, read);
+                if let Some(download) = download {
+                    drop(results.send(download).await);
+                }
+            });
+            self.tasks.insert(sequence, AbortOnDropHandle::new(task));
+        }
+    }
+}

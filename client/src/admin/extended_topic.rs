@@ -1,0 +1,141 @@
+//! Topics with the settings that were added after `TopicConfig`.
+
+use headwater_proto::v1;
+
+use super::{Admin, needs_compaction_level, required};
+use crate::error::Error;
+use crate::types::Topic;
+
+/// A topic with all its settings.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct ExtendedTopic {
+    /// The topic, as [`Admin::get_topic`] returns it.
+    pub topic: Topic,
+    /// `None` if the broker is too old, or if the caller may not see the topic's settings.
+    pub extended_config: Option<ExtendedTopicConfig>,
+}
+
+/// The settings that [`TopicConfig`](crate::types::TopicConfig) lacks. `None` means the default.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ExtendedTopicConfig {
+    /// Its path in an update is `config.replication_transport`.
+    pub replication_transport: Option<ReplicationTransport>,
+}
+
+/// The path of records from a leader to its followers in other racks.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ReplicationTransport {
+    /// The connections between the brokers.
+    #[default]
+    Direct = 1,
+    /// The tier's bucket, while it works and is cheaper. Commits take longer.
+    Bucket = 2,
+}
+
+impl ExtendedTopicConfig {
+    fn to_wire(&self) -> Option<v1::ExtendedTopicConfig> {
+        let replication_transport = Some(self.replication_transport? as i32);
+        Some(v1::ExtendedTopicConfig {
+            replication_transport,
+        })
+    }
+}
+
+impl ExtendedTopic {
+    fn from_wire(topic: Topic, config: Option<v1::ExtendedTopicConfig>) -> ExtendedTopic {
+        let extended_config = config.map(|config| ExtendedTopicConfig {
+            replication_transport: match config.replication_transport() {
+                v1::ReplicationTransport::Unspecified => None,
+                v1::ReplicationTransport::Direct => Some(ReplicationTransport::Direct),
+                v1::ReplicationTransport::Bucket => Some(ReplicationTransport::Bucket),
+            },
+        });
+        ExtendedTopic {
+            topic,
+            extended_config,
+        }
+    }
+}
+
+impl Admin {
+    /// Like [`create_topic_as`](Admin::create_topic_as), with further settings.
+    pub async fn create_extended_topic(
+        &self,
+        topic: Topic,
+        config: ExtendedTopicConfig,
+        validate_only: bool,
+    ) -> Result<ExtendedTopic, Error> {
+        let config = config.to_wire();
+        let has_compaction = topic.config.as_ref().is_some_and(needs_compaction_level);
+        // An older broker ignores the fields that it does not know.
+        if has_compaction || config.is_some() {
+            let validated = self.send_create_topic(topic.clone(), config, true).await?;
+            let effective = validated.topic.effective_config.as_ref();
+            if has_compaction && effective.is_some_and(|it| !needs_compaction_level(it)) {
+                return Err(Error::invalid_config(
+                    "the broker is too old for the compaction settings and the timestamp type; \
+                     upgrade it, or leave them out",
+                ));
+            }
+            if config.is_some() && effective.is_some() && validated.extended_config.is_none() {
+                return Err(Error::invalid_config(
+                    "the broker is too old for the replication transport; upgrade it, or leave it out",
+                ));
+            }
+        }
+        self.send_create_topic(topic, config, validate_only).await
+    }
+
+    async fn send_create_topic(
+        &self,
+        topic: Topic,
+        extended_config: Option<v1::ExtendedTopicConfig>,
+        validate_only: bool,
+    ) -> Result<ExtendedTopic, Error> {
+        let request = self.transport().unary_request(v1::CreateTopicRequest {
+            topic: Some(topic),
+            validate_only,
+            extended_config,
+        });
+        let response =
+            self.unwrap_response(self.transport().topic_service().create_topic(request).await)?;
+        let topic = required(response.topic, "CreateTopicResponse.topic")?;
+        Ok(ExtendedTopic::from_wire(topic, response.extended_config))
+    }
+
+    /// Like [`get_topic`](Admin::get_topic), with further settings.
+    pub async fn get_extended_topic(&self, name: &str) -> Result<ExtendedTopic, Error> {
+        let request = self.transport().unary_request(v1::GetTopicRequest {
+            name: name.to_owned(),
+        });
+        let response =
+            self.unwrap_response(self.transport().topic_service().get_topic(request).await)?;
+        let topic = required(response.topic, "GetTopicResponse.topic")?;
+        Ok(ExtendedTopic::from_wire(topic, response.extended_config))
+    }
+
+    /// Like [`update_topic`](Admin::update_topic), with further settings. An older broker rejects
+    /// them if they are named in `paths`, and otherwise ignores them.
+    pub async fn update_extended_topic(
+        &self,
+        topic: Topic,
+        config: ExtendedTopicConfig,
+        paths: &[&str],
+        validate_only: bool,
+    ) -> Result<ExtendedTopic, Error> {
+        let paths = Vec::from_iter(paths.iter().map(|path| (*path).to_owned()));
+        let request = self.transport().unary_request(v1::UpdateTopicRequest {
+            topic: Some(topic),
+            update_mask: (!paths.is_empty()).then_some(prost_types::FieldMask { paths }),
+            validate_only,
+            extended_config: config.to_wire(),
+        });
+        let response =
+            self.unwrap_response(self.transport().topic_service().update_topic(request).await)?;
+        let topic = required(response.topic, "UpdateTopicResponse.topic")?;
+        Ok(ExtendedTopic::from_wire(topic, response.extended_config))
+    }
+}
