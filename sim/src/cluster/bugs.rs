@@ -3,7 +3,7 @@
 use headwater_log::planted::Bug;
 
 use super::Profile::{
-    self, Compaction, Disasters, Mirrors, Queues, Replication, Tier, Transactions,
+    self, Compaction, Disasters, Mirrors, Queues, Replication, Tier, Transactions, Transfers,
 };
 
 /// The bugs that the simulator must find, each with a profile and a seed that has found it. The seed
@@ -106,6 +106,10 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::QueueRewriteForgetsRanges, Queues, 3),
     (Bug::QueueAcceptsStaleReceipt, Queues, 2),
     (Bug::QueueIgnoresLoss, Queues, 5),
+    (Bug::TransferChecksumIgnored, Transfers, 787_964_689_446),
+    (Bug::TransferNeverTimesOut, Transfers, 15),
+    (Bug::TransferReferencedEarly, Transfers, 1),
+    (Bug::TransferOrphansKept, Transfers, 1),
 ];
 
 /// The bugs that a test or the model plants and finds, by source file. Few seeds reach them, or none.
@@ -152,6 +156,10 @@ pub const TESTED: &[(&str, &[Bug])] = &[
     (
         "broker/core/src/replica/tests/transactions.rs",
         &[Bug::VerificationSerialIgnored, Bug::LostMarkerIgnored],
+    ),
+    (
+        "broker/core/src/replica/tests/transfers.rs",
+        &[Bug::TransferOfEarlierEpoch],
     ),
     ("broker/log/tests/log/damage.rs", &[Bug::TrustOldIndex]),
     (

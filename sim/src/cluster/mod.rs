@@ -25,6 +25,7 @@ mod stream;
 mod tests;
 mod tier;
 mod transactions;
+mod transfers;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::LazyLock;

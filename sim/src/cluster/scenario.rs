@@ -7,6 +7,7 @@ mod mirrors;
 mod profile;
 mod queues;
 mod transactions;
+mod transfers;
 
 use clap::ValueEnum as _;
 
@@ -14,6 +15,7 @@ pub(super) use self::compaction::CompactionScenario;
 pub(super) use self::disasters::RECOVERY_POINT_MS;
 pub use self::profile::Profile;
 pub(super) use self::transactions::TransactionScenario;
+pub(super) use self::transfers::TransferScenario;
 use super::admin::{Action, CommandKind};
 use super::faults::Fault;
 use crate::rng::Rng;
@@ -80,6 +82,7 @@ pub(super) struct Scenario {
     pub(super) has_queues: bool,
     /// A small limit of the coordinators' memory. The run then has one queue, and no groups or transactions.
     pub(super) queue_memory_bytes: Option<usize>,
+    pub(super) transfers: Option<TransferScenario>,
 }
 
 /// Chances per mille.
@@ -98,6 +101,9 @@ impl Scenario {
         scenario.has_queues = is_mixed || profile == Profile::Queues;
         if profile == Profile::Queues {
             return scenario.with_queues(seed, &mut extra);
+        }
+        if profile == Profile::Transfers {
+            return scenario.with_transfers(seed, &mut extra);
         }
         if profile == Profile::Mirrors {
             return scenario.with_mirror(seed, &mut extra);
@@ -218,6 +224,7 @@ impl Scenario {
             has_disasters: false,
             has_queues: false,
             queue_memory_bytes: None,
+            transfers: None,
         }
     }
 }

@@ -16,12 +16,13 @@ use super::groups::{GroupEvent, Groups};
 use super::machine::{Machine, MachineId};
 use super::mirrors::MirrorWorld;
 use super::network::{Envelope, Network};
-use super::process::{ProcessId, Timer};
+use super::process::{ProcessId, Timer, TransferEvent};
 use super::queues::{QueueEvent, Queues};
 use super::scenario::{MessageFaults, Profile, Scenario};
 use super::stream::{Direction, StreamId, Streams};
 use super::tier::TierWorld;
 use super::transactions::{TransactionEvent, Transactions};
+use super::transfers::TransferStore;
 use crate::rng::Rng;
 use crate::trace::Trace;
 
@@ -47,6 +48,7 @@ pub(super) enum Event {
     Group(GroupEvent),
     Queue(QueueEvent),
     Transaction(TransactionEvent),
+    Transfer(ProcessId, TransferEvent),
     InjectFault,
     InjectTriggeredFault(MachineId),
     Administer,
@@ -98,6 +100,7 @@ pub(super) struct Simulation {
     pub(super) groups: Groups,
     pub(super) queues: Queues,
     pub(super) transactions: Transactions,
+    pub(super) transfers: TransferStore,
     pub(super) tier: Option<TierWorld>,
     pub(super) mirrors: Option<MirrorWorld>,
     pub(super) disasters: Disasters,
@@ -135,6 +138,7 @@ impl Simulation {
             groups: Groups::for_seed(seed),
             queues: Queues::default(),
             transactions: Transactions::default(),
+            transfers: TransferStore::default(),
             tier: profile.has_tier(seed).then(|| TierWorld::for_seed(seed)),
             disasters: Disasters::default(),
             check: Checker::default(),
@@ -151,6 +155,7 @@ impl Simulation {
         self.run_until(self.now_ms + self.scenario.duration_ms);
         self.recover();
         self.check_resumed_copies();
+        self.finish_transfers();
         self.finish_tier();
     }
 
@@ -244,6 +249,7 @@ impl Simulation {
             Event::Group(event) => self.on_group_event(event),
             Event::Queue(event) => self.on_queue_event(event),
             Event::Transaction(event) => self.on_transaction_event(event),
+            Event::Transfer(process, event) => _ = self.on_transfer_event(process, event),
             Event::InjectFault => self.inject_periodic_fault(),
             Event::InjectTriggeredFault(victim) => _ = self.inject_random_fault(victim),
             Event::Administer => self.administer(),

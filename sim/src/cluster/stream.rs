@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use headwater_core::node::transfer::{Download, Notices};
 use headwater_core::node::{FetchResponse, FetchUpdate};
 
 use super::process::{ForwardFrame, ProcessId};
@@ -23,13 +24,15 @@ pub(super) enum Direction {
 pub(super) enum Frame {
     Fetches(Vec<FetchUpdate>),
     FetchResponses(Vec<FetchResponse>),
+    Notices(Notices),
+    Download(Download),
     Forward(ForwardFrame),
 }
 
 impl Frame {
     fn is_large(&self) -> bool {
         match self {
-            Frame::Fetches(_) => false,
+            Frame::Fetches(_) | Frame::Notices(_) | Frame::Download(_) => false,
             Frame::Forward(frame) => matches!(frame, ForwardFrame::Request(_)),
             Frame::FetchResponses(responses) => responses.iter().any(|it| !it.batches.is_empty()),
         }
@@ -139,7 +142,7 @@ impl Simulation {
         let frames = &stream.queues[direction as usize].frames;
         let is_blocked = self.is_cut(client, server)
             || (self.loses_large_messages(from) && frames.iter().any(Frame::is_large))
-            || (matches!(frames.front(), Some(Frame::Fetches(_)))
+            || (matches!(frames.front(), Some(Frame::Fetches(_) | Frame::Download(_)))
                 && self.are_fetches_blocked(stream.client, server))
             || self.remaining_pause_ms(to).is_some();
         let stream = self.streams.0.get_mut(&id).expect("the stream exists");
@@ -156,6 +159,8 @@ impl Simulation {
             match frame {
                 Frame::Fetches(updates) => self.on_follower_fetches(to, id, updates),
                 Frame::FetchResponses(responses) => self.on_fetch_responses(to, id, responses),
+                Frame::Notices(notices) => _ = self.on_notices(to, id, notices),
+                Frame::Download(download) => _ = self.on_download(to, id, download),
                 Frame::Forward(frame) => _ = self.on_forward_frame(to, id, frame),
             }
         }

@@ -128,3 +128,11 @@ fn a_queue_that_drops_a_dead_letter_is_found() {
     let failure = outcome.failure.unwrap_or_default();
     assert!(failure.contains("is unfinished"), "{failure}");
 }
+
+#[test]
+fn a_silent_bucket_shrinks_an_isr_only_without_the_timeout() {
+    let failure = |bug| run(Profile::Transfers, 15, bug, false).failure;
+    assert_eq!(failure(None), None);
+    let failure = failure(Some(Bug::TransferNeverTimesOut)).unwrap_or_default();
+    assert!(failure.contains("an ISR shrinks"), "{failure}");
+}

@@ -91,6 +91,7 @@ impl Simulation {
             tier.randomize(&mut config);
         }
         self.randomize_compaction(&mut config);
+        self.randomize_transport(&mut config);
         for (key, value) in KAFKA_VALUES {
             if self.rng.below(8) == 0 {
                 config
@@ -134,6 +135,7 @@ impl Simulation {
         if let Some(tier) = self.tier.as_ref().filter(|_| self.rng.below(4) == 0) {
             tier.randomize(&mut update.config);
         }
+        self.randomize_transport(&mut update.config);
         Some(Command::UpdateTopic(update))
     }
 

@@ -11,6 +11,7 @@ use crate::cluster::groups::{GroupFault, RequestKind};
 use crate::cluster::mirrors::MirrorFault;
 use crate::cluster::queues::{QueueCase, QueueFault};
 use crate::cluster::tier::TierFault;
+use crate::cluster::transfers::TransferFault;
 
 /// Event counts of one or more runs.
 #[derive(Clone, Default, Debug)]
@@ -18,6 +19,7 @@ pub struct Counts {
     pub simulated_ms: u64,
     faults: BTreeMap<Fault, u64>,
     tier_faults: BTreeMap<TierFault, u64>,
+    transfer_faults: BTreeMap<TransferFault, u64>,
     mirror_faults: BTreeMap<MirrorFault, u64>,
     /// The numbers of proposed and of accepted commands.
     commands: BTreeMap<CommandKind, [u64; 2]>,
@@ -36,6 +38,10 @@ impl Counts {
 
     pub(in crate::cluster) fn count_tier_fault(&mut self, fault: TierFault) {
         *self.tier_faults.entry(fault).or_default() += 1;
+    }
+
+    pub(in crate::cluster) fn count_transfer_fault(&mut self, fault: TransferFault) {
+        *self.transfer_faults.entry(fault).or_default() += 1;
     }
 
     pub(in crate::cluster) fn count_mirror_fault(&mut self, fault: MirrorFault) {
@@ -79,6 +85,7 @@ impl Counts {
         let faults = faults.map(|fault| format!("{fault:?}"));
         faults
             .chain(absent(&self.tier_faults))
+            .chain(absent(&self.transfer_faults))
             .chain(absent(&self.mirror_faults))
             .chain(commands.map(|kind| format!("{kind:?}")))
             .chain(absent(&self.group_faults))
@@ -100,6 +107,9 @@ impl Counts {
         for (kind, [proposed, accepted]) in &other.commands {
             let counts = self.commands.entry(*kind).or_default();
             *counts = [counts[0] + proposed, counts[1] + accepted];
+        }
+        for (fault, count) in &other.transfer_faults {
+            *self.transfer_faults.entry(*fault).or_default() += count;
         }
         for (fault, count) in &other.mirror_faults {
             *self.mirror_faults.entry(*fault).or_default() += count;
@@ -144,6 +154,9 @@ impl fmt::Display for Counts {
         writeln!(f, "{proposed:>12}  commands")?;
         for (kind, [proposed, accepted]) in &self.commands {
             writeln!(f, "{proposed:>12}    {kind:?} ({accepted} accepted)")?;
+        }
+        for (fault, count) in &self.transfer_faults {
+            writeln!(f, "{count:>12}  transfer faults: {fault:?}")?;
         }
         for (fault, count) in &self.mirror_faults {
             writeln!(f, "{count:>12}  mirror faults: {fault:?}")?;

@@ -128,6 +128,7 @@ impl Simulation {
                 self.check.counts.count("leader elections");
                 self.trigger_action(key);
             }
+            self.check_transfers_keep_isr(before, after);
             let counts = &mut self.check.counts;
             if after.isr != before.isr {
                 counts.count("ISR changes");

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use headwater_core::ids::{IncarnationId, Peer};
-use headwater_core::limits::{REPAIR_INTERVAL_MS, SHARD_TICK_MS};
+use headwater_core::limits::{
+    REPAIR_INTERVAL_MS, SHARD_TICK_MS, TRANSFER_INTERVAL_MS, TRANSFER_SWEEP_INTERVAL_MS,
+};
 use headwater_core::metadata::{Command, ConfirmIncarnation, Identity, MetadataError};
 use headwater_core::monitor::{Monitor, Observation};
 use headwater_core::node::Standing;
@@ -53,6 +55,12 @@ impl Simulation {
         for shard in 0..self.scenario.shard_count {
             self.step_shard(id, shard);
             self.run_syncer(id, shard, ShardThreads::flush_marks_if_idle);
+        }
+        if is_due(TRANSFER_INTERVAL_MS) {
+            self.tick_packer(id);
+        }
+        if is_due(TRANSFER_SWEEP_INTERVAL_MS) {
+            self.sweep_transfers(id);
         }
         self.tick_replication(id);
         self.tick_forwarding(id);

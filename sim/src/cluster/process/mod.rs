@@ -11,6 +11,7 @@ mod replication;
 mod shutdown;
 mod startup;
 mod storage;
+mod transfers;
 
 use std::fmt;
 use std::rc::Rc;
@@ -34,6 +35,7 @@ pub(super) use self::replicas::{LocalPartition, Reply};
 use self::replication::Replication;
 use self::shutdown::Shutdown;
 use self::startup::Startup;
+pub(super) use self::transfers::TransferEvent;
 use super::clock::Clock;
 use super::groups::Coordinators;
 use super::machine::MachineId;

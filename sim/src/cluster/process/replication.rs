@@ -5,14 +5,17 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use headwater_core::ids::{BrokerId, Peer};
+use headwater_core::node::transfer::{Download, Notices, Packer, Resolver};
 use headwater_core::node::{
     FetchQueue, FetchResponse, FetchSession, FetchUpdate, LeaderPartition, MoveThrottle,
     PublishedState, Standing,
 };
 use headwater_log::PartitionKey;
 
+use super::TransferEvent;
 use super::replicas::{LocalPartition, Replicas};
 use crate::cluster::machine::MachineId;
+use crate::cluster::scenario::Scenario;
 use crate::cluster::simulation::Simulation;
 use crate::cluster::stream::{Direction, Frame, StreamId};
 
@@ -23,11 +26,14 @@ pub(super) struct Replication {
     followers: BTreeMap<BrokerId, FollowerStream>,
     sessions: BTreeMap<StreamId, (Peer, FetchSession<WatchedPartition>)>,
     throttle: MoveThrottle,
+    pub(super) packer: Option<Arc<Packer>>,
+    pub(super) is_flushing: bool,
 }
 
 #[derive(Default)]
 struct FollowerStream {
     queue: FetchQueue,
+    resolver: Resolver,
     stream: Option<StreamId>,
     /// Set after a failed attempt to connect, until the next tick.
     is_backing_off: bool,
@@ -62,16 +68,29 @@ fn lookup(
 }
 
 impl Replication {
-    pub(super) fn new(move_bytes_per_second: u64) -> Replication {
+    pub(super) fn new(registration: Peer, scenario: &Scenario) -> Replication {
         Replication {
             followers: BTreeMap::new(),
             sessions: BTreeMap::new(),
-            throttle: MoveThrottle::new(move_bytes_per_second),
+            throttle: MoveThrottle::new(scenario.move_bytes_per_second),
+            packer: scenario
+                .transfers
+                .as_ref()
+                .map(|it| Packer::new(registration, it.packer)),
+            is_flushing: false,
         }
     }
 
     pub(super) fn queue(&mut self, leader: BrokerId) -> &mut FetchQueue {
         &mut self.followers.entry(leader).or_default().queue
+    }
+
+    pub(super) fn resolver(&mut self, stream: StreamId) -> Option<&mut Resolver> {
+        let follower = self
+            .followers
+            .values_mut()
+            .find(|it| it.stream == Some(stream))?;
+        Some(&mut follower.resolver)
     }
 
     pub(super) fn wake(&mut self, partition: &LocalPartition) {
@@ -162,7 +181,11 @@ impl Simulation {
         }
         let server = self.process(target)?.id;
         let stream = self.connect(client, server)?;
-        let session = (follower, FetchSession::new(follower.broker));
+        let packer = self.serving(target)?.replication.packer.clone();
+        let session = (
+            follower,
+            FetchSession::new(follower.broker).with_packer(packer),
+        );
         let sessions = &mut self.serving(target)?.replication.sessions;
         // The follower has closed its earlier streams, but they may still deliver fetches.
         sessions.retain(|_, (other, _)| other.broker != follower.broker);
@@ -170,6 +193,7 @@ impl Simulation {
         let follower = self.serving(id)?.replication.followers.get_mut(&leader)?;
         follower.stream = Some(stream);
         follower.queue.reset();
+        follower.resolver = Resolver::default();
         Some(())
     }
 
@@ -208,6 +232,10 @@ impl Simulation {
         let throttle = &serving.replication.throttle;
         let mut frames = Vec::new();
         for (stream, (_, session)) in &mut serving.replication.sessions {
+            let notices = session.poll_transfers(now.monotonic_ms);
+            if !notices.is_empty() {
+                frames.push((*stream, Frame::Notices(notices)));
+            }
             let mut responses = Vec::new();
             while let Some(planned) = session.plan_response(now.monotonic_ms, image, throttle) {
                 let cached = planned.read_nowait(bytes_max);
@@ -223,12 +251,45 @@ impl Simulation {
         }
     }
 
+    pub(in crate::cluster) fn on_notices(
+        &mut self,
+        id: MachineId,
+        stream: StreamId,
+        notices: Notices,
+    ) -> Option<()> {
+        self.serving(id)?
+            .replication
+            .resolver(stream)?
+            .on_notices(&notices);
+        let process = self.process(id)?.id;
+        for offer in notices.offers {
+            self.request_transfer(process, TransferEvent::Get(stream, offer));
+        }
+        Some(())
+    }
+
+    pub(in crate::cluster) fn on_download(
+        &mut self,
+        id: MachineId,
+        stream: StreamId,
+        download: Download,
+    ) -> Option<()> {
+        let now_ms = self.process(id)?.clock.now().monotonic_ms;
+        let (_, session) = self.serving(id)?.replication.sessions.get_mut(&stream)?;
+        session.on_download(download, now_ms);
+        self.send_fetch_responses(id);
+        Some(())
+    }
+
     pub(in crate::cluster) fn on_fetch_responses(
         &mut self,
         id: MachineId,
         stream: StreamId,
         responses: Vec<FetchResponse>,
     ) {
+        for _ in responses.iter().filter(|it| !it.references.is_empty()) {
+            self.check.counts.count("responses through the bucket");
+        }
         let Some(process) = self.process(id) else {
             return;
         };
@@ -241,7 +302,10 @@ impl Simulation {
         for response in responses {
             let key = response.key;
             if !response.completes_fetch() || follower.queue.mark_responded(key, now_ms) {
-                let input = response.into_input().expect("a leader sends valid batches");
+                let input = follower
+                    .resolver
+                    .resolve(response)
+                    .expect("a leader sends valid batches");
                 serving.replicas.shard(key).push_input(key, input);
             }
         }

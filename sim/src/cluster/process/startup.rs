@@ -273,7 +273,7 @@ impl Simulation {
             index_interval_bytes: 512,
             segment_bytes_divisor: self.scenario.segment_bytes_divisor.unwrap_or(divisor),
         };
-        let replication = Replication::new(self.scenario.move_bytes_per_second);
+        let replication = Replication::new(registration, &self.scenario);
         let compaction_budget = self.compaction_budget();
         let queue_memory_bytes = self.scenario.queue_memory_bytes;
         let opened = self.try_start(id, |process| {

@@ -22,6 +22,8 @@ pub enum Profile {
     Mirrors,
     /// Queues and their workers. Some seeds have a tier, compaction, transactions, losses or disasters.
     Queues,
+    /// Replication through a faulty bucket. Some seeds have compaction, transactions or no other fault.
+    Transfers,
     /// A tier, compaction, transactions, queues and racks at once. Some seeds also have disasters or a mirror.
     Mixed,
 }
@@ -40,9 +42,11 @@ impl Profile {
     pub(in crate::cluster) fn has_tier(self, seed: u64) -> bool {
         match self {
             Profile::Replication => false,
-            Profile::Compaction | Profile::Mirrors | Profile::Queues | Profile::Transactions => {
-                seed.is_multiple_of(2)
-            }
+            Profile::Compaction
+            | Profile::Mirrors
+            | Profile::Queues
+            | Profile::Transactions
+            | Profile::Transfers => seed.is_multiple_of(2),
             Profile::Tier | Profile::Disasters | Profile::Mixed => true,
         }
     }

@@ -1,0 +1,66 @@
+//! The parameters of a run whose topics replicate through the bucket.
+
+use clap::ValueEnum as _;
+use headwater_core::node::transfer::PackerConfig;
+
+use super::{MessageFaults, Scenario};
+use crate::cluster::transfers::TransferFault;
+use crate::rng::Rng;
+
+/// Each multiple of this number has only faults of transfers, so no ISR may shrink.
+const HEALTHY_SEED_INTERVAL: u64 = 5;
+
+#[derive(Clone, Debug)]
+pub(in crate::cluster) struct TransferScenario {
+    pub(in crate::cluster) packer: PackerConfig,
+    pub(in crate::cluster) latency_ms_max: u64,
+    pub(in crate::cluster) faults: Vec<TransferFault>,
+    /// The chance of each fault, for each request.
+    pub(in crate::cluster) fault_per_mille: u64,
+}
+
+impl Scenario {
+    pub(super) fn with_transfers(mut self, seed: u64, rng: &mut Rng) -> Scenario {
+        match rng.below(5) {
+            0 | 1 => self = self.with_unstable_replicas(rng),
+            2 => self = self.with_churn(rng),
+            _ => {}
+        }
+        if rng.below(3) == 0 {
+            self = self.with_compaction(rng);
+        }
+        if let Some(compaction) = &mut self.compaction {
+            // The setting needs a later feature level.
+            compaction.is_upgraded_late = false;
+        }
+        if rng.below(4) == 0 {
+            self = self.with_transactions(seed, rng);
+        }
+        self.is_healthy |= seed.is_multiple_of(HEALTHY_SEED_INTERVAL);
+        if self.is_healthy {
+            (self.faults, self.actions) = (Vec::new(), Vec::new());
+            (self.messages, self.clock_drift_max) = (MessageFaults::default(), 0);
+        }
+        let mut faults = TransferFault::value_variants().to_vec();
+        faults.retain(|_| rng.below(3) > 0);
+        let transfers = TransferScenario {
+            packer: PackerConfig {
+                object_bytes: *rng.choose(&[300, 2_000, 1 << 20]),
+                put_cost_bytes: *rng.choose(&[0, 0, 150]),
+                get_cost_bytes: *rng.choose(&[0, 10]),
+            },
+            latency_ms_max: *rng.choose(&[10, 100, 400]),
+            faults,
+            fault_per_mille: *rng.choose(&[1, 3, 20]),
+        };
+        Scenario {
+            broker_count: self.broker_count.max(3),
+            has_racks: true,
+            // A forwarded batch holds its memory until the commit, which now takes up to a second.
+            forward_memory_bytes: 16 * self.forward_memory_bytes,
+            has_refused_connections: rng.below(3) > 0,
+            transfers: Some(transfers),
+            ..self
+        }
+    }
+}
