@@ -62,6 +62,12 @@ pub(crate) enum Metric {
     AllIdleCpuPercent,
     OneActiveCpuPercent,
     OneAssignedCpuPercent,
+    P50Ms,
+    P99Ms,
+    /// TCP payload on all connections between brokers, per byte of produced values.
+    PeerBytesPerByte,
+    PutsPerSecond,
+    GetsPerSecond,
     /// CPU steal time during the measurement, as a share of all CPU time.
     StolenPercent,
 }
@@ -119,6 +125,11 @@ impl Metric {
             Metric::AllIdleCpuPercent => "all idle: CPU, %",
             Metric::OneActiveCpuPercent => "one active: CPU, %",
             Metric::OneAssignedCpuPercent => "that partition alone: CPU, %",
+            Metric::P50Ms => "p50, ms",
+            Metric::P99Ms => "p99, ms",
+            Metric::PeerBytesPerByte => "bytes between brokers per byte",
+            Metric::PutsPerSecond => "PUTs/s",
+            Metric::GetsPerSecond => "GETs/s",
             Metric::StolenPercent => "stolen by the host, %",
         }
     }

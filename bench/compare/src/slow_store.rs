@@ -2,6 +2,7 @@
 
 mod bucket;
 
+use std::collections::HashMap;
 use std::convert::Infallible;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
@@ -12,7 +13,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, ensure};
 use axum::body::Body;
 use axum::extract::{Request, State};
-use axum::http::{Response, StatusCode, header};
+use axum::http::{Method, Response, StatusCode, header};
 use axum::serve::ListenerExt as _;
 use futures::{TryStreamExt as _, stream};
 use tokio::runtime::{Builder, Runtime};
@@ -41,6 +42,9 @@ struct Shared {
     request_count: AtomicU64,
     sent_bytes: AtomicU64,
     has_faults: AtomicBool,
+    is_silent: AtomicBool,
+    /// The requests by method. Listings count as `GET`.
+    method_counts: Mutex<HashMap<Method, u64>>,
 }
 
 impl SlowStore {
@@ -70,6 +74,28 @@ impl SlowStore {
     /// Throttles 1% of the further requests, and delays 1%.
     pub(crate) fn inject_faults(&self) {
         self.shared.has_faults.store(true, Ordering::Relaxed);
+    }
+
+    /// Requests that arrive during a silence never get a response.
+    #[cfg(test)]
+    pub(crate) fn set_silent(&self, is_silent: bool) {
+        self.shared.is_silent.store(is_silent, Ordering::Relaxed);
+    }
+
+    #[cfg(test)]
+    pub(crate) fn transfer_object_count(&self) -> usize {
+        let bucket = self.shared.bucket.lock().expect("no handler panics");
+        bucket
+            .objects
+            .keys()
+            .filter(|key| key.contains("/transfer/"))
+            .count()
+    }
+
+    /// Returns the numbers of PUTs and GETs so far.
+    pub(crate) fn request_counts(&self) -> [u64; 2] {
+        let counts = self.shared.method_counts.lock().expect("no handler panics");
+        [Method::PUT, Method::GET].map(|method| counts.get(&method).copied().unwrap_or(0))
     }
 
     /// Returns the size of the responses since the last call.
@@ -127,6 +153,15 @@ async fn serve(
         .try_collect()
         .await
         .map_err(|_| StatusCode::BAD_REQUEST)?;
+    if shared.is_silent.load(Ordering::Relaxed) {
+        return std::future::pending().await;
+    }
+    *shared
+        .method_counts
+        .lock()
+        .expect("no handler panics")
+        .entry(request.method.clone())
+        .or_default() += 1;
     let (received, number) = (
         size(&body),
         shared.request_count.fetch_add(1, Ordering::Relaxed),

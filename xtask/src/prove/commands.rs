@@ -155,6 +155,18 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             e2e("sdks", 1, "--skip examples::"),
         ],
         Proof::Console => vec![script("examples/check"), e2e("console", 1, "")],
+        Proof::BucketReplication => {
+            let mut tests = cargo("test --bin=headwater-compare");
+            tests.args(PACKAGES.map(|package| format!("--package={package}")));
+            tests.args([
+                "--",
+                "--ignored",
+                "--show-output",
+                "--test-threads=1",
+                "bucket::proof",
+            ]);
+            vec![tests]
+        }
         Proof::Compare => vec![e2e("smoke", 1, "")],
         Proof::OperatorCrashes => {
             let mut tests = cargo("test -p headwater-operator --lib");

@@ -69,6 +69,8 @@ pub(super) enum Proof {
     Upgrade,
     /// Compares a follower's CPU time per metadata command at 100 and at 12,000 topics.
     MetadataCost,
+    /// Replicates 10 MiB/s between three racks through a slow store, and silences the store. Needs ss.
+    BucketReplication,
     /// Gives 1,000,000 jobs to 50 workers of both protocols, while workers and brokers are killed.
     Queues,
     /// Runs all Kafka clients against one broker, and against three with each value of listen.kafka_brokers.
@@ -193,6 +195,7 @@ impl Proof {
                 "broker/service/src/facade",
                 "e2e/tests/console",
             ],
+            Proof::BucketReplication => [BROKER_PROCESS_SOURCES, &["bench/compare"]].concat(),
             Proof::Compare => vec!["bench/compare", "e2e/src", "bench/floor"],
             Proof::OperatorCrashes => [
                 OPERATOR_SOURCES,

@@ -443,6 +443,7 @@ pub(crate) const MORE: &[Scenario] = &[
     special::CLOUD_STRAINED,
     special::CLOUD_BESIDE,
     special::CLOUD_DISK,
+    special::BUCKET_REPLICATION,
     special::MIRROR_NEAR,
     special::MIRROR_FAR,
     special::QUEUE_ONE_BROKER,

@@ -15,7 +15,7 @@ pub(super) type Pieces = Vec<Bytes>;
 
 #[derive(Default)]
 pub(super) struct Bucket {
-    objects: BTreeMap<String, Pieces>,
+    pub(super) objects: BTreeMap<String, Pieces>,
     /// The parts of each upload, with their declared checksums.
     uploads: BTreeMap<String, BTreeMap<u32, (Vec<u8>, Pieces)>>,
 }

@@ -1,5 +1,6 @@
 //! Scenarios that need more than a single load on a running server.
 
+mod bucket;
 mod cloud;
 mod cloud_disk;
 mod compaction;
@@ -20,6 +21,7 @@ mod wide_consumer;
 use crate::bench::Bench;
 use crate::rounds::Rounds;
 
+pub(crate) use bucket::BUCKET_REPLICATION;
 pub(crate) use cloud::{CLOUD, CLOUD_BESIDE, CLOUD_STRAINED};
 pub(crate) use cloud_disk::CLOUD_DISK;
 pub(crate) use compaction::{COMPACTION, COMPACTION_BESIDE};

@@ -38,7 +38,12 @@ impl Headwater {
 
     /// Starts three brokers that also serve Kafka's protocol.
     pub(crate) fn start_cluster(options: &BrokerOptions) -> Headwater {
-        let options = (0..BROKERS).map(|_| with_kafka_listener(options.clone()));
+        Headwater::start_cluster_with(|_| options.clone())
+    }
+
+    /// Like `start_cluster`, with options for each broker's index.
+    pub(crate) fn start_cluster_with(options: impl Fn(usize) -> BrokerOptions) -> Headwater {
+        let options = (0..BROKERS).map(options).map(with_kafka_listener);
         let (brokers, secret) = headwater_e2e::start_cluster(options);
         Headwater::from_cluster(brokers, secret)
     }
@@ -54,7 +59,13 @@ impl Headwater {
         port_of(&self.broker.endpoint())
     }
 
-    fn brokers(&self) -> impl Iterator<Item = &Broker> {
+    /// Kills the last broker of a cluster, and deletes its disk.
+    #[cfg(test)]
+    pub(crate) fn destroy_last(&mut self) {
+        drop(self.others.as_mut().and_then(|(brokers, _)| brokers.pop()));
+    }
+
+    pub(crate) fn brokers(&self) -> impl Iterator<Item = &Broker> {
         once(&self.broker).chain(self.others.iter().flat_map(|(brokers, _)| brokers))
     }
 
@@ -69,7 +80,12 @@ impl Headwater {
         Ok(serde_json::from_str(&printed).unwrap_or_default())
     }
 
-    fn perf(&self, subcommand: &str, topic: &str, arguments: &[String]) -> Result<LoadReport> {
+    pub(crate) fn perf(
+        &self,
+        subcommand: &str,
+        topic: &str,
+        arguments: &[String],
+    ) -> Result<LoadReport> {
         let mut args = vec!["perf", subcommand, "--topic", topic];
         args.extend(arguments.iter().map(String::as_str));
         parse_perf_report(&self.command(&args)?)

@@ -1,0 +1,85 @@
+//! The proof `bucket-replication`: the saving at 10 MiB/s, and an outage of the store under that load.
+
+use anyhow::Result;
+use headwater_e2e::headwater;
+use headwater_wait::observe;
+
+use super::SECONDS;
+use super::racks::{RECORDS_PER_SECOND, Racks, WAIT};
+use crate::metrics::{Metric, Sample};
+use crate::progress::log_progress;
+
+/// Longer than the 10 s for which a follower may lag.
+const OUTAGE_SECONDS: u64 = 12;
+
+fn measure(transport: &str) -> Result<Sample> {
+    let (mut racks, count) = (Racks::start(transport)?, SECONDS * RECORDS_PER_SECOND);
+    let sample = racks.measure(count, || racks.produce(count))?;
+    log_progress(format_args!("{transport}: {sample:.3?}"));
+    racks.verify_and_delete(count)?;
+    Ok(sample)
+}
+
+#[test]
+#[ignore = "needs ss, taskset and a release build"]
+fn the_bytes_between_brokers_fall_by_90_percent() -> Result<()> {
+    let (direct, bucket) = (measure("direct")?, measure("bucket")?);
+    assert!(bucket[&Metric::MibPerSecond] >= 9.5);
+    assert!(bucket[&Metric::PeerBytesPerByte] <= 0.1 * direct[&Metric::PeerBytesPerByte]);
+    // Each broker flushes ten times per second, for two followers. The tier adds a few requests.
+    assert!(bucket[&Metric::PutsPerSecond] <= 33.0 && bucket[&Metric::GetsPerSecond] <= 66.0);
+    Ok(())
+}
+
+#[test]
+#[ignore = "needs taskset and a release build"]
+fn an_outage_loses_no_record_and_shrinks_no_isr() -> Result<()> {
+    let (mut racks, count) = (Racks::start("bucket")?, 45 * RECORDS_PER_SECOND);
+    let report = std::thread::scope(|threads| {
+        let load = threads.spawn(|| racks.produce(count));
+        interrupt_store(&racks);
+        await_in_sync(&racks, "all records are committed", |committed| {
+            committed == count
+        });
+        load.join().expect("the load does not panic")
+    })?;
+    log_progress(format_args!("with an outage: {report:?}"));
+    // Commits stall for 10 s before an ISR shrinks, so none has shrunk between two polls.
+    assert!(report.p999_us.is_some_and(|us| us < 5e6));
+
+    // Followers serve the lost broker's partitions, and another broker deletes its objects.
+    assert!(racks.store.transfer_object_count() > 0);
+    racks.headwater.destroy_last();
+    WAIT.until_blocking("all transfer objects are deleted", || {
+        observe(racks.store.transfer_object_count(), |count| *count == 0)
+    });
+    racks.verify_and_delete(count).map(drop)
+}
+
+fn interrupt_store(racks: &Racks) {
+    let await_transfers = || {
+        let bytes = || racks.metric("headwater_transfer_replicated_bytes_total");
+        let target = bytes() + f64::from(20 << 20);
+        await_in_sync(racks, "the bucket is used", |_| bytes() > target)
+    };
+    let has_finding = || {
+        let health = headwater(&racks.headwater.broker.endpoint(), &["cluster", "health"]);
+        String::from_utf8_lossy(&health.stdout).contains("BUCKET_REPLICATION_BYPASSED")
+    };
+    let end = await_transfers() + OUTAGE_SECONDS * RECORDS_PER_SECOND;
+    racks.store.set_silent(true);
+    await_in_sync(racks, "commits continue", |committed| committed > end);
+    assert!(has_finding());
+    racks.store.set_silent(false);
+    await_transfers();
+    await_in_sync(racks, "the finding has cleared", |_| !has_finding());
+}
+
+/// Panics as soon as an ISR is incomplete. Returns the number of committed records.
+fn await_in_sync(racks: &Racks, event: &str, is_done: impl Fn(u64) -> bool) -> u64 {
+    WAIT.until_blocking(event, || {
+        observe(racks.committed_in_sync().unwrap(), |committed| {
+            is_done(*committed)
+        })
+    })
+}
