@@ -4,7 +4,7 @@
 mod proof;
 mod racks;
 
-use self::racks::{RECORD_BYTES, RECORDS_PER_SECOND, Racks};
+use self::racks::{RECORD_BYTES, RECORDS_PER_SECOND, Racks, WARM_UP_RECORDS};
 use crate::bench::Bench;
 use crate::java_client::JavaClient;
 use crate::metrics::Metric;
@@ -13,19 +13,47 @@ use crate::scenario::{Scenario, Target, Workload};
 use crate::systems::{Cluster as _, parse_producer_performance};
 
 const SECONDS: u64 = 30;
-const DIRECT: &str = "Headwater, direct, SDK";
-const BUCKET: &str = "Headwater, bucket, SDK";
+const DIRECT: &str = "Headwater, direct, default SDK";
+const BUCKET: &str = "Headwater, bucket, tuned SDK";
+/// The SDK's 16 batches in flight then last longer than a commit.
+const TUNED_LINGER_MS: u64 = 20;
 
-/// The subjects, with their transport and the settings of a Java producer.
-const SUBJECTS: [(&str, &str, Option<&str>); 5] = [
-    (DIRECT, "direct", None),
-    (BUCKET, "bucket", None),
-    ("Headwater, direct, default Java", "direct", Some("")),
-    ("Headwater, bucket, default Java", "bucket", Some("")),
+enum Producer {
+    Sdk { linger_ms: u64 },
+    Java { settings: &'static str },
+}
+
+/// The subjects, each with its transport.
+const SUBJECTS: [(&str, &str, Producer); 6] = [
+    (DIRECT, "direct", Producer::Sdk { linger_ms: 0 }),
+    (
+        "Headwater, bucket, default SDK",
+        "bucket",
+        Producer::Sdk { linger_ms: 0 },
+    ),
+    (
+        BUCKET,
+        "bucket",
+        Producer::Sdk {
+            linger_ms: TUNED_LINGER_MS,
+        },
+    ),
+    (
+        "Headwater, direct, default Java",
+        "direct",
+        Producer::Java { settings: "" },
+    ),
+    (
+        "Headwater, bucket, default Java",
+        "bucket",
+        Producer::Java { settings: "" },
+    ),
     (
         "Headwater, bucket, tuned Java",
         "bucket",
-        Some("batch.size 262144 linger.ms 50"),
+        Producer::Java {
+            settings: "batch.size 262144 linger.ms 50",
+        },
     ),
 ];
 
@@ -34,8 +62,9 @@ pub(crate) const BUCKET_REPLICATION: Scenario = Scenario {
     title: "Replication through the bucket",
     description: "Three brokers in three racks use the store of `cloud-tier`. One producer offers 10 MiB/s of \
          1 KiB records to 6 partitions for 30 s, with `acks=all` and `fsync`. Latency ends at the \
-         acknowledgement. Tuned Java has `batch.size=262144` and `linger.ms=50`. The kernel counts the \
-         bytes between brokers, including the first seconds, which are always direct. Segments are not uploaded.",
+         acknowledgement. The tuned SDK lingers for 20 ms. \
+         Tuned Java has `batch.size=262144` and `linger.ms=50`. The kernel counts the \
+         bytes between brokers, after a warm-up of 3 s. Segments are not uploaded.",
     work: Workload::Special(run),
     classes: &[],
     is_single_run: true,
@@ -68,16 +97,27 @@ pub(crate) const BUCKET_REPLICATION: Scenario = Scenario {
 fn run(bench: &mut Bench, rounds: &mut Rounds) {
     let count = bench.scaled_count(SECONDS * RECORDS_PER_SECOND);
     let mut java = JavaClient::for_clusters(bench.tools());
-    for (subject, transport, java_settings) in SUBJECTS {
+    for (subject, transport, producer) in SUBJECTS {
         rounds.measure(subject, || {
             let mut racks = Racks::start(transport)?;
-            let sample = racks.measure(count, || {
-                let Some(settings) = java_settings else { return racks.produce(count) };
+            let sample = racks.measure(count, |count| {
+                let settings = match producer {
+                    Producer::Sdk { linger_ms } => return racks.produce(count, linger_ms),
+                    Producer::Java { settings } => settings,
+                };
                 let (topic, port) = (Racks::TOPIC, racks.headwater.kafka_port(0, false)?);
-                let arguments = format!("topic {topic} record-bytes {RECORD_BYTES} records {count} rate {RECORDS_PER_SECOND} {settings}");
-                parse_producer_performance(&java.run("producer-performance", port, None, &arguments)?)
+                let arguments = format!(
+                    "topic {topic} record-bytes {RECORD_BYTES} records {count} \
+                     rate {RECORDS_PER_SECOND} {settings}"
+                );
+                parse_producer_performance(&java.run(
+                    "producer-performance",
+                    port,
+                    None,
+                    &arguments,
+                )?)
             })?;
-            Ok((sample, racks.verify_and_delete(count)?))
+            Ok((sample, racks.verify_and_delete(WARM_UP_RECORDS + count)?))
         });
     }
 }

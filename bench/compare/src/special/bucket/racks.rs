@@ -14,6 +14,8 @@ use crate::systems::{BROKERS, Headwater, LoadReport, Records, System as _, block
 
 pub(super) const RECORD_BYTES: u64 = 1 << 10;
 pub(super) const RECORDS_PER_SECOND: u64 = 10 << 10;
+/// A leader needs up to two seconds of traffic before it uses the bucket.
+pub(super) const WARM_UP_RECORDS: u64 = 3 * RECORDS_PER_SECOND;
 pub(super) const WAIT: Wait = Wait::seconds(90).every_ms(200);
 
 pub(super) struct Racks {
@@ -39,6 +41,15 @@ impl Racks {
                 .into(),
             ..BrokerOptions::default()
         });
+        // A broker that is still fenced would lead no partition.
+        WAIT.try_until_blocking("all brokers are live", || {
+            let listed = headwater.command(&["cluster", "brokers"]).ok()?;
+            let live = listed["brokers"]
+                .as_array()?
+                .iter()
+                .filter(|it| it["state"] == "live");
+            (live.count() == BROKERS).then_some(())
+        })?;
         let topic = Racks::TOPIC;
         headwater.broker.run(&format!(
             "topic create {topic} -p 6 -r 3 --tiering=false --replication-transport {transport}"
@@ -65,11 +76,12 @@ impl Racks {
         })
     }
 
-    pub(super) fn produce(&self, count: u64) -> Result<LoadReport> {
+    pub(super) fn produce(&self, count: u64, linger_ms: u64) -> Result<LoadReport> {
         let arguments = [
             format!("--count={count}"),
             format!("--record-size={RECORD_BYTES}B"),
             format!("--rate={RECORDS_PER_SECOND}"),
+            format!("--linger={linger_ms}ms"),
             "--warm-up=0ms".to_owned(),
         ];
         self.headwater.perf("produce", Racks::TOPIC, &arguments)
@@ -85,27 +97,29 @@ impl Racks {
         )
     }
 
-    /// Runs a load of `count` records.
+    /// Runs a warm-up and then a load of `count` records.
     pub(super) fn measure(
         &self,
         count: u64,
-        load: impl FnOnce() -> Result<LoadReport>,
+        mut load: impl FnMut(u64) -> Result<LoadReport>,
     ) -> Result<Sample> {
+        load(WARM_UP_RECORDS)?;
+        let transferred = || self.metric("headwater_transfer_replicated_bytes_total");
+        let transferred_before = transferred();
         let pids = self.headwater.pids();
         let (before, requests, cpu) = (
             self.peer_bytes()?,
             self.store.request_counts(),
             usage(&pids)?,
         );
-        let report = load()?;
+        let report = load(count)?;
         let (after, [puts, gets]) = (self.peer_bytes()?, self.store.request_counts());
         let growth =
             |(connection, bytes): (&String, &u64)| bytes - before.get(connection).unwrap_or(&0);
         let peer_bytes: u64 = after.iter().map(growth).sum();
         let bytes = (count * RECORD_BYTES) as f64;
         // The kernel forgets a connection when it closes.
-        let explained =
-            peer_bytes as f64 + self.metric("headwater_transfer_replicated_bytes_total");
+        let explained = peer_bytes as f64 + transferred() - transferred_before;
         ensure!(
             explained >= 2.0 * bytes,
             "only {explained} replicated bytes were counted"
