@@ -16,7 +16,9 @@ use crate::disk::create_dir_all_synced;
 use crate::error::is_full;
 use crate::files::{self, LOG};
 use crate::jobs::SyncJob;
-use crate::limits::JOURNAL_FRAME_BYTES_MAX;
+use crate::limits::{
+    JOURNAL_CHECKPOINT_BYTES_PER_SEGMENT, JOURNAL_FRAME_BYTES_MAX, JOURNAL_ZERO_FILL_BYTES,
+};
 use crate::planted::{self, Bug};
 use crate::{Disk, DiskFile, LogError, MarkStore, PartitionKey};
 use frame::{BlockHeader, FrameBuilder, HEADER_BYTES};
@@ -32,6 +34,9 @@ const JOURNAL_DIR: &str = "journal";
 
 /// A journal is created only if the free disk space is at least this many times the journal's size.
 const FREE_SPACE_FACTOR: u64 = 4;
+
+/// The fixed cost of a checkpoint, as a number of segments.
+const CHECKPOINT_OVERHEAD_SEGMENTS: u64 = 4;
 
 fn block_path(shard: usize, block: usize) -> PathBuf {
     Path::new(JOURNAL_DIR).join(format!("shard-{shard}-{block}"))
@@ -58,6 +63,12 @@ pub struct JournalLimits {
     /// open until then. A checkpoint starts at half this number. Once the limit is reached, further
     /// segments bypass the journal and are synced directly.
     pub files_max: usize,
+    /// The journal leaves a block early once that has this many bytes for each waiting segment. The
+    /// checkpoint that follows is then too short to stall the syncs of appends.
+    pub checkpoint_bytes_per_segment: u64,
+    /// A block is filled with zeros ahead of its frames, in steps of this size. A sync of space that
+    /// is only preallocated also commits the file system's own journal.
+    pub zero_fill_bytes: u64,
 }
 
 impl JournalLimits {
@@ -65,6 +76,8 @@ impl JournalLimits {
     pub const SMALL: JournalLimits = JournalLimits {
         block_bytes: 1 << 20,
         files_max: 64,
+        checkpoint_bytes_per_segment: JOURNAL_CHECKPOINT_BYTES_PER_SEGMENT,
+        zero_fill_bytes: JOURNAL_ZERO_FILL_BYTES,
     };
 }
 
@@ -95,6 +108,8 @@ struct Block {
     file: Option<Arc<dyn DiskFile>>,
     /// Number of the block's last frame; 0 if it has none.
     last_frame: u64,
+    /// The end of the bytes that were ever written, without the second header.
+    written_end: u64,
 }
 
 /// Open segment files by partition and base offset. They stay open because closing a handle could
@@ -305,8 +320,11 @@ impl Journal {
         if len + HEADER_BYTES as u64 > capacity {
             return Ok(false);
         }
-        if state.position + len > capacity {
-            let last = state.inactive.last_frame;
+        let last = state.inactive.last_frame;
+        let segments = CHECKPOINT_OVERHEAD_SEGMENTS + state.dirty_segments.len() as u64;
+        let switches_early = last < state.written_live_from
+            && state.position / segments >= self.limits.checkpoint_bytes_per_segment;
+        if switches_early || state.position + len > capacity {
             if last >= state.live_from {
                 return Ok(false);
             }
@@ -402,7 +420,9 @@ impl Journal {
             .as_ref()
             .map(Arc::clone)
             .expect("a block is created before it is written to");
-        if let Err(error) = file.write_at(&[&frame], state.position) {
+        let end = state.position + frame.len() as u64;
+        let filled = self.fill_ahead(&*file, &mut state.active.written_end, end);
+        if let Err(error) = filled.and_then(|()| file.write_at(&[&frame], state.position)) {
             // The partial frame was never synced, and the next frame overwrites it.
             if is_full(&error) {
                 return Ok(false);
@@ -415,10 +435,30 @@ impl Journal {
             return Err(LogError::io("sync", &path)(error));
         }
         state.active.last_frame = state.next_frame;
-        state.position += frame.len() as u64;
+        state.position = end;
         state.next_frame += 1;
         state.written_live_from = state.live_from;
         Ok(true)
+    }
+
+    fn fill_ahead(
+        &self,
+        file: &dyn DiskFile,
+        written_end: &mut u64,
+        frame_end: u64,
+    ) -> io::Result<()> {
+        if frame_end > *written_end {
+            let second_header = self.limits.block_bytes - HEADER_BYTES as u64;
+            let end = frame_end
+                .next_multiple_of(self.limits.zero_fill_bytes)
+                .min(second_header);
+            file.write_at(
+                &[&vec![0; end.saturating_sub(frame_end) as usize]],
+                frame_end,
+            )?;
+            *written_end = end;
+        }
+        Ok(())
     }
 
     fn wait_for_checkpoint(&self, shard: usize) -> MutexGuard<'_, State> {
@@ -445,6 +485,7 @@ impl Block {
             number,
             file: None,
             last_frame: 0,
+            written_end: HEADER_BYTES as u64,
         }
     }
 }

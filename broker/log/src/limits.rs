@@ -75,6 +75,12 @@ pub const READ_NOWAIT_BYTES_MAX: usize = 256 * 1024;
 /// directly is just as fast.
 pub const JOURNAL_RUN_BYTES_MAX: u64 = 64 * 1024;
 
+/// A checkpoint syncs about this much in each segment. Four times as much nearly doubled the p99 of appends.
+pub(crate) const JOURNAL_CHECKPOINT_BYTES_PER_SEGMENT: u64 = 64 * 1024;
+
+/// One step takes 2 ms on a disk with 125 MiB/s.
+pub(crate) const JOURNAL_ZERO_FILL_BYTES: u64 = 256 * 1024;
+
 /// Size at which a group of appends is split into several journal frames, to bound the memory used.
 pub(crate) const JOURNAL_FRAME_BYTES_MAX: u64 = 4 * 1024 * 1024;
 

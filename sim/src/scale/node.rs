@@ -127,6 +127,7 @@ fn empty_trash() -> Result<Trash, headwater_log::LogError> {
     let limits = JournalLimits {
         block_bytes: 256 << 10,
         files_max: 16,
+        ..JournalLimits::SMALL
     };
     let (journal, _) = Journal::open(disk.clone(), &marks, 1, limits, 1)?;
     let env = LogEnv {

@@ -25,6 +25,8 @@ pub(crate) const NOW: Now = Now {
 pub(crate) const JOURNAL_LIMITS: JournalLimits = JournalLimits {
     block_bytes: 4096,
     files_max: 16,
+    checkpoint_bytes_per_segment: 512,
+    zero_fill_bytes: 1024,
 };
 
 /// Whether to test every case instead of a sample. Meant for the release build.

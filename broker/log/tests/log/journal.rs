@@ -556,6 +556,7 @@ fn the_number_of_segments_awaiting_a_checkpoint_is_limited() {
     let limits = JournalLimits {
         block_bytes: 1 << 16,
         files_max: 4,
+        ..JournalLimits::SMALL
     };
     let (journal, _) = Journal::open(disk, &fixture.env.marks, 1, limits, 9).unwrap();
     let journal = Arc::new(journal);
@@ -571,4 +572,42 @@ fn the_number_of_segments_awaiting_a_checkpoint_is_limited() {
     assert!(journal.write(0, &jobs[2..]).unwrap());
     checkpoint.sync(0, 1).unwrap();
     checkpoint.finish(&fixture.env.marks).unwrap();
+}
+
+#[test]
+fn checkpoints_start_early_and_a_slow_one_leaves_a_whole_block() {
+    let fixture = Fixture::new();
+    let (mut log, _) = Log::open(&fixture.env, key(0), config(), NOW, false).unwrap();
+    fixture.start_epoch(&mut log, 5);
+    fixture.append(&mut log, &batch_of_values(&[0]));
+    fixture.sync(&mut log);
+    fixture.append(&mut log, &batch_of_values(&[1]));
+    let job = log.sync_job().unwrap();
+    let limits = JournalLimits {
+        block_bytes: 1 << 16,
+        ..JOURNAL_LIMITS
+    };
+    let disk = Arc::new(fixture.disk.clone());
+    let journal = Arc::new(
+        Journal::open(disk, &fixture.env.marks, 1, limits, 9)
+            .unwrap()
+            .0,
+    );
+    let write = || journal.write(0, &[&job]).unwrap();
+    let write_until_checkpoint = || {
+        let mut written = (1..).take_while(|_| write());
+        written
+            .find_map(|frames| Some((frames, journal.begin_checkpoint(0, false)?)))
+            .unwrap()
+    };
+
+    let (early, checkpoint) = write_until_checkpoint();
+    let whole = (0..1_000).take_while(|_| write()).count();
+    assert!(
+        early > 5 && (20 * early..1_000).contains(&whole),
+        "{early} and {whole} frames"
+    );
+    checkpoint.sync(0, 1).unwrap();
+    checkpoint.finish(&fixture.env.marks).unwrap();
+    assert!(write());
 }

@@ -89,6 +89,7 @@ fn journal_limits(settings: &Settings, disk_bytes: u64) -> JournalLimits {
         // Use only part of the limit: connections and readers need descriptors too.
         files_max: (raise_descriptor_limit() / 4 / shards)
             .clamp(JOURNAL_FILES_MIN, JOURNAL_FILES_MAX),
+        ..JournalLimits::SMALL
     }
 }
 

@@ -35,6 +35,8 @@ const JOIN_RETRY_MS: u64 = 1_000;
 const JOURNAL_LIMITS: JournalLimits = JournalLimits {
     block_bytes: 256 << 10,
     files_max: 16,
+    checkpoint_bytes_per_segment: 8 << 10,
+    zero_fill_bytes: 4 << 10,
 };
 
 /// The state of a process until its logs are open.
