@@ -20,5 +20,7 @@ pub use coordinators::run;
 pub use lag::{list_groups, run_monitor};
 pub(crate) use parts::RecordEnds;
 pub use parts::{CoordinatorParts, MonitorParts};
-pub(crate) use queues::{REDRIVE_SUFFIX, Statuses, is_redrive_progress, unstarted_partitions};
+pub(crate) use queues::{
+    REDRIVE_SUFFIX, Statuses, is_redrive_progress, queue_topics, unstarted_partitions,
+};
 pub use watchers::AssignmentWatch;

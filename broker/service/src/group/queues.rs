@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use headwater_core::group::queue::{self, PartitionStatus, Position};
 use headwater_core::group::{GroupKind, GroupSummary, Response};
+use headwater_core::ids::TopicId;
 use headwater_core::metadata::{Image, ResetPolicy};
 use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
@@ -21,11 +22,24 @@ pub(crate) fn is_redrive_progress(group: &GroupSummary) -> bool {
         && group.key.name().ends_with(REDRIVE_SUFFIX)
 }
 
+pub(crate) async fn queue_topics<E, F>(
+    call: impl Fn(queue::Request) -> F,
+) -> Result<Vec<TopicId>, E>
+where
+    F: Future<Output = Result<Response, E>>,
+{
+    Ok(match call(queue::Request::Topics).await? {
+        Response::Queue(queue::Response::Topics(topics)) => topics,
+        _ => Vec::new(),
+    })
+}
+
 /// Returns the status that a first fetch would give each partition without a start offset. For
 /// `by_duration` it assumes the log start, so that an autoscaler starts the worker that resolves it.
 pub(crate) async fn unstarted_partitions<E, F>(
     image: &Image,
     key: &GroupKey,
+    topics: &[TopicId],
     started: &Statuses,
     call: impl Fn(queue::Request) -> F,
 ) -> Result<Statuses, E>
@@ -33,15 +47,9 @@ where
     F: Future<Output = Result<Response, E>>,
 {
     let mut partitions = Vec::new();
-    if let Response::Queue(queue::Response::Topics(topics)) = call(queue::Request::Topics).await? {
-        for topic in topics.into_iter().filter_map(|it| image.topic_by_id(it)) {
-            partitions.extend(
-                topic
-                    .keyed_partitions()
-                    .map(|it| it.0)
-                    .filter(|it| !started.contains_key(it)),
-            );
-        }
+    for topic in topics.iter().filter_map(|it| image.topic_by_id(*it)) {
+        let keys = topic.keyed_partitions().map(|it| it.0);
+        partitions.extend(keys.filter(|it| !started.contains_key(it)));
     }
     let mut starts = vec![Offset::ZERO; partitions.len()];
     if !partitions.is_empty()

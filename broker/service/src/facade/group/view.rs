@@ -12,7 +12,7 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
 use crate::facade::{Broker, Route};
-use crate::group::{RecordEnds as _, Statuses, unstarted_partitions};
+use crate::group::{RecordEnds as _, Statuses, queue_topics, unstarted_partitions};
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::storage::partition::read::{Bounds, Position};
@@ -78,8 +78,9 @@ impl Broker {
             let (image, mut statuses) = (self.image(), Statuses::from_iter(group.queue.clone()));
             if is_queue {
                 let call = |request| self.call_queue(key, request);
+                let topics = queue_topics(call).await?;
                 for (partition, status) in
-                    unstarted_partitions(&image, key, &statuses, call).await?
+                    unstarted_partitions(&image, key, &topics, &statuses, call).await?
                 {
                     by_partition.entry(partition).or_default();
                     statuses.insert(partition, status);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_core::group::{Rejection, Request, Response, queue};
+use headwater_core::group::{Rejection, Request};
 use headwater_core::groups_topic::Input;
 use headwater_core::ids::TopicId;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
@@ -11,7 +11,7 @@ use headwater_core::metadata::Image;
 use super::Positions;
 use super::logs::Logs;
 use crate::group::Groups;
-use crate::group::queues::{Statuses, unstarted_partitions};
+use crate::group::queues::{Statuses, queue_topics, unstarted_partitions};
 use crate::runtime::metrics::GroupLag;
 
 pub(super) struct QueueSample {
@@ -39,8 +39,9 @@ impl Positions {
             };
             coordinators.query_partition(key.partition(GROUPS_TOPIC_PARTITIONS), input)
         };
-        queue.has_topics = !matches!(call(queue::Request::Topics).await?, Response::Queue(queue::Response::Topics(it)) if it.is_empty());
-        queue.unstarted = unstarted_partitions(image, key, &queue.started, call).await?;
+        let topics = queue_topics(call).await?;
+        queue.has_topics = !topics.is_empty();
+        queue.unstarted = unstarted_partitions(image, key, &topics, &queue.started, call).await?;
         self.offsets
             .extend(queue.unstarted.iter().map(|(key, it)| (*key, it.start)));
         Ok(())
