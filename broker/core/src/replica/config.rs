@@ -27,6 +27,8 @@ pub struct ReplicaConfig {
     /// Whether appends are accepted even while the disk counts as full. Set if the writer does its
     /// own check for free disk space.
     pub uses_reserve: bool,
+    /// Whether the log start advances because later records repeat the state of the earlier ones.
+    pub starts_at_snapshot: bool,
     /// Whether records must reach the tier within a set time.
     pub has_recovery_point: bool,
     /// Whether sealed segments are uploaded to the tier, whose planner then enforces total

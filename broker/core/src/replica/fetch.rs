@@ -28,7 +28,7 @@ pub struct Fetch {
     /// at or after the offset.
     pub rejected_truncation: Option<Offset>,
     /// The follower fetches only to confirm that the leader holds its records. It is no longer a
-    /// replica, or is about to truncate its open transactions.
+    /// replica, or may have to discard records after a recorded loss.
     pub is_leaving: bool,
     /// The follower lets tombstones below this offset be removed.
     pub local_tombstone_removal_offset: Offset,

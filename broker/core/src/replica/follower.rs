@@ -25,8 +25,8 @@ pub(super) struct Follower {
     loss_epoch: LeaderEpoch,
     /// The broker was removed from the partition's replicas and appends nothing more.
     is_leaving: bool,
-    /// Whether the open transactions are known to be open in the leader's log too.
-    trusts_open_transactions: bool,
+    /// Whether the log start and the open transactions are known to be valid after a recorded loss.
+    is_checked_since_loss: bool,
     pub(super) log_match: LogMatch,
     /// The follower neither fetches nor appends until it is done.
     pending_truncation: Option<Truncation>,
@@ -45,7 +45,7 @@ impl Follower {
             loss_epoch,
             is_leaving,
             // An electable replica has led or followed since the loss.
-            trusts_open_transactions: is_electable,
+            is_checked_since_loss: is_electable,
             log_match: LogMatch::Unknown,
             pending_truncation: None,
             records_awaiting_epoch: None,
@@ -62,10 +62,12 @@ impl Follower {
 
     /// Returns the fetch to send to the leader now, if any.
     pub(super) fn fetch(&self, local: &LocalLog) -> Option<Fetch> {
+        // A new last epoch changes the fetch, so the leader would send the waiting records again.
         let is_ready = self.pending_truncation.is_none()
+            && self.records_awaiting_epoch.is_none()
             && !local.failed
             && planted::substitute(Bug::StaleFetchAfterMove, true, !self.is_leaving);
-        let is_in_doubt = self.first_in_doubt(local).is_some();
+        let is_in_doubt = self.first_in_doubt(local).is_some() || self.is_start_in_doubt(local);
         let rejected_truncation = match self.log_match {
             LogMatch::LeaderMissingRecords { from, .. } => Some(from),
             _ => None,
@@ -95,7 +97,7 @@ impl Follower {
     /// marker for them, and their aborted records would count as committed here.
     fn first_in_doubt(&self, local: &LocalLog) -> Option<Offset> {
         let log = &local.log;
-        if self.trusts_open_transactions || log.last_epoch()? >= self.loss_epoch {
+        if self.is_checked_since_loss || log.last_epoch()? >= self.loss_epoch {
             return None;
         }
         // The leader that confirmed this log may since have resigned in favour of a longer one.
@@ -103,6 +105,15 @@ impl Follower {
             local.config.log.compaction.is_some() || log.referenced_end() > Offset::ZERO;
         let oldest = log.transactions().oldest_first().next()?;
         (local.committed.is_reset() || may_be_compacted).then_some(oldest.first_offset)
+    }
+
+    /// Whether the log may start at a snapshot that a recorded loss has cut short. It would then lack
+    /// state that the leader still has in earlier records.
+    fn is_start_in_doubt(&self, local: &LocalLog) -> bool {
+        local.config.starts_at_snapshot
+            && !self.is_checked_since_loss
+            && local.log.log_start() > Offset::ZERO
+            && local.log.last_epoch().unwrap_or_default() < self.loss_epoch
     }
 
     /// Handles records from the leader, skipping those already in the log.
@@ -122,6 +133,10 @@ impl Follower {
         if self.is_leaving {
             return;
         }
+        if self.is_start_in_doubt(local) && records.log_start < local.log.log_start() {
+            self.log_match = LogMatch::MustCopyAgain;
+            return;
+        }
         if let Some(first) = self.first_in_doubt(local)
             && !local.references_lost_records
         {
@@ -136,7 +151,7 @@ impl Follower {
             self.log_match = LogMatch::MustCopyAgain;
             return;
         }
-        self.trusts_open_transactions = true;
+        self.is_checked_since_loss = true;
         self.write(local, context, records, outputs);
     }
 
@@ -271,7 +286,7 @@ impl Follower {
             Some(Truncation::InDoubt(end)) => {
                 // This may reopen earlier transactions, but the leader has their markers.
                 let result = local.log.truncate(end);
-                self.trusts_open_transactions = result.is_ok();
+                self.is_checked_since_loss = result.is_ok();
                 result
             }
         };

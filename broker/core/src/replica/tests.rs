@@ -69,6 +69,7 @@ fn config(durability: Durability) -> ReplicaConfig {
         min_in_sync: 1,
         background_sync_ms: 10_000,
         uses_reserve: false,
+        starts_at_snapshot: false,
         has_recovery_point: false,
         tiering: false,
         local_retention_ms: None,

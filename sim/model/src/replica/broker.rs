@@ -340,6 +340,7 @@ impl Broker {
             min_in_sync: self.view.min_in_sync,
             background_sync_ms: u64::MAX,
             uses_reserve: false,
+            starts_at_snapshot: false,
             has_recovery_point: false,
             tiering: has_tier,
             local_retention_ms: None,

@@ -79,6 +79,7 @@ impl ReconcilerConfig {
             background_sync_ms: self.background_sync_ms,
             has_recovery_point: segment_ms_max.is_some(),
             uses_reserve: image.groups_topic() == Some(topic.id),
+            starts_at_snapshot: image.groups_topic() == Some(topic.id),
             tiering: tier.is_some(),
             local_retention_ms: effective.local_retention_ms.bound(),
             local_retention_bytes: effective.local_retention_bytes.bound(),

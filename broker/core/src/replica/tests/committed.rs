@@ -285,3 +285,50 @@ fn a_follower_that_missed_a_deletion_does_not_rejoin_on_its_earlier_progress() {
     leader.run(Input::Tick);
     assert_eq!(leader.proposed, None);
 }
+
+/// Lets a follower whose log starts at 3 rejoin after a loss. Returns its last fetch and the outcome.
+fn rejoin_after_loss(starts_at_snapshot: bool, leader_start: u64) -> (Fetch, LogMatch) {
+    let config = ReplicaConfig {
+        starts_at_snapshot,
+        ..config(Durability::Fsync)
+    };
+    let open = |start| {
+        let mut replica = Harness::open(Arc::new(SimDisk::new(8)), config.clone());
+        replica.lead(1, &[]);
+        replica.write(3);
+        replica.write(1);
+        let (ticket, before) = (Ticket(9), Some(Offset::new(start)));
+        replica.run(Input::DeleteRecords { ticket, before });
+        replica
+    };
+    let (mut elected, mut follower) = (open(leader_start), open(3));
+    follower.write(2);
+    elected.lead(2, &[]);
+    let follow = Input::Follow {
+        epoch: LeaderEpoch(2),
+        loss_epoch: LeaderEpoch(2),
+        is_leaving: false,
+        is_electable: false,
+    };
+    let diverged = fetch_response(&elected, follower.run(follow).0.unwrap(), 100).unwrap_err();
+    let fetch = follower.run(Input::Diverged(diverged)).0.unwrap();
+    let records = fetch_response(&elected, fetch, 100).unwrap();
+    let next = follower.run(Input::Replicate(records)).0;
+    (next.unwrap_or(fetch), follower.replica.log_match())
+}
+
+#[test]
+fn a_log_that_starts_at_a_lost_snapshot_is_copied_again_before_it_counts() {
+    let (fetch, log_match) = rejoin_after_loss(true, 0);
+    assert_eq!(log_match, LogMatch::MustCopyAgain);
+    assert!(fetch.is_leaving && fetch.stored_end == Offset::ZERO);
+}
+
+#[test]
+fn a_loss_keeps_a_log_with_the_leaders_snapshot_or_with_deleted_records() {
+    for (starts_at_snapshot, leader_start) in [(true, 3), (false, 0)] {
+        let (fetch, log_match) = rejoin_after_loss(starts_at_snapshot, leader_start);
+        assert_eq!(log_match, LogMatch::Confirmed);
+        assert!(!fetch.is_leaving && fetch.stored_end == Offset::new(4));
+    }
+}
