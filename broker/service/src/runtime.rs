@@ -18,4 +18,5 @@ pub mod net;
 pub mod platform;
 pub mod secret;
 pub mod task;
+pub mod thread;
 pub mod tls;

@@ -295,6 +295,9 @@ pub const REPLICATION_RESPONSE_BYTES_MAX: usize = REQUEST_BYTES_MAX + 2 * REPLIC
 /// Maximum number of responses from one leader that the replicas have not yet processed. Two allow
 /// the next response to be received while the previous one is written to disk.
 pub const REPLICATION_RESPONSES_IN_FLIGHT: usize = 2;
+
+/// A fetcher leaves larger responses to the shards, which append while it reads the next one.
+pub(crate) const FETCHER_APPEND_BYTES_MAX: usize = 256 * 1024;
 /// If receiving a fetch response takes longer than this, its memory reservation is released, so
 /// that a slow leader does not block the responses of other leaders.
 pub const REPLICATION_RECEIVE_STALL: Duration = Duration::from_millis(250);

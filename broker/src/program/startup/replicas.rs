@@ -20,7 +20,7 @@ pub(super) fn run(
     memory: FollowerMemory,
     transfers: Option<Arc<Transfers>>,
     stopped: BoxFuture<'static, ()>,
-) -> impl Future<Output = ()> + use<> {
+) -> std::io::Result<impl Future<Output = ()> + use<>> {
     let monitor = monitor::run(MonitorParts {
         cluster: data.ids.cluster_id,
         reclaim_leadership: settings.reclaim_leadership,
@@ -31,6 +31,7 @@ pub(super) fn run(
         clock: data.clock.clone(),
         peers: peers.clone(),
     });
+    let network_runtime = tokio::runtime::Handle::current();
     let followers = Followers {
         cluster: data.ids.cluster_id,
         own_id: data.ids.broker_id,
@@ -39,17 +40,22 @@ pub(super) fn run(
         registry: data.registry.clone(),
         memory,
         transfers,
+        network_runtime: network_runtime.clone(),
         clock: data.clock.clone(),
         connect: Arc::new(move |image, broker| {
+            // A connection runs where it is created, and the quorum's must not wait for the disk.
+            let is_shared = TrafficClass::Replication.connection(image) == TrafficClass::Quorum;
+            let _entered = is_shared.then(|| network_runtime.enter());
             peers.channel_for(image, broker, TrafficClass::Replication)
         }),
     };
     let (metadata, proposals) = (data.metadata.clone(), data.replication.in_sync.clone());
-    async move {
+    let followers = followers.start(stopped)?;
+    Ok(async move {
         tokio::select! {
-            () = followers.run(stopped) => {}
+            () = followers => {}
             () = in_sync::run(&proposals, &metadata) => {}
             () = monitor => {}
         }
-    }
+    })
 }

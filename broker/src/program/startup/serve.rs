@@ -62,7 +62,7 @@ impl LogsOpen {
             .clone()
             .map(|peers| Arc::new(Forwarding::new(peers, self.data.image_source())));
         let transfers = self.start_transfers(&memory);
-        self.start_peer_tasks(&memory, transfers.clone());
+        self.start_peer_tasks(&memory, transfers.clone())?;
         let (metadata, clock) = (self.data.metadata.clone(), self.data.clock.clone());
         self.base
             .process
@@ -142,10 +142,14 @@ impl LogsOpen {
 
     /// Starts the tasks that communicate with other brokers. Does nothing without an internal
     /// listener.
-    fn start_peer_tasks(&mut self, memory: &Memory, transfers: Option<Arc<Transfers>>) {
+    fn start_peer_tasks(
+        &mut self,
+        memory: &Memory,
+        transfers: Option<Arc<Transfers>>,
+    ) -> anyhow::Result<()> {
         let LogsOpen { base, data, .. } = self;
         let Some(peers) = base.peers.clone() else {
-            return;
+            return Ok(());
         };
         let process = &mut base.process;
         // Replication keeps running until the last client has been served, because in-flight
@@ -158,7 +162,9 @@ impl LogsOpen {
             transfers,
             process.serving_stopped(),
         );
-        process.tasks.push(spawn(replicas));
+        process
+            .tasks
+            .push(spawn(replicas.context("starting the fetcher threads")?));
         let (settings, cluster) = (base.settings.clone(), data.ids.cluster_id);
         let (metadata, storage) = (data.metadata.clone(), data.storage.clone());
         process.spawn_until_stop(async move {
@@ -167,6 +173,7 @@ impl LogsOpen {
                 retirement::stop_if_retired(cluster, &metadata, &storage, &peers),
             );
         });
+        Ok(())
     }
 
     fn start_coordinators(&mut self, groups: &Arc<Groups>, memory: &Memory) {

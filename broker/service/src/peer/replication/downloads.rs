@@ -5,15 +5,16 @@ use std::sync::Arc;
 
 use headwater_core::node::transfer::{Download, Notices, Resolver};
 use parking_lot::Mutex;
+use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Transfers;
-use crate::runtime::task::spawn;
 
 /// Ends with its stream, which frees all objects.
 pub(super) struct Downloads {
     transfers: Option<Arc<Transfers>>,
+    runtime: Handle,
     pub(super) resolver: Arc<Mutex<Resolver>>,
     results: mpsc::Sender<Download>,
     /// By sequence number, until the leader releases the object.
@@ -23,10 +24,12 @@ pub(super) struct Downloads {
 impl Downloads {
     pub(super) fn new(
         transfers: Option<Arc<Transfers>>,
+        runtime: Handle,
         results: mpsc::Sender<Download>,
     ) -> Downloads {
         Downloads {
             transfers,
+            runtime,
             resolver: Arc::default(),
             results,
             tasks: HashMap::new(),
@@ -41,7 +44,7 @@ impl Downloads {
         for offer in notices.offers {
             let (transfers, resolver) = (self.transfers.clone(), self.resolver.clone());
             let (results, sequence) = (self.results.clone(), offer.object.sequence);
-            let task = spawn(async move {
+            let task = self.runtime.spawn(async move {
                 let read = match transfers {
                     Some(transfers) => transfers.download(&offer).await,
                     None => Err("its tier.url names no shared store".to_owned()),

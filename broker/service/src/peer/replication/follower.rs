@@ -1,7 +1,8 @@
 //! The follower side of replication: one task for each broker that leads partitions with a replica
-//! here.
+//! here. The tasks and their connections run on *fetcher* threads, which append small responses themselves.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,8 +11,11 @@ use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::limits::REPLICATION_REFETCH_DELAY_MS;
 use headwater_core::metadata::Image;
 use headwater_core::node::transfer::Download;
+use headwater_core::replica::Input;
+use headwater_log::PartitionKey;
 use headwater_proto::framing::{Receiving, call};
 use headwater_proto::internal::v1;
+use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::JoinSet;
 use tokio_stream::wrappers::ReceiverStream;
@@ -23,12 +27,13 @@ use super::{Transfers, wire};
 use crate::peer::{ImageSource, PeerChannel};
 use crate::runtime::clock::Clock;
 use crate::runtime::limits::{
-    REPLICATION_BACKOFF_MAX, REPLICATION_BACKOFF_MIN, REPLICATION_FETCHES_PER_MESSAGE,
-    REPLICATION_RESPONSE_BYTES_MAX, REPLICATION_RESPONSES_IN_FLIGHT,
-    TRANSFER_DOWNLOADS_PER_MESSAGE,
+    FETCHER_APPEND_BYTES_MAX, REPLICATION_BACKOFF_MAX, REPLICATION_BACKOFF_MIN,
+    REPLICATION_FETCHES_PER_MESSAGE, REPLICATION_RESPONSE_BYTES_MAX,
+    REPLICATION_RESPONSES_IN_FLIGHT, TRANSFER_DOWNLOADS_PER_MESSAGE,
 };
 use crate::runtime::memory::FollowerMemory;
-use crate::storage::partition::message::Message;
+use crate::runtime::thread::RuntimeThread;
+use crate::storage::partition::message::{Message, ReplicationMemory};
 use crate::storage::partition::registry::Registry;
 use crate::storage::replication::fetches::{FetchQueues, SharedFetchQueue};
 
@@ -51,12 +56,17 @@ pub struct Followers {
     pub memory: FollowerMemory,
     /// `None` without a shared tier.
     pub transfers: Option<Arc<Transfers>>,
+    /// Runs downloads. They share connections with the tier, which must not wait for a fetcher.
+    pub network_runtime: Handle,
 }
 
 impl Followers {
-    /// Runs until `stopped` completes.
-    pub fn run(self, stopped: BoxFuture<'static, ()>) -> BoxFuture<'static, ()> {
-        Box::pin(async move {
+    /// Starts a fetcher thread for each shard. The result runs until `stopped` completes.
+    pub fn start(self, stopped: BoxFuture<'static, ()>) -> io::Result<BoxFuture<'static, ()>> {
+        let fetchers = (0..self.registry.shards().len())
+            .map(|index| RuntimeThread::start(format!("fetcher-{index}")))
+            .collect::<io::Result<Vec<_>>>()?;
+        Ok(Box::pin(async move {
             tokio::pin!(stopped);
             let mut added = self.fetches.watch_leaders();
             let (mut followed, mut tasks) = (HashSet::new(), JoinSet::new());
@@ -64,7 +74,8 @@ impl Followers {
                 added.mark_unchanged();
                 for (leader, queue) in self.fetches.leaders() {
                     if followed.insert(leader) {
-                        tasks.spawn(self.clone().follow(leader, queue));
+                        let fetcher = &fetchers[tasks.len() % fetchers.len()];
+                        tasks.spawn_on(self.clone().follow(leader, queue), fetcher.handle());
                     }
                 }
                 tokio::select! {
@@ -72,7 +83,7 @@ impl Followers {
                     _ = added.changed() => {}
                 }
             }
-        })
+        }))
     }
 
     /// Keeps a stream open to one broker while it leads a partition that is followed here.
@@ -120,7 +131,11 @@ impl Followers {
         *was_connected = true;
         queue.queue.lock().reset();
         let (results, downloaded) = mpsc::channel(TRANSFER_DOWNLOADS_PER_MESSAGE);
-        let downloads = Downloads::new(self.transfers.clone(), results);
+        let downloads = Downloads::new(
+            self.transfers.clone(),
+            self.network_runtime.clone(),
+            results,
+        );
         tokio::select! {
             ended = self.send_fetches(queue, downloaded, requests) => ended,
             ended = self.receive_responses(leader, queue, downloads, responses) => ended,
@@ -145,6 +160,7 @@ impl Followers {
             let now_ms = self.clock.now().monotonic_ms;
             let notices = wire::decode_notices(leader, response.offers, response.released);
             downloads.on_notices(notices.map_err(|error| Status::internal(error.to_string()))?);
+            let mut inputs = Vec::new();
             for response in response.answers {
                 let response = wire::decode_response(response)
                     .map_err(|error| Status::internal(error.to_string()))?;
@@ -154,11 +170,7 @@ impl Followers {
                 }
                 let input = downloads.resolver.lock().resolve(response);
                 match input {
-                    Ok(input) => self.registry.shard_of(key).send(Message::Replicate {
-                        key,
-                        input,
-                        memory: memory.clone(),
-                    }),
+                    Ok(input) => inputs.push((key, input)),
                     // The other partitions are unaffected, and this one fetches again after a
                     // delay.
                     Err(error) => {
@@ -166,8 +178,29 @@ impl Followers {
                     }
                 }
             }
+            self.deliver(inputs, &memory);
         }
         Err(Status::unavailable("the leader has closed the stream"))
+    }
+
+    fn deliver(&self, inputs: Vec<(PartitionKey, Input)>, memory: &ReplicationMemory) {
+        let (mut by_shard, mut bytes) = (BTreeMap::<usize, Vec<Message>>::new(), 0);
+        for (key, input) in inputs {
+            if let Input::Replicate(records) = &input {
+                bytes += records.batch_bytes();
+            }
+            let messages = by_shard.entry(self.registry.shard_index(key)).or_default();
+            let memory = memory.clone();
+            messages.push(Message::Replicate { key, input, memory });
+        }
+        for (index, messages) in by_shard {
+            let shard = &self.registry.shards()[index];
+            if bytes <= FETCHER_APPEND_BYTES_MAX {
+                shard.step_or_send(messages);
+            } else {
+                messages.into_iter().for_each(|it| shard.send(it));
+            }
+        }
     }
 
     /// Sends fetch updates and the results of downloads to the leader.

@@ -1,6 +1,7 @@
 //! Messages to a storage thread.
 
-use std::sync::{Arc, mpsc};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Weak, mpsc};
 use std::time::Duration;
 
 use headwater_core::ids::Peer;
@@ -63,6 +64,8 @@ pub enum Message {
     Health(oneshot::Sender<ShardHealth>),
     /// The syncer has completed a round.
     RoundDone(SyncRoundResult),
+    /// A step on another thread has left work.
+    Wake,
     /// Another shard reports that the data directory has failed.
     StorageFailed,
     /// Exit the thread without closing anything, as in a crash. The next start recovers.
@@ -95,14 +98,36 @@ pub struct OpenRequest {
     pub done: oneshot::Sender<Result<RecoveryReport, LogError>>,
 }
 
+/// A shard that other threads can step.
+pub(super) trait StepInPlace: Send + Sync {
+    /// Handles the messages and steps the shard, unless it is busy or has earlier messages. Returns
+    /// the messages for the shard's own thread.
+    fn try_step(&self, messages: Vec<Message>) -> Vec<Message>;
+}
+
 /// The sender to a shard. The channel is unbounded, but every request holds a memory reservation,
 /// which limits how much can be queued.
 #[derive(Clone)]
-pub struct ShardMailbox(pub(super) mpsc::Sender<Message>);
+pub struct ShardMailbox {
+    pub(super) sender: mpsc::Sender<Message>,
+    /// Counts the messages that are sent and not handled yet.
+    pub(super) queued: Arc<AtomicUsize>,
+    pub(super) shard: Weak<dyn StepInPlace>,
+}
 
 impl ShardMailbox {
     /// Sends a message. If the shard has stopped, the message and its reply channel are dropped.
     pub fn send(&self, message: Message) {
-        drop(self.0.send(message));
+        self.queued.fetch_add(1, Ordering::SeqCst);
+        drop(self.sender.send(message));
+    }
+
+    /// Steps an idle shard on the calling thread, which saves two thread switches. Otherwise sends
+    /// the messages. A step can wait for the disk, so a network thread must never call this.
+    pub fn step_or_send(&self, mut messages: Vec<Message>) {
+        if let Some(shard) = self.shard.upgrade() {
+            messages = shard.try_step(messages);
+        }
+        messages.into_iter().for_each(|it| self.send(it));
     }
 }

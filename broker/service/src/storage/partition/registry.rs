@@ -54,7 +54,11 @@ impl Registry {
 
     /// Returns the mailbox of the shard that owns a partition.
     pub fn shard_of(&self, key: PartitionKey) -> &ShardMailbox {
-        &self.shards[self.marks.shard_of(key)]
+        &self.shards[self.shard_index(key)]
+    }
+
+    pub fn shard_index(&self, key: PartitionKey) -> usize {
+        self.marks.shard_of(key)
     }
 
     pub fn shards(&self) -> &[ShardMailbox] {

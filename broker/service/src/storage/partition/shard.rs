@@ -1,9 +1,11 @@
 //! A storage thread. It runs one [`Shard`]: drains the mailbox, then steps the replicas.
+//! While it is idle, the syncer and the fetchers step the shard themselves.
 
 #[cfg(test)]
 mod tests;
 
-use std::sync::{Arc, mpsc};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, mpsc};
 use std::time::{Duration, Instant};
 
 use headwater_core::ids::BrokerId;
@@ -14,7 +16,9 @@ use headwater_core::transaction::Call;
 use headwater_log::{LogError, Now, PartitionKey};
 use tokio::sync::oneshot;
 
-use super::message::{Message, OpenRequest, ReplicationMemory, ShardHealth, ShardMailbox};
+use super::message::{
+    Message, OpenRequest, ReplicationMemory, ShardHealth, ShardMailbox, StepInPlace,
+};
 use super::published::Publisher;
 use super::reply::ReplyTo;
 use super::syncer::{self, ShardEnv, SyncerMailbox};
@@ -24,29 +28,37 @@ use crate::storage::data_dir::{FailOnPanicGuard, Storage};
 
 /// Starts a shard's thread.
 pub fn start(index: usize, env: Arc<ShardEnv>) -> std::io::Result<ShardMailbox> {
-    let (sender, mailbox) = mpsc::channel();
+    let (sender, receiver) = mpsc::channel();
+    let shared = Arc::new(SharedDriver::default());
+    let mailbox = ShardMailbox {
+        sender,
+        queued: Arc::default(),
+        shard: Arc::<SharedDriver>::downgrade(&shared),
+    };
     let host = Host {
-        syncer: syncer::start(index, env.clone(), ShardMailbox(sender.clone()))?,
+        syncer: syncer::start(index, env.clone(), mailbox.clone())?,
         env: env.clone(),
         round_started_at: Instant::now(),
         closing: Vec::new(),
     };
     let (storage, session) = (env.storage.clone(), env.session.clone());
     let interval_ms = env.retention_interval.as_millis() as u64;
-    let thread = ShardThread {
+    *shared.0.lock().expect("the lock is new") = Some(Driver {
         shard: Shard::new(host, index, storage.clone(), session, interval_ms),
-        mailbox,
+        queued: mailbox.queued.clone(),
         replication_permits: Vec::new(),
         stopped: None,
         is_abandoned: false,
-    };
+    });
     std::thread::Builder::new()
         .name(format!("shard-{index}"))
         .spawn(move || {
             let _guard = FailOnPanicGuard(storage);
-            thread.run();
+            if let Some(driver) = shared.run(&receiver) {
+                driver.close();
+            }
         })?;
-    Ok(ShardMailbox(sender))
+    Ok(mailbox)
 }
 
 /// Sends the shard [`Message::StorageFailed`] when the data directory fails.
@@ -54,9 +66,60 @@ pub fn notify_on_failure(storage: &Storage, shard: ShardMailbox) {
     storage.on_failure(move |_| shard.send(Message::StorageFailed));
 }
 
-struct ShardThread {
+/// `None` once the shard has stopped. A panic poisons the lock, so that no later step runs.
+#[derive(Default)]
+struct SharedDriver(Mutex<Option<Driver>>);
+
+impl SharedDriver {
+    /// Runs the shard until it stops. Returns it if its partitions are to be closed.
+    fn run(&self, mailbox: &mpsc::Receiver<Message>) -> Option<Driver> {
+        let mut has_work = false;
+        loop {
+            let wait_ms = if has_work { 0 } else { SHARD_TICK_MS };
+            let first = mailbox.recv_timeout(Duration::from_millis(wait_ms));
+            let mut locked = self.0.lock().ok()?;
+            if matches!(first, Err(mpsc::RecvTimeoutError::Disconnected)) {
+                return locked.take();
+            }
+            let driver = locked.as_mut()?;
+            let messages = first.into_iter().chain(mailbox.try_iter());
+            for message in messages.take(SHARD_MESSAGES_PER_STEP_MAX) {
+                driver.queued.fetch_sub(1, Ordering::SeqCst);
+                driver.handle_message(message);
+            }
+            if driver.is_abandoned {
+                *locked = None;
+                return None;
+            }
+            driver.step();
+            if driver.shard.is_drained() {
+                return locked.take();
+            }
+            has_work = driver.shard.has_work();
+        }
+    }
+}
+
+impl StepInPlace for SharedDriver {
+    fn try_step(&self, messages: Vec<Message>) -> Vec<Message> {
+        let mut locked = self.0.try_lock().ok();
+        let driver = locked.as_mut().and_then(|it| it.as_mut());
+        let Some(driver) = driver.filter(|it| it.queued.load(Ordering::SeqCst) == 0) else {
+            return messages;
+        };
+        let _guard = FailOnPanicGuard(driver.shard.host.env.storage.clone());
+        for message in messages {
+            driver.handle_message(message);
+        }
+        driver.step();
+        let needs_thread = driver.shard.has_work() || driver.shard.is_drained();
+        Vec::from_iter(needs_thread.then_some(Message::Wake))
+    }
+}
+
+struct Driver {
     shard: Shard<Host>,
-    mailbox: mpsc::Receiver<Message>,
+    queued: Arc<AtomicUsize>,
     /// Memory reservations of the replication responses received in this iteration. They are held
     /// until the replicas have been stepped and have appended the batches.
     replication_permits: Vec<ReplicationMemory>,
@@ -64,33 +127,15 @@ struct ShardThread {
     is_abandoned: bool,
 }
 
-impl ShardThread {
-    fn run(mut self) {
-        while !self.shard.is_drained() {
-            let wait_ms = if self.shard.has_work() {
-                0
-            } else {
-                SHARD_TICK_MS
-            };
-            match self.mailbox.recv_timeout(Duration::from_millis(wait_ms)) {
-                Ok(message) => self.handle_message(message),
-                Err(mpsc::RecvTimeoutError::Timeout) => {}
-                Err(mpsc::RecvTimeoutError::Disconnected) => break,
-            }
-            for _ in 1..SHARD_MESSAGES_PER_STEP_MAX {
-                let Ok(message) = self.mailbox.try_recv() else {
-                    break;
-                };
-                self.handle_message(message);
-            }
-            if self.is_abandoned {
-                return;
-            }
-            self.shard.step();
-            // Release the reservations even if no replica was stepped, because the replication
-            // stream from a leader may be waiting for this memory.
-            self.replication_permits.clear();
-        }
+impl Driver {
+    fn step(&mut self) {
+        self.shard.step();
+        // Release the reservations even if no replica was stepped, because the replication
+        // stream from a leader may be waiting for this memory.
+        self.replication_permits.clear();
+    }
+
+    fn close(mut self) {
         let result = self.shard.close_all();
         if let Some(done) = self.stopped {
             drop(done.send(result));
@@ -133,6 +178,7 @@ impl ShardThread {
                 }));
             }
             Message::RoundDone(done) => shard.on_round_done(done),
+            Message::Wake => {}
             Message::StorageFailed => shard.on_storage_failed(),
             Message::Abandon => self.is_abandoned = true,
             Message::Stop { done } => {

@@ -116,7 +116,7 @@ impl SyncerThread {
         self.env
             .metrics
             .observe_sync(started.elapsed(), synced.len());
-        self.shard.send(Message::RoundDone(done));
+        self.shard.step_or_send(vec![Message::RoundDone(done)]);
         self.syncer.write_marks(&synced)
     }
 

@@ -247,8 +247,9 @@ impl Node {
             // than the budget still arrives.
             memory: FollowerMemory::new(64 << 10),
             transfers: None,
+            network_runtime: runtime.handle().clone(),
         };
-        runtime.spawn(followers.run(Box::pin(std::future::pending())));
+        runtime.spawn(followers.start(Box::pin(std::future::pending())).unwrap());
         Node {
             id,
             peer,

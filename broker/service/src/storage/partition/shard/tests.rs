@@ -2,6 +2,7 @@
 //! while a partition is being closed.
 
 mod gated;
+mod in_place;
 mod roles;
 
 use std::path::Path;
@@ -168,6 +169,7 @@ fn config() -> ReplicaConfig {
         min_in_sync: 1,
         background_sync_ms: 10_000,
         uses_reserve: false,
+        starts_at_snapshot: false,
         has_recovery_point: false,
         tiering: true,
         local_retention_ms: None,
