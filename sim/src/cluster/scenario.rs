@@ -30,6 +30,7 @@ const DISASTER_SEED_INTERVAL: u64 = 5;
 pub(super) struct Scenario {
     pub(super) broker_count: u64,
     pub(super) shard_count: usize,
+    pub(super) sync_interval_min_ms: u64,
     pub(super) topic_count: u64,
     pub(super) replication_factor_max: u64,
     /// Chance per mille that a producer alternates between busy and idle phases.
@@ -96,6 +97,7 @@ pub(super) struct MessageFaults {
 impl Scenario {
     pub(super) fn for_seed(profile: Profile, seed: u64, rng: &mut Rng) -> Scenario {
         let (mut scenario, mut extra) = (Scenario::generate(rng), Rng::new(seed.reverse_bits()));
+        scenario.sync_interval_min_ms = *Rng::new(seed.swap_bytes()).choose(&[0, 0, 0, 0, 5]);
         let is_mixed = profile == Profile::Mixed;
         scenario.has_racks = is_mixed;
         scenario.has_queues = is_mixed || profile == Profile::Queues;
@@ -188,6 +190,7 @@ impl Scenario {
         Scenario {
             broker_count: *rng.choose(&[1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7]),
             shard_count: rng.within(1, 2) as usize,
+            sync_interval_min_ms: 0,
             topic_count: rng.within(1, 3),
             replication_factor_max: *rng.choose(&[2, 2, 3, 3, 3, 5]),
             idle_per_mille: *rng.choose(&[0, 300, 1_000]),

@@ -24,14 +24,20 @@ use crate::scenarios::{HEADWATER_SYNCED, KAFKA};
 use crate::systems::{DurabilityClass, SystemKind};
 
 const FLOOR: &str = "floor: write and sync";
+const WITH_INTERVAL: &str = "Headwater, fsync, sync_interval_min 5ms";
 const PREVIOUS_SYNCED: &str = "Previous release, fsync";
 
 /// Kafka is first, because its warm-up also warms the client.
-const SUBJECTS: [(SystemKind, DurabilityClass); 4] = [
-    (SystemKind::Kafka, DurabilityClass::Unsynced),
-    (SystemKind::Headwater, DurabilityClass::Fsynced),
-    (SystemKind::Headwater, DurabilityClass::Unsynced),
-    (SystemKind::Previous, DurabilityClass::Fsynced),
+const SUBJECTS: [(SystemKind, DurabilityClass, Option<&str>); 5] = [
+    (SystemKind::Kafka, DurabilityClass::Unsynced, None),
+    (SystemKind::Headwater, DurabilityClass::Fsynced, None),
+    (
+        SystemKind::Headwater,
+        DurabilityClass::Fsynced,
+        Some("storage.sync_interval_min=5ms"),
+    ),
+    (SystemKind::Headwater, DurabilityClass::Unsynced, None),
+    (SystemKind::Previous, DurabilityClass::Fsynced, None),
 ];
 
 const fn ours_to(subject: &'static str, metric: Metric, max: f64, label: &'static str) -> Target {
@@ -135,20 +141,23 @@ fn run_on_disks(bench: &mut Bench, rounds: &mut Rounds) -> Result<()> {
     let mut client = JavaClient::for_clusters(bench.tools());
     let mut running = HashMap::new();
     while rounds.start_next_run() {
-        for (kind, class) in SUBJECTS {
+        for (kind, class, setting) in SUBJECTS {
             if !bench.has(kind) || interrupt::check().is_err() {
                 continue;
             }
             // A failure stops the cluster, because its state is unknown.
-            rounds.measure(kind.subject(class), || {
-                let mut deployment = match running.remove(&kind) {
-                    Some(deployment) => deployment,
-                    None => start_warm(bench, &throttle, &mut client, kind, class)?,
-                };
-                let outcome = measure(bench, &mut deployment, &mut client, class, PACED)?;
-                running.insert(kind, deployment);
-                Ok(outcome)
-            });
+            rounds.measure(
+                setting.map_or(kind.subject(class), |_| WITH_INTERVAL),
+                || {
+                    let mut deployment = match running.remove(&(kind, setting)) {
+                        Some(deployment) => deployment,
+                        None => start_warm(bench, &throttle, &mut client, kind, class, setting)?,
+                    };
+                    let outcome = measure(bench, &mut deployment, &mut client, class, PACED)?;
+                    running.insert((kind, setting), deployment);
+                    Ok(outcome)
+                },
+            );
         }
         if interrupt::check().is_ok() {
             rounds.measure(FLOOR, || floor(bench, &create_disks(&throttle)?));
@@ -164,8 +173,9 @@ fn start_warm<'a>(
     client: &mut JavaClient,
     kind: SystemKind,
     class: DurabilityClass,
+    setting: Option<&str>,
 ) -> Result<Deployment<'a>> {
-    let mut deployment = Deployment::start(kind, bench.tools(), throttle)?;
+    let mut deployment = Deployment::start(kind, setting, bench.tools(), throttle)?;
     let runs = match kind {
         SystemKind::Kafka => 2 * bench.effort.jvm_warm_up_runs,
         _ => 1,

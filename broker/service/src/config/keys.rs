@@ -265,7 +265,7 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
         name: "storage.shards",
         default: "auto",
         form: Some(Form::Count(1, SHARDS_MAX as u64)),
-        help: "Storage threads. auto: one per core.",
+        help: "Storage threads, each with its own journal. auto: one per two cores.",
     },
     Key {
         name: "storage.open_files_max",
@@ -278,6 +278,12 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
         default: "10s",
         form: Some(Form::Time(10, HOUR)),
         help: "Maximum time until a write with durability replicated is fsynced.",
+    },
+    Key {
+        name: "storage.sync_interval_min",
+        default: "0s",
+        form: Some(Form::Time(0, 100)),
+        help: "Minimum time between two syncs of a storage thread. It saves disk operations, and adds up to this much latency.",
     },
     Key {
         name: "storage.retention_check_interval",

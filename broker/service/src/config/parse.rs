@@ -334,10 +334,15 @@ fn storage(reader: &Reader<'_>, machine: &Machine) -> Result<Storage, ConfigErro
         interval_ms: reader.number("storage.scrub_interval")?,
     };
     Ok(Storage {
-        shard_count: shards
-            .unwrap_or_else(|| machine.cores.clamp(1, crate::runtime::limits::SHARDS_MAX)),
+        shard_count: shards.unwrap_or_else(|| {
+            machine
+                .cores
+                .div_ceil(2)
+                .clamp(1, crate::runtime::limits::SHARDS_MAX)
+        }),
         open_files_max: reader.number("storage.open_files_max")?,
         background_sync_interval: reader.time("storage.background_sync_interval")?,
+        sync_interval_min: reader.time("storage.sync_interval_min")?,
         retention_check_interval: reader.time("storage.retention_check_interval")?,
         scrub: (reader.number::<i64>("storage.scrub")? == 1).then_some(scrub),
         compaction_bytes_per_second: reader.number("compaction.bytes_per_second")?,

@@ -185,6 +185,8 @@ pub struct Storage {
     /// A partition of durability `replicated` is synced at most this long after its first
     /// unsynced byte.
     pub background_sync_interval: Duration,
+    /// Minimum time between two syncs of a shard.
+    pub sync_interval_min: Duration,
     /// Interval between retention checks of all partitions.
     pub retention_check_interval: Duration,
     /// `None` turns the background scrub off.

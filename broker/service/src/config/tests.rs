@@ -56,7 +56,7 @@ fn defaults_match_the_documentation() {
     assert_eq!(settings.listen.client, "0.0.0.0:7650".parse().unwrap());
     assert_eq!(settings.listen.http, "0.0.0.0:7680".parse().unwrap());
     assert_eq!(settings.listen.advertised, None);
-    assert_eq!(settings.storage.shard_count, 2);
+    assert_eq!(settings.storage.shard_count, 1);
     assert_eq!(
         settings.storage.background_sync_interval,
         Duration::from_secs(10)
@@ -512,6 +512,7 @@ fn every_key_changes_the_settings() {
         ("disk_guard.low_water_bytes", "1MiB"),
         ("disk_guard.high_water_bytes", "1GiB"),
         ("storage.shards", "7"),
+        ("storage.sync_interval_min", "5ms"),
         ("storage.scrub", "false"),
         ("storage.scrub_bytes_per_second", "3MiB"),
         ("storage.scrub_interval", "3d"),

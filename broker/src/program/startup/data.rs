@@ -243,6 +243,7 @@ fn open_all(
         storage: storage.clone(),
         metrics: metrics.clone(),
         clock: clock.clone(),
+        sync_interval_min: settings.storage.sync_interval_min,
         retention_interval: settings
             .tier
             .as_ref()

@@ -226,6 +226,7 @@ pub(in crate::cluster) struct Replicas {
 impl Replicas {
     pub(super) fn new(
         shard_count: usize,
+        sync_interval_min_ms: u64,
         storage: &Arc<Storage>,
         session: &Session,
         clock: &Rc<Clock>,
@@ -241,7 +242,14 @@ impl Replicas {
             };
             let session = session.clone();
             ShardThreads {
-                shard: Shard::new(host, index, storage.clone(), session, RETENTION_INTERVAL_MS),
+                shard: Shard::new(
+                    host,
+                    index,
+                    storage.clone(),
+                    session,
+                    RETENTION_INTERVAL_MS,
+                    sync_interval_min_ms,
+                ),
                 needs_step: false,
                 is_step_scheduled: false,
                 storage: storage.clone(),

@@ -252,6 +252,7 @@ impl Simulation {
     }
 
     fn open_logs(&mut self, id: MachineId, registration: Peer) {
+        let sync_interval_min_ms = self.scenario.sync_interval_min_ms;
         let storage_config = StorageConfig {
             shard_count: self.scenario.shard_count,
             open_files_max: 16,
@@ -291,7 +292,13 @@ impl Simulation {
             assert_eq!(lost_frames, 0, "{id} has lost synced journal frames");
             let (clock, session) = (&process.clock, &process.session);
             let shard_count = storage_config.shard_count;
-            let mut replicas = Replicas::new(shard_count, &logs.storage, session, clock);
+            let mut replicas = Replicas::new(
+                shard_count,
+                sync_interval_min_ms,
+                &logs.storage,
+                session,
+                clock,
+            );
             let mut reconciler = Reconciler::new(own_id, config, logs.trash);
             reconciler.start(&mut replicas, &logs.storage, image, last_run.clean_shutdown)?;
             identity.confirm_registration(startup.incarnation, own_id)?;

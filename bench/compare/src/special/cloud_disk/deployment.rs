@@ -20,6 +20,7 @@ pub(super) struct Deployment<'a> {
 impl<'a> Deployment<'a> {
     pub(super) fn start(
         kind: SystemKind,
+        setting: Option<&str>,
         tools: &Tools,
         throttle: &'a Throttle,
     ) -> Result<Deployment<'a>> {
@@ -29,6 +30,7 @@ impl<'a> Deployment<'a> {
         let cluster: Box<dyn Cluster> = match kind {
             SystemKind::Headwater | SystemKind::Previous => Box::new(start_headwater(
                 &kind.broker_options(tools),
+                setting,
                 &disks,
                 &mut links,
             )?),
@@ -55,6 +57,7 @@ pub(super) fn create_disks(throttle: &Throttle) -> Result<Vec<Disk<'_>>> {
 
 fn start_headwater(
     options: &BrokerOptions,
+    setting: Option<&str>,
     disks: &[Disk<'_>],
     links: &mut Vec<Link>,
 ) -> Result<Headwater> {
@@ -70,7 +73,7 @@ fn start_headwater(
             join: brokers
                 .first()
                 .map(|it| it.setting("listen.internal").to_owned()),
-            settings: vec![
+            settings: [
                 format!("node_name=broker-{number}"),
                 format!("internal.secret_file={}", secret_file.display()),
                 format!("listen.internal=127.0.0.1:{internal}"),
@@ -79,7 +82,10 @@ fn start_headwater(
                 format!("listen.kafka=127.0.0.1:{kafka}"),
                 format!("listen.kafka_advertised=127.0.0.1:{kafka}"),
                 "listen.kafka_brokers=all".to_owned(),
-            ],
+            ]
+            .into_iter()
+            .chain(setting.map(str::to_owned))
+            .collect(),
             ..options.clone()
         });
         let endpoint: std::net::SocketAddr = broker.endpoint().parse()?;

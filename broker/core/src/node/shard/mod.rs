@@ -52,6 +52,9 @@ pub struct Shard<H: ShardHost> {
     session: Session,
     /// Interval at which segment roll, retention and background sync are checked.
     retention_interval_ms: u64,
+    /// Minimum time between the starts of two rounds that sync records.
+    sync_interval_min_ms: u64,
+    next_sync_ms: u64,
     slots: BTreeMap<PartitionKey, Box<ReplicaSlot<H::Publisher>>>,
     /// The last fetches for partitions that are not open, with the arrival time of the latest. A
     /// follower does not repeat a fetch that has no response.
@@ -63,6 +66,8 @@ pub struct Shard<H: ShardHost> {
     /// The leader epoch and log start jobs collected for the next sync round.
     next_round: SyncRound,
     is_round_running: bool,
+    /// Whether the last step has left syncs for `next_sync_ms`.
+    is_sync_delayed: bool,
     /// Partitions that requested a sync.
     unsynced: Vec<PartitionKey>,
     /// Partitions with segments to unlink.
@@ -86,6 +91,7 @@ impl<H: ShardHost> Shard<H> {
         storage: Arc<Storage>,
         session: Session,
         retention_interval_ms: u64,
+        sync_interval_min_ms: u64,
     ) -> Shard<H> {
         Shard {
             host,
@@ -93,6 +99,8 @@ impl<H: ShardHost> Shard<H> {
             storage,
             session,
             retention_interval_ms,
+            sync_interval_min_ms,
+            next_sync_ms: 0,
             slots: BTreeMap::new(),
             early_fetches: BTreeMap::new(),
             replies: HashMap::new(),
@@ -100,6 +108,7 @@ impl<H: ShardHost> Shard<H> {
             needs_step: Vec::new(),
             next_round: SyncRound::default(),
             is_round_running: false,
+            is_sync_delayed: false,
             unsynced: Vec::new(),
             needs_reclaim: Vec::new(),
             truncations: Vec::new(),
@@ -162,9 +171,13 @@ impl<H: ShardHost> Shard<H> {
         self.reclaim_one_segment();
     }
 
-    /// Whether the next step has work even without new input.
-    pub fn has_work(&self) -> bool {
-        !self.needs_reclaim.is_empty()
+    /// Returns the monotonic time from which a step has work even without new input.
+    pub fn deadline_ms(&self) -> Option<u64> {
+        if self.needs_reclaim.is_empty() {
+            self.is_sync_delayed.then_some(self.next_sync_ms)
+        } else {
+            Some(0)
+        }
     }
 
     pub fn is_round_running(&self) -> bool {
@@ -264,12 +277,21 @@ impl<H: ShardHost> Shard<H> {
     /// Sends all pending work to the syncer as one round. If a round is already running, does
     /// nothing, and the work accumulates for the next group commit.
     fn start_round(&mut self) {
+        self.is_sync_delayed = false;
         // After a storage failure, a round would never complete.
         if self.is_round_running || self.storage.has_failed() {
             return;
         }
         if !self.truncations.is_empty() || self.has_closed {
             return self.await_marks();
+        }
+        if !self.unsynced.is_empty() && self.sync_interval_min_ms > 0 && !self.is_stopping {
+            let now_ms = self.host.now().monotonic_ms;
+            self.is_sync_delayed = now_ms < self.next_sync_ms;
+            if self.is_sync_delayed {
+                return;
+            }
+            self.next_sync_ms = now_ms + self.sync_interval_min_ms;
         }
         for key in std::mem::take(&mut self.unsynced) {
             if let Some(slot) = self.slots.get_mut(&key) {

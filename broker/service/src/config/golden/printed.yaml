@@ -38,6 +38,7 @@ storage:
   shards: 4  # variable HEADWATER_STORAGE_SHARDS
   open_files_max: 1024  # default
   background_sync_interval: 10s  # default
+  sync_interval_min: 0s  # default
   retention_check_interval: 1m  # default
   scrub: true  # default
   scrub_bytes_per_second: 8MiB  # default

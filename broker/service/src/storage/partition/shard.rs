@@ -44,7 +44,14 @@ pub fn start(index: usize, env: Arc<ShardEnv>) -> std::io::Result<ShardMailbox> 
     let (storage, session) = (env.storage.clone(), env.session.clone());
     let interval_ms = env.retention_interval.as_millis() as u64;
     *shared.0.lock().expect("the lock is new") = Some(Driver {
-        shard: Shard::new(host, index, storage.clone(), session, interval_ms),
+        shard: Shard::new(
+            host,
+            index,
+            storage.clone(),
+            session,
+            interval_ms,
+            env.sync_interval_min.as_millis() as u64,
+        ),
         queued: mailbox.queued.clone(),
         replication_permits: Vec::new(),
         stopped: None,
@@ -73,9 +80,8 @@ struct SharedDriver(Mutex<Option<Driver>>);
 impl SharedDriver {
     /// Runs the shard until it stops. Returns it if its partitions are to be closed.
     fn run(&self, mailbox: &mpsc::Receiver<Message>) -> Option<Driver> {
-        let mut has_work = false;
+        let mut wait_ms = SHARD_TICK_MS;
         loop {
-            let wait_ms = if has_work { 0 } else { SHARD_TICK_MS };
             let first = mailbox.recv_timeout(Duration::from_millis(wait_ms));
             let mut locked = self.0.lock().ok()?;
             if matches!(first, Err(mpsc::RecvTimeoutError::Disconnected)) {
@@ -95,7 +101,12 @@ impl SharedDriver {
             if driver.shard.is_drained() {
                 return locked.take();
             }
-            has_work = driver.shard.has_work();
+            wait_ms = driver
+                .shard
+                .deadline_ms()
+                .map_or(SHARD_TICK_MS, |deadline_ms| {
+                    deadline_ms.saturating_sub(driver.shard.host.now().monotonic_ms)
+                });
         }
     }
 }
@@ -108,11 +119,14 @@ impl StepInPlace for SharedDriver {
             return messages;
         };
         let _guard = FailOnPanicGuard(driver.shard.host.env.storage.clone());
+        let awaited_ms = driver.shard.deadline_ms();
         for message in messages {
             driver.handle_message(message);
         }
         driver.step();
-        let needs_thread = driver.shard.has_work() || driver.shard.is_drained();
+        let deadline_ms = driver.shard.deadline_ms();
+        let needs_thread =
+            (deadline_ms.is_some() && deadline_ms != awaited_ms) || driver.shard.is_drained();
         Vec::from_iter(needs_thread.then_some(Message::Wake))
     }
 }

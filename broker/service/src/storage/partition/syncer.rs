@@ -23,6 +23,7 @@ pub struct ShardEnv {
     pub clock: Clock,
     /// Interval at which segment roll, retention and background sync are checked.
     pub retention_interval: Duration,
+    pub sync_interval_min: Duration,
     /// Queue for the fetches of local followers.
     pub fetches: Arc<FetchQueues>,
     /// Queue for the ISR changes that local leaders propose.

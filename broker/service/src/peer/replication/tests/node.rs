@@ -194,6 +194,7 @@ impl Node {
             metrics: metrics.clone(),
             clock: clock.clone(),
             retention_interval: Duration::from_millis(100),
+            sync_interval_min: Duration::ZERO,
             fetches: fetches.clone(),
             in_sync: in_sync.clone(),
             session: Session::never_expiring(),

@@ -12,7 +12,7 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use headwater_core::metadata::Durability;
 use headwater_core::node::{OpenReplica, Session, TieredRange};
-use headwater_core::replica::{Input, ReplicaConfig};
+use headwater_core::replica::{Acks, Input, ReplicaConfig};
 use headwater_core::role::Role;
 use headwater_log::sim::{Fault, SimDisk, SimOp};
 use headwater_log::{Disk, LogConfig, LogView, MarkStore, OsDisk};
@@ -47,6 +47,13 @@ impl Fixture {
     }
 
     fn start_on(wrap: impl FnOnce(Arc<dyn Disk>) -> Arc<dyn Disk>) -> Fixture {
+        Fixture::start_with(wrap, Duration::ZERO)
+    }
+
+    fn start_with(
+        wrap: impl FnOnce(Arc<dyn Disk>) -> Arc<dyn Disk>,
+        sync_interval_min: Duration,
+    ) -> Fixture {
         let dir = tempfile::tempdir().unwrap();
         let disk = wrap(Arc::new(OsDisk::open(dir.path()).unwrap()));
         let storage = test_storage(disk, 1);
@@ -57,6 +64,7 @@ impl Fixture {
             metrics: Metrics::register(&mut Registry::default()),
             clock: Clock::start(None),
             retention_interval: Duration::from_millis(100),
+            sync_interval_min,
             fetches: Arc::default(),
             in_sync: Arc::default(),
             session: Session::never_expiring(),
@@ -313,6 +321,20 @@ fn the_tail_cache_does_not_serve_deleted_records() {
     runtime.unwrap().block_on(deleted).unwrap();
     assert_eq!(read(0), None);
     assert_eq!(read(1).map(|(_, next)| next), Some(3));
+}
+
+#[test]
+fn an_append_waits_for_the_sync_interval_unless_the_shard_stops() {
+    let fixture = Fixture::start_with(|disk| disk, Duration::from_secs(3_600));
+    fixture.append().unwrap();
+    let mut second = fixture.handle.start_append(Acks::All, 100);
+    fixture.tick();
+    assert_eq!(fixture.view().end(), Offset::new(2));
+    assert_eq!(second.try_recv(), Err(oneshot::error::TryRecvError::Empty));
+    let (done, stopped) = oneshot::channel();
+    fixture.shard.send(Message::Stop { done });
+    second.blocking_recv().unwrap().unwrap();
+    stopped.blocking_recv().unwrap().unwrap();
 }
 
 fn gated_fixture() -> (Fixture, Arc<Gate>) {
