@@ -121,27 +121,8 @@ impl Admin {
     /// Lists the topics of one namespace, or of all namespaces if `namespace` is `None`, sorted by
     /// name.
     pub async fn list_topics(&self, namespace: Option<&str>) -> Result<Vec<Topic>, Error> {
-        let mut topics = Vec::new();
-        let mut page_token = String::new();
-        loop {
-            let request = self.transport().unary_request(v1::ListTopicsRequest {
-                namespace: namespace.unwrap_or_default().to_owned(),
-                page_size: 0,
-                page_token: page_token.clone(),
-            });
-            let response =
-                self.unwrap_response(self.transport().topic_service().list_topics(request).await)?;
-            topics.extend(response.topics);
-            if response.next_page_token.is_empty() {
-                return Ok(topics);
-            }
-            if response.next_page_token == page_token {
-                return Err(Error::protocol(
-                    "the broker returned the same page of topics twice",
-                ));
-            }
-            page_token = response.next_page_token;
-        }
+        let topics = self.list_extended_topics(namespace).await?;
+        Ok(topics.into_iter().map(|it| it.topic).collect())
     }
 
     /// Updates a topic and returns its new state.

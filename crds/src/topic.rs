@@ -378,4 +378,7 @@ pub struct EffectiveTopic {
     /// The source of record timestamps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timestamp_type: Option<String>,
+    /// The path of records from a leader to its followers in other zones.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replication_transport: Option<String>,
 }

@@ -76,14 +76,18 @@ impl TopicService for Service {
             Some(last) if has_more => last.name.to_string(),
             _ => String::new(),
         };
-        let topics = topics
-            .iter()
-            .map(|topic| to_wire(&self.broker, &principal, topic))
-            .collect();
-        Ok(Response::new(v1::ListTopicsResponse {
-            topics,
+        let mut response = v1::ListTopicsResponse {
             next_page_token,
-        }))
+            ..Default::default()
+        };
+        for topic in &topics {
+            let (wire, extended) = to_response(&self.broker, &principal, topic);
+            response.topics.extend(wire);
+            response
+                .extended_configs
+                .extend(extended.map(|it| (topic.name.to_string(), it)));
+        }
+        Ok(Response::new(response))
     }
 
     async fn update_topic(

@@ -10,6 +10,9 @@ fn the_replication_transport_is_set_shown_and_reset() {
     let run = |line: &str| broker.run(&Vec::from_iter(line.split(' '))).exits(0);
     let described = || {
         let output: Value = serde_json::from_str(&run("topic describe t -o json").stdout).unwrap();
+        let listed: Value = serde_json::from_str(&run("topic list -o json").stdout).unwrap();
+        let listed = listed["topics"].as_array().unwrap();
+        assert!(listed.contains(&output["topic"]), "{listed:?}");
         ["config", "effective_config"]
             .map(|it| output["topic"][it]["replication_transport"].clone())
     };

@@ -117,6 +117,37 @@ impl Admin {
         Ok(ExtendedTopic::from_wire(topic, response.extended_config))
     }
 
+    /// Like [`list_topics`](Admin::list_topics), with further settings.
+    pub async fn list_extended_topics(
+        &self,
+        namespace: Option<&str>,
+    ) -> Result<Vec<ExtendedTopic>, Error> {
+        let mut topics = Vec::new();
+        let mut page_token = String::new();
+        loop {
+            let request = self.transport().unary_request(v1::ListTopicsRequest {
+                namespace: namespace.unwrap_or_default().to_owned(),
+                page_size: 0,
+                page_token: page_token.clone(),
+            });
+            let response =
+                self.unwrap_response(self.transport().topic_service().list_topics(request).await)?;
+            for topic in response.topics {
+                let config = response.extended_configs.get(&topic.name).copied();
+                topics.push(ExtendedTopic::from_wire(topic, config));
+            }
+            if response.next_page_token.is_empty() {
+                return Ok(topics);
+            }
+            if response.next_page_token == page_token {
+                return Err(Error::protocol(
+                    "the broker returned the same page of topics twice",
+                ));
+            }
+            page_token = response.next_page_token;
+        }
+    }
+
     /// Like [`update_topic`](Admin::update_topic), with further settings. An older broker rejects
     /// them if they are named in `paths`, and otherwise ignores them.
     pub async fn update_extended_topic(

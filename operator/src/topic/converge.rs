@@ -55,8 +55,16 @@ pub(super) async fn converge(
         applied => applied,
     };
     let actual = applied.map_err(failed)?;
-    let rejected = apply_transport(context, topic, &valid).await;
-    applicable.skipped.extend(rejected.map_err(failed)?);
+    let rejected = apply_transport(context, topic, &valid)
+        .await
+        .map_err(failed)?;
+    let transport = rejected.is_none().then(|| {
+        topic
+            .spec
+            .replication_transport
+            .unwrap_or(ReplicationTransport::Direct)
+    });
+    applicable.skipped.extend(rejected);
     if before.as_ref() != Some(&actual) {
         partitions = list_partitions().await.map_err(failed)?;
     }
@@ -68,6 +76,7 @@ pub(super) async fn converge(
         mirror: applicable.mirror,
         skipped: applicable.skipped,
         topic: actual,
+        transport,
         partitions,
     })
 }

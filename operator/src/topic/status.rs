@@ -1,8 +1,8 @@
 //! Pure functions that compute a Topic's status. It omits volatile values such as offsets.
 
 use headwater_crds::{
-    Compaction, EffectiveTopic, ProblemPartition, Readiness, Reason, ReplicationPlan, Topic,
-    TopicStatus, ready_reason, set_conditions,
+    Compaction, EffectiveTopic, ProblemPartition, Readiness, Reason, ReplicationPlan,
+    ReplicationTransport, Topic, TopicStatus, ready_reason, set_conditions,
 };
 use headwater_proto::v1;
 use headwater_settings::{RetentionSettings, format_size, format_time};
@@ -18,6 +18,8 @@ const LEADERS_MAX: usize = 64;
 /// The state of a topic as the cluster reports it.
 pub(super) struct TopicState {
     pub(super) topic: v1::Topic,
+    /// `None` if the cluster has rejected the spec's value.
+    pub(super) transport: Option<ReplicationTransport>,
     pub(super) partitions: Vec<v1::Partition>,
     pub(super) plan: Option<ReplicationPlan>,
     /// Whether part of the spec has not been sent to the cluster yet, because it is not safe to
@@ -164,12 +166,12 @@ pub(super) fn status(
         } else {
             Vec::new()
         },
-        effective: Some(effective(actual)),
+        effective: Some(effective(actual, state.transport)),
         plan: plan.clone(),
     }
 }
 
-fn effective(topic: &v1::Topic) -> EffectiveTopic {
+fn effective(topic: &v1::Topic, transport: Option<ReplicationTransport>) -> EffectiveTopic {
     let config = topic.effective_config.unwrap_or_default();
     let time = |ms: i64| u64::try_from(ms).map_or("forever".to_owned(), format_time);
     let bytes = |bytes: i64| u64::try_from(bytes).map_or("unlimited".to_owned(), format_quantity);
@@ -202,6 +204,10 @@ fn effective(topic: &v1::Topic) -> EffectiveTopic {
         timestamp_type: config
             .timestamp_type
             .map(|_| spec_value(timestamp_type, "TIMESTAMP_TYPE_")),
+        replication_transport: transport.map(|it| match it {
+            ReplicationTransport::Direct => "direct".to_owned(),
+            ReplicationTransport::Bucket => "bucket".to_owned(),
+        }),
     }
 }
 

@@ -326,6 +326,7 @@ fn topic_state(leaders: &[i32]) -> TopicState {
     });
     TopicState {
         skipped: Vec::new(),
+        transport: None,
         plan: None,
         is_deferred: false,
         mirror: None,

@@ -8362,6 +8362,13 @@ pub struct ListTopicsResponse {
     /// The token for the next page. Empty on the last page.
     #[prost(string, tag = "2")]
     pub next_page_token: ::prost::alloc::string::String,
+    /// The further settings that were set explicitly, by topic name. Omits the topics whose `config` is
+    /// unset. Empty from older brokers.
+    #[prost(map = "string, message", tag = "3")]
+    pub extended_configs: ::std::collections::HashMap<
+        ::prost::alloc::string::String,
+        ExtendedTopicConfig,
+    >,
 }
 /// Request for `UpdateTopic`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

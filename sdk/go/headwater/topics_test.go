@@ -66,3 +66,19 @@ func TestAnUpdateNamesTheChangedAndTheResetSettings(t *testing.T) {
 		equal(f, (<-result).Revision, 2)
 	})
 }
+
+func TestTheReplicationTransportIsSetAndReset(t *testing.T) {
+	cases := map[ReplicationTransport]ReplicationTransport{ReplicationBucket: ReplicationBucket, 0: ReplicationDirect}
+	for transport, effective := range cases {
+		withCluster(t, Config{}, func(f *fakeCluster) {
+			set := start(func() error { return f.client.SetReplicationTransport(f.Context(), "orders", transport) })
+			request := respond[v1.UpdateTopicRequest](f, &v1.UpdateTopicResponse{})
+			equal(f, request.UpdateMask.Paths, []string{"config.replication_transport"})
+			equal(f, <-set, nil)
+			got := start(func() ReplicationTransport { return must(f.client.GetReplicationTransport(f.Context(), "orders")) })
+			topic := &Topic{Config: &TopicConfig{}}
+			respond[v1.GetTopicRequest](f, &v1.GetTopicResponse{Topic: topic, ExtendedConfig: request.ExtendedConfig})
+			equal(f, <-got, effective)
+		})
+	}
+}

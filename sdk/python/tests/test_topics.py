@@ -43,3 +43,29 @@ def test_a_repeated_deletion_succeeds_and_spares_a_newer_topic(client, broker, b
     broker.expect("DeleteTopic").fail(StatusCode.UNAVAILABLE)
     assert broker.expect("DeleteTopic").fail(StatusCode.NOT_FOUND, "TOPIC_REPLACED").topic_id == "id"
     assert result.result() is None
+
+
+def test_the_replication_transport_is_a_setting_like_the_others(client, broker, background):
+    bucket = {"replication_transport": "REPLICATION_TRANSPORT_BUCKET"}
+    result = background(client.topics.create, "orders", replication_transport="bucket")
+    assert broker.expect("CreateTopic").respond(topic={"config": {}}, extended_config=bucket).validate_only
+    call = broker.expect("CreateTopic")
+    assert not call.respond(extended_config=call.request.extended_config).validate_only
+    assert result.result().settings == {"replication_transport": "bucket"}
+
+    for value, effective in [("bucket", "bucket"), (None, "direct")]:
+        result = background(client.topics.update, "orders", replication_transport=value)
+        call = broker.expect("UpdateTopic")
+        call.respond(extended_config=call.request.extended_config)
+        assert call.request.update_mask.paths == ["config.replication_transport"]
+        assert result.result().settings == {"replication_transport": effective}
+
+    result = background(client.topics.list)
+    broker.expect("ListTopics").respond(topics=[{"name": "a"}, {"name": "b"}], extended_configs={"b": bucket})
+    assert [topic.settings for topic in result.result()] == [{}, {"replication_transport": "bucket"}]
+
+
+def test_an_older_broker_creates_no_topic_without_its_transport(client, broker, background):
+    result = background(client.topics.create, "orders", replication_transport="bucket")
+    assert broker.expect("CreateTopic").respond(topic={"config": {}}).validate_only
+    assert "too old" in str(result.exception())

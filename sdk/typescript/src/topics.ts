@@ -1,6 +1,23 @@
 import type { Connection } from "./connection.js";
-import { hasReason, type HeadwaterError, integer, isOutcomeUnknown } from "./errors.js";
-import { Topic, type TopicConfig, TopicServiceService } from "./gen/headwater/v1/topic_service.js";
+import { hasReason, type HeadwaterError, integer, invalidOption, isOutcomeUnknown } from "./errors.js";
+import {
+  ExtendedTopicConfig,
+  type GetTopicResponse,
+  ReplicationTransport,
+  Topic as WireTopic,
+  type TopicConfig as WireTopicConfig,
+  TopicServiceService,
+} from "./gen/headwater/v1/topic_service.js";
+
+/** All settings of a topic. */
+export interface TopicConfig extends WireTopicConfig, ExtendedTopicConfig {}
+
+export interface Topic extends WireTopic {
+  /** The settings that were set explicitly. */
+  config: TopicConfig | undefined;
+  /** The settings in effect, including defaults. */
+  effectiveConfig: TopicConfig | undefined;
+}
 
 export interface TopicOptions {
   /** Default: the cluster's. */
@@ -21,28 +38,38 @@ export class Topics {
 
   /** Rejects with `TOPIC_EXISTS`, unless an attempt without a response may have created the matching topic. */
   async create(name: string, options: TopicOptions = {}): Promise<Topic> {
-    const topic = Topic.create({
+    const topic = WireTopic.create({
       name: this.#connection.qualify(name),
       partitions: integer("partitions", options.partitions, 1),
       replicationFactor: integer("replicationFactor", options.replicationFactor, 1),
       config: options.config ?? {},
     });
+    const request = { topic, validateOnly: false, extendedConfig: ExtendedTopicConfig.create(options.config) };
+    if (request.extendedConfig.replicationTransport !== undefined) {
+      // An older broker ignores the fields that it does not know.
+      const validated = await this.#connection.call(TopicServiceService.createTopic, {
+        ...request,
+        validateOnly: true,
+      });
+      if (validated.topic?.config && !validated.extendedConfig) {
+        throw invalidOption("the broker is too old for replicationTransport; upgrade it, or leave it out");
+      }
+    }
     const attempts = { mayHaveApplied: false };
     const onRetry = (error: HeadwaterError) => (attempts.mayHaveApplied ||= isOutcomeUnknown(error));
     try {
-      const request = { topic, validateOnly: false, extendedConfig: undefined };
-      return (await this.#connection.call(TopicServiceService.createTopic, request, { onRetry })).topic as Topic;
+      return decode(await this.#connection.call(TopicServiceService.createTopic, request, { onRetry }));
     } catch (error) {
       if (!attempts.mayHaveApplied || !hasReason(error, "TOPIC_EXISTS")) throw error;
       const existing = await this.get(name);
-      if (!matches(existing, topic)) throw error;
+      if (!matches(existing, { ...topic, config: options.config })) throw error;
       return existing;
     }
   }
 
   async get(name: string): Promise<Topic> {
     const request = { name: this.#connection.qualify(name) };
-    return (await this.#connection.call(TopicServiceService.getTopic, request)).topic as Topic;
+    return decode(await this.#connection.call(TopicServiceService.getTopic, request));
   }
 
   /** Lists the topics of a namespace, by default the client's. The empty string selects all namespaces. */
@@ -51,7 +78,7 @@ export class Topics {
     let pageToken = "";
     do {
       const page = await this.#connection.call(TopicServiceService.listTopics, { namespace, pageSize: 0, pageToken });
-      topics.push(...page.topics);
+      topics.push(...page.topics.map((topic) => decode({ topic, extendedConfig: page.extendedConfigs[topic.name] })));
       pageToken = page.nextPageToken;
     } while (pageToken !== "");
     return topics;
@@ -82,10 +109,27 @@ export class Topics {
   }
 
   async #update(change: Partial<Topic> & { name: string }, updateMask: string[]): Promise<Topic> {
-    const topic = Topic.create({ ...change, name: this.#connection.qualify(change.name) });
-    const request = { topic, updateMask, validateOnly: false, extendedConfig: undefined };
-    return (await this.#connection.call(TopicServiceService.updateTopic, request)).topic as Topic;
+    const topic = WireTopic.create({ ...change, name: this.#connection.qualify(change.name) });
+    const request = {
+      topic,
+      updateMask,
+      validateOnly: false,
+      extendedConfig: ExtendedTopicConfig.create(change.config),
+    };
+    return decode(await this.#connection.call(TopicServiceService.updateTopic, request));
   }
+}
+
+/** Merges the settings that the API keeps beside a topic into it. */
+function decode(response: GetTopicResponse): Topic {
+  const topic = response.topic as Topic;
+  if (!response.extendedConfig) return topic;
+  const { replicationTransport = ReplicationTransport.DIRECT } = response.extendedConfig;
+  return {
+    ...topic,
+    config: { ...topic.config, ...response.extendedConfig },
+    effectiveConfig: { ...topic.effectiveConfig, replicationTransport },
+  };
 }
 
 function matches(existing: Topic, requested: Topic): boolean {

@@ -67,3 +67,34 @@ test("an update names only the changed and the reset settings", async (t) => {
   await updated;
   assert.deepEqual(call.request.updateMask, ["config.min_in_sync_replicas", "config.retention_ms"]);
 });
+
+test("the replication transport is a setting like the others", async (t) => {
+  const { topics, create, update, list } = await start(t);
+  const { BUCKET, DIRECT } = stubs.ReplicationTransport;
+  const config = { replicationTransport: BUCKET };
+  const created = topics.create("orders", { config });
+  for (const validateOnly of [true, false]) {
+    const call = await create();
+    assert.equal(call.request.validateOnly, validateOnly);
+    call.respond({ topic: { config: {} }, extendedConfig: call.request.extendedConfig });
+  }
+  assert.equal((await created).config?.replicationTransport, BUCKET);
+
+  const updated = topics.update("orders", config);
+  const call = await update();
+  call.respond({ topic: {}, extendedConfig: call.request.extendedConfig });
+  assert.deepEqual(call.request.updateMask, ["config.replication_transport"]);
+  assert.equal((await updated).config?.replicationTransport, BUCKET);
+
+  const listed = topics.list();
+  (await list()).respond({ topics: [{ name: "a" }, { name: "b" }], extendedConfigs: { a: {}, b: config } });
+  const transports = (await listed).map((topic) => topic.effectiveConfig?.replicationTransport);
+  assert.deepEqual(transports, [DIRECT, BUCKET]);
+});
+
+test("an older broker creates no topic without its transport", async (t) => {
+  const { topics, create } = await start(t);
+  const created = topics.create("orders", { config: { replicationTransport: stubs.ReplicationTransport.BUCKET } });
+  (await create()).respond({ topic: { config: {} } });
+  await assert.rejects(created, /too old/);
+});

@@ -433,6 +433,10 @@ spec:
                     description: Number of replicas of each partition.
                     format: int32
                     type: integer
+                  replicationTransport:
+                    description: The path of records from a leader to its followers in other zones.
+                    nullable: true
+                    type: string
                   retentionSize:
                     description: Partition size above which the oldest segments are deleted.
                     type: string

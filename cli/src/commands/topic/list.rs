@@ -29,7 +29,7 @@ pub(crate) struct Args {
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let (admin, target, coverage) = session.connect_for_report("list topics").await?;
     let namespace = args.list.namespace(session, target);
-    let topics = admin.list_topics(namespace.as_deref()).await;
+    let topics = admin.list_extended_topics(namespace.as_deref()).await;
     let mut topics = topics.map_err(|error| Failure::from_client("list topics", &error))?;
     if topics.is_empty() {
         let scope = namespace.map_or(String::new(), |name| format!(" in namespace {name}"));
@@ -38,7 +38,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         ));
     } else if let Some(pattern) = &args.pattern {
         let all = pluralize(topics.len(), "topic");
-        topics.retain(|it| matches(pattern, &it.name));
+        topics.retain(|it| matches(pattern, &it.topic.name));
         if topics.is_empty() {
             session.ui.note(format!(
                 "no match in {all}; case matters, and * is the only wildcard"
@@ -49,7 +49,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     if !args.sizes {
         return coverage.print(session, format, &TopicList::from(topics));
     }
-    let sizes = stream::iter(topics).map(|topic| TopicSize::fetch(&admin, topic));
+    let sizes = stream::iter(topics).map(|it| TopicSize::fetch(&admin, it.topic));
     let mut topics: Vec<_> = sizes.buffered(CONCURRENT_REQUESTS_MAX).collect().await;
     // The disk and the tier overlap, so their sum would count segments twice.
     topics.sort_by_key(|it| Reverse(it.size_bytes.max(it.tiered_bytes)));

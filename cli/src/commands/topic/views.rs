@@ -113,10 +113,10 @@ pub(super) struct TopicList {
     topics: Vec<TopicView>,
 }
 
-impl From<Vec<Topic>> for TopicList {
-    fn from(topics: Vec<Topic>) -> TopicList {
+impl<T: Into<TopicView>> From<Vec<T>> for TopicList {
+    fn from(topics: Vec<T>) -> TopicList {
         TopicList {
-            topics: topics.into_iter().map(TopicView::from).collect(),
+            topics: topics.into_iter().map(T::into).collect(),
         }
     }
 }

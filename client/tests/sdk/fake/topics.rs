@@ -74,6 +74,7 @@ impl TopicService for Topics {
         Ok(Response::new(v1::ListTopicsResponse {
             topics,
             next_page_token,
+            ..Default::default()
         }))
     }
 

@@ -4,11 +4,12 @@ use std::sync::{Arc, Mutex};
 
 use futures::FutureExt as _;
 use futures::stream::BoxStream;
+use headwater_crds::TopicStatus;
 use headwater_proto::internal::v1 as internal;
 use headwater_proto::v1;
 use uuid::Uuid;
 
-use super::{actual_topic, observed_state, topic, valid};
+use super::{actual_topic, observed_state, status_at, topic, valid};
 use crate::brokers::{BrokerEndpoint, BrokerError, Brokers, ResponseFuture};
 use crate::context::{Context, Settings};
 use crate::fake::{RequestLog, server, unexpected_call};
@@ -444,17 +445,23 @@ async fn the_replication_transport_is_set_and_reset() {
         brokers.clone(),
         Metrics::default(),
     );
-    for (field, expected) in [
+    for (field, expected, effective) in [
         (
             "  replicationTransport: bucket\n",
             v1::ReplicationTransport::Bucket,
+            "bucket",
         ),
-        ("", v1::ReplicationTransport::Unspecified),
+        ("", v1::ReplicationTransport::Unspecified, "direct"),
     ] {
         let spec = format!("  partitions: 6\n{field}");
-        converge(&context, &topic(&spec), valid(&spec))
+        let state = converge(&context, &topic(&spec), valid(&spec))
             .await
             .unwrap();
+        let status = status_at(&state, &TopicStatus::default(), 0);
+        assert_eq!(
+            status.effective.unwrap().replication_transport.unwrap(),
+            effective
+        );
         assert_eq!(
             brokers
                 .extended_config

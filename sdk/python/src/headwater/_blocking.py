@@ -217,7 +217,10 @@ def _iterate(reader: aio.Reader) -> Iterator[Record]:
 
 
 class Topics:
-    """Manages topics. Settings are the fields of `headwater.v1.TopicConfig`, with enum values such as "compact"."""
+    """Manages topics.
+
+    Settings are the fields of `headwater.v1.TopicConfig` and `ExtendedTopicConfig`, with enum values such as "compact".
+    """
 
     def __init__(self, inner: aio.Topics) -> None:
         self._inner = inner

@@ -11,7 +11,8 @@ from headwater.v1 import topic_service_pb2 as pb
 
 Setting: TypeAlias = int | bool | str
 
-_FIELDS = pb.TopicConfig.DESCRIPTOR.fields_by_name
+_EXTENDED_FIELDS = pb.ExtendedTopicConfig.DESCRIPTOR.fields_by_name
+_FIELDS: dict[str, Any] = {**pb.TopicConfig.DESCRIPTOR.fields_by_name, **_EXTENDED_FIELDS}
 
 
 @dataclass(frozen=True)
@@ -26,7 +27,10 @@ class Topic:
 
 
 class Topics:
-    """Manages topics. Settings are the fields of `headwater.v1.TopicConfig`, with enum values such as "compact"."""
+    """Manages topics.
+
+    Settings are the fields of `headwater.v1.TopicConfig` and `ExtendedTopicConfig`, with enum values such as "compact".
+    """
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
@@ -49,30 +53,37 @@ class Topics:
         After an attempt with an unknown outcome, an existing topic with the requested settings counts as created.
         """
         settings.update(retention_ms=retention_ms, retention_bytes=retention_bytes, cleanup_policy=cleanup_policy)
+        config, extended = _encode_settings(settings)
         topic = pb.Topic(
             name=self._qualify(name),
             partitions=partitions,
             replication_factor=replication_factor,
-            config=_encode_settings(settings),
+            config=config,
         )
+        request = pb.CreateTopicRequest(topic=topic, extended_config=extended)
+        if extended.ListFields():
+            # An older broker ignores the fields that it does not know.
+            dry_run = pb.CreateTopicRequest(topic=topic, extended_config=extended, validate_only=True)
+            validated = await self._transport.call(dry_run, pb.CreateTopicResponse)
+            if validated.topic.HasField("config") and not validated.HasField("extended_config"):
+                raise invalid_setting("the broker is too old for replication_transport; upgrade it, or leave it out")
         try:
-            return _decode(
-                (await self._transport.call(pb.CreateTopicRequest(topic=topic), pb.CreateTopicResponse)).topic
-            )
+            return _decode_response(await self._transport.call(request, pb.CreateTopicResponse))
         except Error as error:
             if error.reason == "TOPIC_EXISTS" and error.was_repeated:
                 existing = await self._get(name)
                 if (
-                    existing.config == topic.config
-                    and topic.partitions in (0, existing.partitions)
-                    and topic.replication_factor in (0, existing.replication_factor)
+                    existing.topic.config == config
+                    and existing.extended_config == extended
+                    and topic.partitions in (0, existing.topic.partitions)
+                    and topic.replication_factor in (0, existing.topic.replication_factor)
                 ):
-                    return _decode(existing)
+                    return _decode_response(existing)
             raise
 
     async def get(self, name: str) -> Topic:
         """Returns a topic, or raises `TOPIC_NOT_FOUND`."""
-        return _decode(await self._get(name))
+        return _decode_response(await self._get(name))
 
     async def add_partitions(self, name: str, *, total: int) -> Topic:
         """Raises the number of partitions to `total`, which changes the partition of most keys."""
@@ -80,13 +91,14 @@ class Topics:
 
     async def update(self, /, name: str, **settings: Setting | None) -> Topic:
         """Changes the given settings. None resets one to its default."""
-        topic = pb.Topic(name=self._qualify(name), config=_encode_settings(settings))
-        return await self._update(topic, [f"config.{setting}" for setting in settings])
+        config, extended = _encode_settings(settings)
+        topic = pb.Topic(name=self._qualify(name), config=config)
+        return await self._update(topic, [f"config.{setting}" for setting in settings], extended)
 
     async def delete(self, name: str) -> None:
         """Deletes a topic with all its records."""
         # With the id, a repeated request cannot delete a newer topic of the same name.
-        topic = await self._get(name)
+        topic = (await self._get(name)).topic
         request = pb.DeleteTopicRequest(name=topic.name, topic_id=topic.topic_id)
         try:
             await self._transport.call(request, pb.DeleteTopicResponse)
@@ -94,12 +106,12 @@ class Topics:
             if not (error.was_repeated and error.reason in ("TOPIC_NOT_FOUND", "TOPIC_REPLACED")):
                 raise
 
-    async def _get(self, name: str) -> pb.Topic:
-        return (await self._transport.call(pb.GetTopicRequest(name=self._qualify(name)), pb.GetTopicResponse)).topic
+    async def _get(self, name: str) -> pb.GetTopicResponse:
+        return await self._transport.call(pb.GetTopicRequest(name=self._qualify(name)), pb.GetTopicResponse)
 
-    async def _update(self, topic: pb.Topic, paths: list[str]) -> Topic:
-        request = pb.UpdateTopicRequest(topic=topic, update_mask={"paths": paths})
-        return _decode((await self._transport.call(request, pb.UpdateTopicResponse)).topic)
+    async def _update(self, topic: pb.Topic, paths: list[str], extended: pb.ExtendedTopicConfig | None = None) -> Topic:
+        request = pb.UpdateTopicRequest(topic=topic, update_mask={"paths": paths}, extended_config=extended)
+        return _decode_response(await self._transport.call(request, pb.UpdateTopicResponse))
 
     # Last, because it hides the built-in `list` from the annotations after it.
     async def list(self) -> list[Topic]:
@@ -108,13 +120,13 @@ class Topics:
         topics: list[Topic] = []
         while True:
             page = await self._transport.call(request, pb.ListTopicsResponse)
-            topics.extend(map(_decode, page.topics))
+            topics.extend(_decode(topic, page.extended_configs.get(topic.name)) for topic in page.topics)
             if not page.next_page_token:
                 return topics
             request.page_token = page.next_page_token
 
 
-def _encode_settings(settings: Mapping[str, Setting | None]) -> pb.TopicConfig:
+def _encode_settings(settings: Mapping[str, Setting | None]) -> tuple[pb.TopicConfig, pb.ExtendedTopicConfig]:
     fields: dict[str, Any] = {}
     for name, value in settings.items():
         if name not in _FIELDS:
@@ -123,12 +135,21 @@ def _encode_settings(settings: Mapping[str, Setting | None]) -> pb.TopicConfig:
         fields[name] = (
             enum_name(name, value, enum_choices(enum.values_by_name)) if enum and value is not None else value
         )
-    return pb.TopicConfig(**fields)
+    extended = {name: fields.pop(name, None) for name in _EXTENDED_FIELDS}
+    return pb.TopicConfig(**fields), pb.ExtendedTopicConfig(**extended)
 
 
-def _decode(topic: pb.Topic) -> Topic:
+def _decode_response(response: pb.CreateTopicResponse | pb.GetTopicResponse | pb.UpdateTopicResponse) -> Topic:
+    return _decode(response.topic, response.extended_config if response.HasField("extended_config") else None)
+
+
+def _decode(topic: pb.Topic, extended: pb.ExtendedTopicConfig | None) -> Topic:
     settings: dict[str, Setting] = {}
-    for field, value in topic.effective_config.ListFields():
+    fields = list(topic.effective_config.ListFields())
+    if extended is not None:
+        settings["replication_transport"] = "direct"
+        fields.extend(extended.ListFields())
+    for field, value in fields:
         settings[field.name] = value
         if enum := field.enum_type:
             names = {enum.values_by_name[name].number: it for it, name in enum_choices(enum.values_by_name).items()}

@@ -733,8 +733,11 @@ type ListTopicsResponse struct {
 	Topics []*Topic `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"`
 	// The token for the next page. Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The further settings that were set explicitly, by topic name. Omits the topics whose `config` is
+	// unset. Empty from older brokers.
+	ExtendedConfigs map[string]*ExtendedTopicConfig `protobuf:"bytes,3,rep,name=extended_configs,json=extendedConfigs,proto3" json:"extended_configs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ListTopicsResponse) Reset() {
@@ -779,6 +782,13 @@ func (x *ListTopicsResponse) GetNextPageToken() string {
 		return x.NextPageToken
 	}
 	return ""
+}
+
+func (x *ListTopicsResponse) GetExtendedConfigs() map[string]*ExtendedTopicConfig {
+	if x != nil {
+		return x.ExtendedConfigs
+	}
+	return nil
 }
 
 // Request for `UpdateTopic`.
@@ -2118,10 +2128,14 @@ const file_headwater_v1_topic_service_proto_rawDesc = "" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x03 \x01(\tR\tpageToken\"i\n" +
+	"page_token\x18\x03 \x01(\tR\tpageToken\"\xb2\x02\n" +
 	"\x12ListTopicsResponse\x12+\n" +
 	"\x06topics\x18\x01 \x03(\v2\x13.headwater.v1.TopicR\x06topics\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xed\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12`\n" +
+	"\x10extended_configs\x18\x03 \x03(\v25.headwater.v1.ListTopicsResponse.ExtendedConfigsEntryR\x0fextendedConfigs\x1ae\n" +
+	"\x14ExtendedConfigsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x127\n" +
+	"\x05value\x18\x02 \x01(\v2!.headwater.v1.ExtendedTopicConfigR\x05value:\x028\x01\"\xed\x01\n" +
 	"\x12UpdateTopicRequest\x12)\n" +
 	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\x12;\n" +
 	"\vupdate_mask\x18\x02 \x01(\v2\x1a.google.protobuf.FieldMaskR\n" +
@@ -2256,7 +2270,7 @@ func file_headwater_v1_topic_service_proto_rawDescGZIP() []byte {
 }
 
 var file_headwater_v1_topic_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_headwater_v1_topic_service_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_headwater_v1_topic_service_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_headwater_v1_topic_service_proto_goTypes = []any{
 	(ReplicationTransport)(0),        // 0: headwater.v1.ReplicationTransport
 	(*Topic)(nil),                    // 1: headwater.v1.Topic
@@ -2287,23 +2301,24 @@ var file_headwater_v1_topic_service_proto_goTypes = []any{
 	(*DeleteRecordsPartition)(nil),   // 26: headwater.v1.DeleteRecordsPartition
 	(*DeleteRecordsResponse)(nil),    // 27: headwater.v1.DeleteRecordsResponse
 	(*DeletedRecords)(nil),           // 28: headwater.v1.DeletedRecords
-	(Durability)(0),                  // 29: headwater.v1.Durability
-	(Compression)(0),                 // 30: headwater.v1.Compression
-	(CleanupPolicy)(0),               // 31: headwater.v1.CleanupPolicy
-	(TimestampType)(0),               // 32: headwater.v1.TimestampType
-	(*fieldmaskpb.FieldMask)(nil),    // 33: google.protobuf.FieldMask
-	(*UnansweredBroker)(nil),         // 34: headwater.v1.UnansweredBroker
-	(Isolation)(0),                   // 35: headwater.v1.Isolation
-	(*Position)(nil),                 // 36: headwater.v1.Position
-	(*Error)(nil),                    // 37: headwater.v1.Error
+	nil,                              // 29: headwater.v1.ListTopicsResponse.ExtendedConfigsEntry
+	(Durability)(0),                  // 30: headwater.v1.Durability
+	(Compression)(0),                 // 31: headwater.v1.Compression
+	(CleanupPolicy)(0),               // 32: headwater.v1.CleanupPolicy
+	(TimestampType)(0),               // 33: headwater.v1.TimestampType
+	(*fieldmaskpb.FieldMask)(nil),    // 34: google.protobuf.FieldMask
+	(*UnansweredBroker)(nil),         // 35: headwater.v1.UnansweredBroker
+	(Isolation)(0),                   // 36: headwater.v1.Isolation
+	(*Position)(nil),                 // 37: headwater.v1.Position
+	(*Error)(nil),                    // 38: headwater.v1.Error
 }
 var file_headwater_v1_topic_service_proto_depIdxs = []int32{
 	2,  // 0: headwater.v1.Topic.config:type_name -> headwater.v1.TopicConfig
 	2,  // 1: headwater.v1.Topic.effective_config:type_name -> headwater.v1.TopicConfig
-	29, // 2: headwater.v1.TopicConfig.durability:type_name -> headwater.v1.Durability
-	30, // 3: headwater.v1.TopicConfig.compression:type_name -> headwater.v1.Compression
-	31, // 4: headwater.v1.TopicConfig.cleanup_policy:type_name -> headwater.v1.CleanupPolicy
-	32, // 5: headwater.v1.TopicConfig.timestamp_type:type_name -> headwater.v1.TimestampType
+	30, // 2: headwater.v1.TopicConfig.durability:type_name -> headwater.v1.Durability
+	31, // 3: headwater.v1.TopicConfig.compression:type_name -> headwater.v1.Compression
+	32, // 4: headwater.v1.TopicConfig.cleanup_policy:type_name -> headwater.v1.CleanupPolicy
+	33, // 5: headwater.v1.TopicConfig.timestamp_type:type_name -> headwater.v1.TimestampType
 	0,  // 6: headwater.v1.ExtendedTopicConfig.replication_transport:type_name -> headwater.v1.ReplicationTransport
 	1,  // 7: headwater.v1.CreateTopicRequest.topic:type_name -> headwater.v1.Topic
 	3,  // 8: headwater.v1.CreateTopicRequest.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
@@ -2312,46 +2327,48 @@ var file_headwater_v1_topic_service_proto_depIdxs = []int32{
 	1,  // 11: headwater.v1.GetTopicResponse.topic:type_name -> headwater.v1.Topic
 	3,  // 12: headwater.v1.GetTopicResponse.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
 	1,  // 13: headwater.v1.ListTopicsResponse.topics:type_name -> headwater.v1.Topic
-	1,  // 14: headwater.v1.UpdateTopicRequest.topic:type_name -> headwater.v1.Topic
-	33, // 15: headwater.v1.UpdateTopicRequest.update_mask:type_name -> google.protobuf.FieldMask
-	3,  // 16: headwater.v1.UpdateTopicRequest.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
-	1,  // 17: headwater.v1.UpdateTopicResponse.topic:type_name -> headwater.v1.Topic
-	3,  // 18: headwater.v1.UpdateTopicResponse.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
-	14, // 19: headwater.v1.PreviewRetentionResponse.partitions:type_name -> headwater.v1.PartitionRetention
-	19, // 20: headwater.v1.ListPartitionsResponse.partitions:type_name -> headwater.v1.Partition
-	34, // 21: headwater.v1.ListPartitionsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
-	20, // 22: headwater.v1.Partition.compaction:type_name -> headwater.v1.PartitionCompaction
-	22, // 23: headwater.v1.ListOffsetsRequest.partitions:type_name -> headwater.v1.ListOffsetsPartition
-	35, // 24: headwater.v1.ListOffsetsRequest.isolation:type_name -> headwater.v1.Isolation
-	36, // 25: headwater.v1.ListOffsetsPartition.position:type_name -> headwater.v1.Position
-	24, // 26: headwater.v1.ListOffsetsResponse.offsets:type_name -> headwater.v1.PartitionOffset
-	37, // 27: headwater.v1.PartitionOffset.error:type_name -> headwater.v1.Error
-	26, // 28: headwater.v1.DeleteRecordsRequest.partitions:type_name -> headwater.v1.DeleteRecordsPartition
-	28, // 29: headwater.v1.DeleteRecordsResponse.partitions:type_name -> headwater.v1.DeletedRecords
-	37, // 30: headwater.v1.DeletedRecords.error:type_name -> headwater.v1.Error
-	4,  // 31: headwater.v1.TopicService.CreateTopic:input_type -> headwater.v1.CreateTopicRequest
-	6,  // 32: headwater.v1.TopicService.GetTopic:input_type -> headwater.v1.GetTopicRequest
-	8,  // 33: headwater.v1.TopicService.ListTopics:input_type -> headwater.v1.ListTopicsRequest
-	10, // 34: headwater.v1.TopicService.UpdateTopic:input_type -> headwater.v1.UpdateTopicRequest
-	12, // 35: headwater.v1.TopicService.PreviewRetention:input_type -> headwater.v1.PreviewRetentionRequest
-	15, // 36: headwater.v1.TopicService.DeleteTopic:input_type -> headwater.v1.DeleteTopicRequest
-	17, // 37: headwater.v1.TopicService.ListPartitions:input_type -> headwater.v1.ListPartitionsRequest
-	21, // 38: headwater.v1.TopicService.ListOffsets:input_type -> headwater.v1.ListOffsetsRequest
-	25, // 39: headwater.v1.TopicService.DeleteRecords:input_type -> headwater.v1.DeleteRecordsRequest
-	5,  // 40: headwater.v1.TopicService.CreateTopic:output_type -> headwater.v1.CreateTopicResponse
-	7,  // 41: headwater.v1.TopicService.GetTopic:output_type -> headwater.v1.GetTopicResponse
-	9,  // 42: headwater.v1.TopicService.ListTopics:output_type -> headwater.v1.ListTopicsResponse
-	11, // 43: headwater.v1.TopicService.UpdateTopic:output_type -> headwater.v1.UpdateTopicResponse
-	13, // 44: headwater.v1.TopicService.PreviewRetention:output_type -> headwater.v1.PreviewRetentionResponse
-	16, // 45: headwater.v1.TopicService.DeleteTopic:output_type -> headwater.v1.DeleteTopicResponse
-	18, // 46: headwater.v1.TopicService.ListPartitions:output_type -> headwater.v1.ListPartitionsResponse
-	23, // 47: headwater.v1.TopicService.ListOffsets:output_type -> headwater.v1.ListOffsetsResponse
-	27, // 48: headwater.v1.TopicService.DeleteRecords:output_type -> headwater.v1.DeleteRecordsResponse
-	40, // [40:49] is the sub-list for method output_type
-	31, // [31:40] is the sub-list for method input_type
-	31, // [31:31] is the sub-list for extension type_name
-	31, // [31:31] is the sub-list for extension extendee
-	0,  // [0:31] is the sub-list for field type_name
+	29, // 14: headwater.v1.ListTopicsResponse.extended_configs:type_name -> headwater.v1.ListTopicsResponse.ExtendedConfigsEntry
+	1,  // 15: headwater.v1.UpdateTopicRequest.topic:type_name -> headwater.v1.Topic
+	34, // 16: headwater.v1.UpdateTopicRequest.update_mask:type_name -> google.protobuf.FieldMask
+	3,  // 17: headwater.v1.UpdateTopicRequest.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
+	1,  // 18: headwater.v1.UpdateTopicResponse.topic:type_name -> headwater.v1.Topic
+	3,  // 19: headwater.v1.UpdateTopicResponse.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
+	14, // 20: headwater.v1.PreviewRetentionResponse.partitions:type_name -> headwater.v1.PartitionRetention
+	19, // 21: headwater.v1.ListPartitionsResponse.partitions:type_name -> headwater.v1.Partition
+	35, // 22: headwater.v1.ListPartitionsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	20, // 23: headwater.v1.Partition.compaction:type_name -> headwater.v1.PartitionCompaction
+	22, // 24: headwater.v1.ListOffsetsRequest.partitions:type_name -> headwater.v1.ListOffsetsPartition
+	36, // 25: headwater.v1.ListOffsetsRequest.isolation:type_name -> headwater.v1.Isolation
+	37, // 26: headwater.v1.ListOffsetsPartition.position:type_name -> headwater.v1.Position
+	24, // 27: headwater.v1.ListOffsetsResponse.offsets:type_name -> headwater.v1.PartitionOffset
+	38, // 28: headwater.v1.PartitionOffset.error:type_name -> headwater.v1.Error
+	26, // 29: headwater.v1.DeleteRecordsRequest.partitions:type_name -> headwater.v1.DeleteRecordsPartition
+	28, // 30: headwater.v1.DeleteRecordsResponse.partitions:type_name -> headwater.v1.DeletedRecords
+	38, // 31: headwater.v1.DeletedRecords.error:type_name -> headwater.v1.Error
+	3,  // 32: headwater.v1.ListTopicsResponse.ExtendedConfigsEntry.value:type_name -> headwater.v1.ExtendedTopicConfig
+	4,  // 33: headwater.v1.TopicService.CreateTopic:input_type -> headwater.v1.CreateTopicRequest
+	6,  // 34: headwater.v1.TopicService.GetTopic:input_type -> headwater.v1.GetTopicRequest
+	8,  // 35: headwater.v1.TopicService.ListTopics:input_type -> headwater.v1.ListTopicsRequest
+	10, // 36: headwater.v1.TopicService.UpdateTopic:input_type -> headwater.v1.UpdateTopicRequest
+	12, // 37: headwater.v1.TopicService.PreviewRetention:input_type -> headwater.v1.PreviewRetentionRequest
+	15, // 38: headwater.v1.TopicService.DeleteTopic:input_type -> headwater.v1.DeleteTopicRequest
+	17, // 39: headwater.v1.TopicService.ListPartitions:input_type -> headwater.v1.ListPartitionsRequest
+	21, // 40: headwater.v1.TopicService.ListOffsets:input_type -> headwater.v1.ListOffsetsRequest
+	25, // 41: headwater.v1.TopicService.DeleteRecords:input_type -> headwater.v1.DeleteRecordsRequest
+	5,  // 42: headwater.v1.TopicService.CreateTopic:output_type -> headwater.v1.CreateTopicResponse
+	7,  // 43: headwater.v1.TopicService.GetTopic:output_type -> headwater.v1.GetTopicResponse
+	9,  // 44: headwater.v1.TopicService.ListTopics:output_type -> headwater.v1.ListTopicsResponse
+	11, // 45: headwater.v1.TopicService.UpdateTopic:output_type -> headwater.v1.UpdateTopicResponse
+	13, // 46: headwater.v1.TopicService.PreviewRetention:output_type -> headwater.v1.PreviewRetentionResponse
+	16, // 47: headwater.v1.TopicService.DeleteTopic:output_type -> headwater.v1.DeleteTopicResponse
+	18, // 48: headwater.v1.TopicService.ListPartitions:output_type -> headwater.v1.ListPartitionsResponse
+	23, // 49: headwater.v1.TopicService.ListOffsets:output_type -> headwater.v1.ListOffsetsResponse
+	27, // 50: headwater.v1.TopicService.DeleteRecords:output_type -> headwater.v1.DeleteRecordsResponse
+	42, // [42:51] is the sub-list for method output_type
+	33, // [33:42] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_headwater_v1_topic_service_proto_init() }
@@ -2371,7 +2388,7 @@ func file_headwater_v1_topic_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_headwater_v1_topic_service_proto_rawDesc), len(file_headwater_v1_topic_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   28,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -127,12 +127,21 @@ class ListTopicsRequest(_message.Message):
     def __init__(self, namespace: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
 
 class ListTopicsResponse(_message.Message):
-    __slots__ = ("topics", "next_page_token")
+    __slots__ = ("topics", "next_page_token", "extended_configs")
+    class ExtendedConfigsEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: ExtendedTopicConfig
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[_Union[ExtendedTopicConfig, _Mapping]] = ...) -> None: ...
     TOPICS_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    EXTENDED_CONFIGS_FIELD_NUMBER: _ClassVar[int]
     topics: _containers.RepeatedCompositeFieldContainer[Topic]
     next_page_token: str
-    def __init__(self, topics: _Optional[_Iterable[_Union[Topic, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+    extended_configs: _containers.MessageMap[str, ExtendedTopicConfig]
+    def __init__(self, topics: _Optional[_Iterable[_Union[Topic, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., extended_configs: _Optional[_Mapping[str, ExtendedTopicConfig]] = ...) -> None: ...
 
 class UpdateTopicRequest(_message.Message):
     __slots__ = ("topic", "update_mask", "validate_only", "extended_config")

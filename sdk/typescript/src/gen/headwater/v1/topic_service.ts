@@ -233,6 +233,16 @@ export interface ListTopicsResponse {
   topics: Topic[];
   /** The token for the next page. Empty on the last page. */
   nextPageToken: string;
+  /**
+   * The further settings that were set explicitly, by topic name. Omits the topics whose `config` is
+   * unset. Empty from older brokers.
+   */
+  extendedConfigs: { [key: string]: ExtendedTopicConfig };
+}
+
+export interface ListTopicsResponse_ExtendedConfigsEntry {
+  key: string;
+  value: ExtendedTopicConfig | undefined;
 }
 
 /** Request for `UpdateTopic`. */
@@ -1360,7 +1370,7 @@ export const ListTopicsRequest: MessageFns<ListTopicsRequest> = {
 };
 
 function createBaseListTopicsResponse(): ListTopicsResponse {
-  return { topics: [], nextPageToken: "" };
+  return { topics: [], nextPageToken: "", extendedConfigs: {} };
 }
 
 export const ListTopicsResponse: MessageFns<ListTopicsResponse> = {
@@ -1371,6 +1381,9 @@ export const ListTopicsResponse: MessageFns<ListTopicsResponse> = {
     if (message.nextPageToken !== "") {
       writer.uint32(18).string(message.nextPageToken);
     }
+    globalThis.Object.entries(message.extendedConfigs).forEach(([key, value]: [string, ExtendedTopicConfig]) => {
+      ListTopicsResponse_ExtendedConfigsEntry.encode({ key: key as any, value }, writer.uint32(26).fork()).join();
+    });
     return writer;
   },
 
@@ -1403,6 +1416,17 @@ export const ListTopicsResponse: MessageFns<ListTopicsResponse> = {
             message.nextPageToken = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            const entry3 = ListTopicsResponse_ExtendedConfigsEntry.decode(reader, reader.uint32());
+            if (entry3.value !== undefined) {
+              message.extendedConfigs[entry3.key] = entry3.value;
+            }
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1422,6 +1446,85 @@ export const ListTopicsResponse: MessageFns<ListTopicsResponse> = {
     const message = createBaseListTopicsResponse();
     message.topics = object.topics?.map((e) => Topic.fromPartial(e)) || [];
     message.nextPageToken = object.nextPageToken ?? "";
+    message.extendedConfigs =
+      (globalThis.Object.entries(object.extendedConfigs ?? {}) as [string, ExtendedTopicConfig][]).reduce(
+        (acc: { [key: string]: ExtendedTopicConfig }, [key, value]: [string, ExtendedTopicConfig]) => {
+          if (value !== undefined) {
+            acc[key] = ExtendedTopicConfig.fromPartial(value);
+          }
+          return acc;
+        },
+        {},
+      );
+    return message;
+  },
+};
+
+function createBaseListTopicsResponse_ExtendedConfigsEntry(): ListTopicsResponse_ExtendedConfigsEntry {
+  return { key: "", value: undefined };
+}
+
+export const ListTopicsResponse_ExtendedConfigsEntry: MessageFns<ListTopicsResponse_ExtendedConfigsEntry> = {
+  encode(message: ListTopicsResponse_ExtendedConfigsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== undefined) {
+      ExtendedTopicConfig.encode(message.value, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListTopicsResponse_ExtendedConfigsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListTopicsResponse_ExtendedConfigsEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = ExtendedTopicConfig.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListTopicsResponse_ExtendedConfigsEntry>): ListTopicsResponse_ExtendedConfigsEntry {
+    return ListTopicsResponse_ExtendedConfigsEntry.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListTopicsResponse_ExtendedConfigsEntry>): ListTopicsResponse_ExtendedConfigsEntry {
+    const message = createBaseListTopicsResponse_ExtendedConfigsEntry();
+    message.key = object.key ?? "";
+    message.value = (object.value !== undefined && object.value !== null)
+      ? ExtendedTopicConfig.fromPartial(object.value)
+      : undefined;
     return message;
   },
 };
