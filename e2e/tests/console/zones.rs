@@ -90,10 +90,7 @@ async fn bytes_between_zones_are_counted_once_by_cause() {
     assert_eq!(counts(&brokers, "cross"), [0, 0, 1, 1, 1]);
 
     first.run("cluster move t 1 --to 3 --yes --wait");
-    // A follower may fetch the first records of a leader epoch twice.
-    let [0, moved @ 1..=2, 1, 1, 1] = counts(&brokers, "cross") else {
-        panic!("{:?}", counts(&brokers, "cross"));
-    };
+    assert_eq!(counts(&brokers, "cross"), [0, 1, 1, 1, 1]);
 
     let base64 = "eHh4".repeat(VALUE_BYTES.div_ceil(3));
     let method = "ProducerService/ProduceRecords";
@@ -105,16 +102,11 @@ async fn bytes_between_zones_are_counted_once_by_cause() {
         rejected.text.contains("HEADWATER_CLIENT_RACK"),
         "{rejected:?}"
     );
-    assert_eq!(counts(&brokers, "cross"), [0, moved, 2, 2, 1]);
+    assert_eq!(counts(&brokers, "cross"), [0, 1, 2, 2, 1]);
 
     first.run("topic create replicated --partitions 3");
-    // These small records start the epochs.
-    for partition in 0..3 {
-        let small = ProducerRecord::new("replicated", "x").partition(partition);
-        producer.send(small).await.unwrap().await.unwrap();
-    }
     first.run(&format!("produce replicated --rack a --file {path}"));
-    assert_eq!(counts(&brokers, "cross"), [4, moved, 2, 2, 1]);
+    assert_eq!(counts(&brokers, "cross"), [4, 1, 2, 2, 1]);
     assert_eq!(counts(&brokers, "unknown"), [0, 0, 0, 1, 2]);
 
     WAIT.until(

@@ -445,3 +445,19 @@ fn a_new_leader_serves_reads_once_its_initial_log_is_committed() {
     catch_up(&mut new_leader, &mut old_leader, fetch);
     assert_eq!(new_leader.replica.leader_epoch(), Some(LeaderEpoch(2)));
 }
+
+#[test]
+fn records_that_await_their_epoch_are_not_fetched_again() {
+    let (mut leader, mut follower) = (empty_replica(), empty_replica());
+    leader.lead(1, &[FOLLOWER]);
+    leader.write(3);
+    let records = fetch_response(&leader, follower.follow(1), 1 << 20).unwrap();
+    let mut outputs = follower.step(vec![Input::Replicate(records)]);
+    outputs.retain(|it| matches!(it, Output::StartEpoch(_) | Output::Fetch(_)));
+    let [Output::StartEpoch(job)] = &outputs[..] else {
+        panic!("the follower must start the epoch, and not fetch")
+    };
+    job.run().unwrap();
+    let fetch = follower.run(Input::EpochStarted(job.epoch)).0.unwrap();
+    assert_eq!(fetch.fetch_offset, Offset::new(3));
+}
