@@ -42,6 +42,13 @@ pub(crate) const BUFFER_BYTES_MAX: usize = 2 << 30;
 /// which lets it distinguish a retried batch from a gap in the sequence.
 pub(crate) const BATCHES_IN_FLIGHT_MAX: usize = 16;
 
+/// A producer paces its batches from this latency on. Direct replication is usually faster, and
+/// replication through the bucket slower.
+pub(crate) const PACING_LATENCY_MIN: Duration = Duration::from_millis(50);
+
+/// Maximum linger from pacing, so that one stall barely delays later records.
+pub(crate) const PACING_LINGER_MAX: Duration = Duration::from_millis(20);
+
 /// Maximum delivery timeout. Batches older than this are never resent. Leaders forget idle
 /// producers after 15 minutes and can then no longer detect duplicates, so this stays far below
 /// that.

@@ -318,7 +318,7 @@ pub const TRANSFER_OBJECT_BYTES: usize = 4 << 20;
 pub const TRANSFER_PUT_COST_BYTES: usize = 262 << 10;
 /// The same for a GET, at $0.40 per million.
 pub const TRANSFER_GET_COST_BYTES: usize = 21 << 10;
-/// The traffic of one such window decides whether the next one uses the bucket. It spans several
+/// Enough traffic in one such window lets the next two use the bucket. It spans several
 /// commits, so that producers which wait for acknowledgements do not count as idle.
 pub const TRANSFER_RATE_WINDOW_MS: u64 = 1_000;
 /// Time from a flush until a follower must have its object. Below [`PROBE_LAG_MS`], so that a slow

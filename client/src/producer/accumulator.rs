@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap, VecDeque};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use headwater_record::{Batch, BatchBuilder, Compression, Record, partition_for_key};
 use tokio::sync::{Notify, Semaphore, SemaphorePermit};
@@ -319,7 +320,12 @@ impl Accumulator {
     }
 
     /// Takes a queue's next batch if it is due at `now`.
-    pub(super) fn take_due_batch(&self, queue: usize, now: BootTime) -> NextBatch {
+    pub(super) fn take_due_batch(
+        &self,
+        queue: usize,
+        linger_min: Duration,
+        now: BootTime,
+    ) -> NextBatch {
         let state = &mut *self.state();
         let flush_before = state.flush_before_ticket;
         let queue = &mut state.queues[queue];
@@ -329,7 +335,7 @@ impl Accumulator {
         let Some(open) = &queue.open_batch else {
             return NextBatch::Empty;
         };
-        let due = open.created_at.after(self.config.linger);
+        let due = open.created_at.after(self.config.linger.max(linger_min));
         let skip_linger =
             open.ticket.id < flush_before || self.waiter_count.load(Ordering::Relaxed) > 0;
         if due > now && !skip_linger {

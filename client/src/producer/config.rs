@@ -37,7 +37,8 @@ pub struct ProducerConfig {
     /// The time an open batch waits for more records.
     ///
     /// Default: 0, which sends as soon as possible. Records still accumulate into batches while
-    /// earlier ones are in flight.
+    /// earlier ones are in flight. If acknowledgements take 50 ms or more, such a batch waits for a
+    /// sixteenth of that time, and at most 20 ms.
     pub linger: Duration,
     /// Maximum bytes of records that are buffered or awaiting acknowledgement. Beyond this, `send`
     /// waits. Default: 32 MiB.

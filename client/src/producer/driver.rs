@@ -232,7 +232,10 @@ impl Driver {
             if !sender.has_capacity(in_flight_max, now) {
                 return SendOutcome::IdleUntil(sender.backoff_deadline(now));
             }
-            match self.accumulator.take_due_batch(index, now) {
+            match self
+                .accumulator
+                .take_due_batch(index, sender.pacing_linger(), now)
+            {
                 NextBatch::Ready(unsent) => {
                     if let Err(resolved) = sender.push(unsent) {
                         self.resolve(vec![resolved]);

@@ -30,6 +30,7 @@ use super::queue::{BatchContent, Ticket, UnsentBatch};
 use crate::backoff::Backoff;
 use crate::clock::BootTime;
 use crate::error::Error;
+use crate::limits::{BATCHES_IN_FLIGHT_MAX, PACING_LATENCY_MIN, PACING_LINGER_MAX};
 use crate::record::BatchAck;
 
 /// A batch's ticket and its outcome.
@@ -63,6 +64,8 @@ pub(super) struct PartitionSender {
     repair: Repair,
     /// The last retriable rejection. Cleared when a batch is stored.
     last_rejection: Option<Error>,
+    /// The age of the last stored batch at its acknowledgement.
+    last_latency: Duration,
     /// The end of the retry backoff.
     backoff_until: Option<BootTime>,
     backoff: Backoff,
@@ -122,6 +125,7 @@ impl PartitionSender {
             is_window_rejected: false,
             repair: Repair::Resend,
             last_rejection: None,
+            last_latency: Duration::ZERO,
             backoff_until: None,
             backoff,
         }
@@ -175,6 +179,15 @@ impl PartitionSender {
     /// Whether another batch may be added.
     pub(super) fn has_capacity(&self, batches_max: usize, now: BootTime) -> bool {
         self.may_send(now) && self.in_flight.len() < batches_max
+    }
+
+    /// Returns the linger that spreads the batches in flight over a slow commit. Tiny batches would
+    /// otherwise reach the limit at once, and later records would wait for a second commit.
+    pub(super) fn pacing_linger(&self) -> Duration {
+        if self.in_flight.is_empty() || self.last_latency < PACING_LATENCY_MIN {
+            return Duration::ZERO;
+        }
+        PACING_LINGER_MAX.min(self.last_latency / BATCHES_IN_FLIGHT_MAX as u32)
     }
 
     /// Builds a batch and appends it. Returns its failed outcome if it cannot be encoded.
@@ -239,7 +252,10 @@ impl PartitionSender {
             return;
         };
         match ack.error {
-            None => self.on_stored(index, &ack, resolved),
+            None => {
+                self.last_latency = now.since(self.in_flight[index].created);
+                self.on_stored(index, &ack, resolved);
+            }
             Some(error) => self.on_rejected(index, error, resolved),
         }
         self.recover_if_idle(now, resolved);

@@ -232,3 +232,15 @@ fn timeout_after_an_unknown_outcome_leaves_all_in_doubt() {
     sender.expire(START.after(sender.timeout), &mut resolved);
     assert_eq!(reasons(&resolved), ["OUTCOME_UNKNOWN"; 2]);
 }
+
+#[test]
+fn batches_are_paced_only_behind_slow_ones() {
+    for (sent_count, latency_ms, linger_ms) in
+        [(2, 49, 0), (2, 160, 10), (2, 5_000, 20), (1, 160, 0)]
+    {
+        let mut sender = sender_with_sent(sent_count);
+        let now = START.after(Duration::from_millis(latency_ms));
+        sender.on_response(0, v1::PartitionAck::default(), now, &mut Vec::new());
+        assert_eq!(sender.pacing_linger(), Duration::from_millis(linger_ms));
+    }
+}

@@ -14,30 +14,17 @@ use crate::systems::{Cluster as _, parse_producer_performance};
 
 const SECONDS: u64 = 30;
 const DIRECT: &str = "Headwater, direct, default SDK";
-const BUCKET: &str = "Headwater, bucket, tuned SDK";
-/// The SDK's 16 batches in flight then last longer than a commit.
-const TUNED_LINGER_MS: u64 = 20;
+const BUCKET: &str = "Headwater, bucket, default SDK";
 
 enum Producer {
-    Sdk { linger_ms: u64 },
+    Sdk,
     Java { settings: &'static str },
 }
 
 /// The subjects, each with its transport.
-const SUBJECTS: [(&str, &str, Producer); 6] = [
-    (DIRECT, "direct", Producer::Sdk { linger_ms: 0 }),
-    (
-        "Headwater, bucket, default SDK",
-        "bucket",
-        Producer::Sdk { linger_ms: 0 },
-    ),
-    (
-        BUCKET,
-        "bucket",
-        Producer::Sdk {
-            linger_ms: TUNED_LINGER_MS,
-        },
-    ),
+const SUBJECTS: [(&str, &str, Producer); 5] = [
+    (DIRECT, "direct", Producer::Sdk),
+    (BUCKET, "bucket", Producer::Sdk),
     (
         "Headwater, direct, default Java",
         "direct",
@@ -62,8 +49,7 @@ pub(crate) const BUCKET_REPLICATION: Scenario = Scenario {
     title: "Replication through the bucket",
     description: "Three brokers in three racks use the store of `cloud-tier`. One producer offers 10 MiB/s of \
          1 KiB records to 6 partitions for 30 s, with `acks=all` and `fsync`. Latency ends at the \
-         acknowledgement. The tuned SDK lingers for 20 ms. \
-         Tuned Java has `batch.size=262144` and `linger.ms=50`. The kernel counts the \
+         acknowledgement. Tuned Java has `batch.size=262144` and `linger.ms=50`. The kernel counts the \
          bytes between brokers, after a warm-up of 3 s. Segments are not uploaded.",
     work: Workload::Special(run),
     classes: &[],
@@ -102,7 +88,7 @@ fn run(bench: &mut Bench, rounds: &mut Rounds) {
             let mut racks = Racks::start(transport)?;
             let sample = racks.measure(count, |count| {
                 let settings = match producer {
-                    Producer::Sdk { linger_ms } => return racks.produce(count, linger_ms),
+                    Producer::Sdk => return racks.produce(count),
                     Producer::Java { settings } => settings,
                 };
                 let (topic, port) = (Racks::TOPIC, racks.headwater.kafka_port(0, false)?);

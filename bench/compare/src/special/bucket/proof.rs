@@ -4,21 +4,27 @@ use anyhow::Result;
 use headwater_e2e::headwater;
 use headwater_wait::observe;
 
+use super::SECONDS;
 use super::racks::{RECORDS_PER_SECOND, Racks, WAIT, WARM_UP_RECORDS};
-use super::{SECONDS, TUNED_LINGER_MS};
 use crate::metrics::{Metric, Sample};
 use crate::progress::log_progress;
 
 /// Longer than the 10 s for which a follower may lag.
 const OUTAGE_SECONDS: u64 = 12;
 
-fn measure(transport: &str, linger_ms: u64) -> Result<Sample> {
+fn measure(transport: &str) -> Result<Sample> {
     let (mut racks, count) = (Racks::start(transport)?, SECONDS * RECORDS_PER_SECOND);
-    let sample = racks.measure(count, |count| racks.produce(count, linger_ms))?;
+    let sample = racks.measure(count, |count| racks.produce(count))?;
     let [fallbacks, shortages] = ["fallbacks", "memory_shortages"]
         .map(|it| racks.metric(&format!("headwater_transfer_{it}_total")));
+    let [direct, forwarded] = ["replication", "forwarding"].map(|cause| {
+        racks.metric(&format!(
+            "headwater_cross_zone_bytes_total{{cause=\"{cause}\"}}"
+        )) / f64::from(1 << 20)
+    });
     log_progress(format_args!(
-        "{transport}, linger {linger_ms} ms: {sample:.3?}, {fallbacks} fallbacks, {shortages} memory shortages"
+        "{transport}: {sample:.3?}; with the warm-up: {direct:.1} MiB direct, \
+         {forwarded:.1} MiB forwarded, {fallbacks} fallbacks, {shortages} memory shortages"
     ));
     racks.verify_and_delete(WARM_UP_RECORDS + count)?;
     Ok(sample)
@@ -27,13 +33,11 @@ fn measure(transport: &str, linger_ms: u64) -> Result<Sample> {
 #[test]
 #[ignore = "needs ss, taskset and a release build"]
 fn the_bytes_between_brokers_fall_by_90_percent() -> Result<()> {
-    let direct = measure("direct", 0)?;
-    for bucket in [measure("bucket", 0)?, measure("bucket", TUNED_LINGER_MS)?] {
-        assert!(bucket[&Metric::MibPerSecond] >= 9.5);
-        assert!(bucket[&Metric::PeerBytesPerByte] <= 0.1 * direct[&Metric::PeerBytesPerByte]);
-        // Each broker flushes ten times per second, for two followers. The tier adds a few requests.
-        assert!(bucket[&Metric::PutsPerSecond] <= 33.0 && bucket[&Metric::GetsPerSecond] <= 66.0);
-    }
+    let (direct, bucket) = (measure("direct")?, measure("bucket")?);
+    assert!(bucket[&Metric::MibPerSecond] >= 9.5);
+    assert!(bucket[&Metric::PeerBytesPerByte] <= 0.1 * direct[&Metric::PeerBytesPerByte]);
+    // Each broker flushes ten times per second, for two followers. The tier adds a few requests.
+    assert!(bucket[&Metric::PutsPerSecond] <= 33.0 && bucket[&Metric::GetsPerSecond] <= 66.0);
     Ok(())
 }
 
@@ -42,7 +46,7 @@ fn the_bytes_between_brokers_fall_by_90_percent() -> Result<()> {
 fn an_outage_loses_no_record_and_shrinks_no_isr() -> Result<()> {
     let (mut racks, count) = (Racks::start("bucket")?, 45 * RECORDS_PER_SECOND);
     let report = std::thread::scope(|threads| {
-        let load = threads.spawn(|| racks.produce(count, TUNED_LINGER_MS));
+        let load = threads.spawn(|| racks.produce(count));
         interrupt_store(&racks);
         await_in_sync(&racks, "all records are committed", |committed| {
             committed == count

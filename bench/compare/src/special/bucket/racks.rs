@@ -76,12 +76,11 @@ impl Racks {
         })
     }
 
-    pub(super) fn produce(&self, count: u64, linger_ms: u64) -> Result<LoadReport> {
+    pub(super) fn produce(&self, count: u64) -> Result<LoadReport> {
         let arguments = [
             format!("--count={count}"),
             format!("--record-size={RECORD_BYTES}B"),
             format!("--rate={RECORDS_PER_SECOND}"),
-            format!("--linger={linger_ms}ms"),
             "--warm-up=0ms".to_owned(),
         ];
         self.headwater.perf("produce", Racks::TOPIC, &arguments)

@@ -69,7 +69,8 @@ pub(super) fn remote_followers(
 pub(super) struct RateMeter {
     window: u64,
     bytes: usize,
-    previous_bytes: usize,
+    /// The last two complete windows, the later one first.
+    previous_bytes: [usize; 2],
 }
 
 impl RateMeter {
@@ -78,19 +79,21 @@ impl RateMeter {
         self.bytes += bytes;
     }
 
-    /// Returns the average of the last complete window.
+    /// Returns the average of the busier of the last two windows. A stalled disk or producer would
+    /// otherwise send its backlog and the whole next window directly.
     pub(super) fn bytes_per_flush(&mut self, now_ms: u64) -> usize {
         self.advance(now_ms);
-        self.previous_bytes / (TRANSFER_RATE_WINDOW_MS / TRANSFER_INTERVAL_MS) as usize
+        let [last, earlier] = self.previous_bytes;
+        last.max(earlier) / (TRANSFER_RATE_WINDOW_MS / TRANSFER_INTERVAL_MS) as usize
     }
 
     fn advance(&mut self, now_ms: u64) {
         let window = now_ms / TRANSFER_RATE_WINDOW_MS;
         if window > self.window {
-            let previous_bytes = if window == self.window + 1 {
-                self.bytes
-            } else {
-                0
+            let previous_bytes = match window - self.window {
+                1 => [self.bytes, self.previous_bytes[0]],
+                2 => [0, self.bytes],
+                _ => [0; 2],
             };
             *self = RateMeter {
                 window,

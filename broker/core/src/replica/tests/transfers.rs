@@ -202,6 +202,19 @@ fn a_quiet_leader_does_not_wait_and_a_small_flush_goes_direct() {
 }
 
 #[test]
+fn a_busy_leader_keeps_the_bucket_through_one_idle_second() {
+    for (idle_ms, direct_count) in [(1_000, 0), (2_000, 2)] {
+        let mut stream = Stream::new(1_000);
+        for _ in 0..100 {
+            stream.responses();
+            stream.fetch(0);
+        }
+        stream.leader.now.monotonic_ms += 1_000 + idle_ms;
+        assert_eq!(stream.responses().len(), direct_count);
+    }
+}
+
+#[test]
 fn a_direct_response_ends_where_the_next_object_starts() {
     let mut stream = Stream::new(0);
     assert!(stream.tick(100, false).is_none());
