@@ -1,6 +1,7 @@
 //! The parameters of a run whose topics replicate through the bucket.
 
 use clap::ValueEnum as _;
+use headwater_core::limits::REQUEST_OVERHEAD_BYTES;
 use headwater_core::node::transfer::PackerConfig;
 
 use super::{MessageFaults, Scenario};
@@ -9,6 +10,9 @@ use crate::rng::Rng;
 
 /// Each multiple of this number has only faults of transfers, so no ISR may shrink.
 const HEALTHY_SEED_INTERVAL: u64 = 5;
+/// A forwarded batch holds its memory until the commit. The other profiles' smallest budget admits one
+/// batch per flush, which is less than one producer sends. A real broker has over 100 times this size.
+const FORWARD_MEMORY_BYTES_MIN: usize = 16 * REQUEST_OVERHEAD_BYTES;
 
 #[derive(Clone, Debug)]
 pub(in crate::cluster) struct TransferScenario {
@@ -56,8 +60,7 @@ impl Scenario {
         Scenario {
             broker_count: self.broker_count.max(3),
             has_racks: true,
-            // A forwarded batch holds its memory until the commit, which now takes up to a second.
-            forward_memory_bytes: 16 * self.forward_memory_bytes,
+            forward_memory_bytes: self.forward_memory_bytes.max(FORWARD_MEMORY_BYTES_MIN),
             has_refused_connections: rng.below(3) > 0,
             transfers: Some(transfers),
             ..self
