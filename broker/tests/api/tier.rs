@@ -16,6 +16,7 @@ mod retention;
 mod same_disk;
 mod successor;
 mod topic_settings;
+mod transfers;
 mod unusable;
 
 use std::collections::HashSet;

@@ -7,6 +7,25 @@ use crate::runtime::findings::{Finding, FindingReason};
 
 impl Broker {
     pub(super) fn transfer_findings(&self) -> Vec<Finding> {
+        let mut findings = self.bypass_findings();
+        findings.extend(self.sweep_finding());
+        findings
+    }
+
+    fn sweep_finding(&self) -> Option<Finding> {
+        let error = self.transfers.as_ref()?.sweep_error.lock().clone()?;
+        let finding = Finding::new(
+            FindingReason::TierUnavailable,
+            format!("broker {}", self.identity.broker_id),
+            format!("transfer objects cannot be deleted, and accumulate in the bucket: {error}"),
+        );
+        Some(finding.with_remedy(
+            "check the store, its retention policy, and the permissions to list and delete; \
+             or set the topics' replication transport to direct",
+        ))
+    }
+
+    fn bypass_findings(&self) -> Vec<Finding> {
         let (image, own_id) = (self.image(), self.identity.broker_id);
         let Some(topic) = image
             .topics()

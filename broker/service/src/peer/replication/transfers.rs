@@ -13,6 +13,8 @@ use headwater_core::metadata::RECOVERY_LEVEL;
 use headwater_core::node::transfer::{
     Flush, Offer, Packer, PackerConfig, Sweep, Upload, uses_bucket,
 };
+use headwater_tier::StoreError;
+use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep, timeout};
 
@@ -44,6 +46,9 @@ pub struct Transfers {
     pub(super) needed: Notify,
     /// Sessions poll the packer after each change.
     pub(super) changed: watch::Sender<()>,
+    /// The last sweep's error, while a topic uses the bucket. The tier's state forgets it with the
+    /// next successful upload.
+    pub(crate) sweep_error: Mutex<Option<StoreError>>,
 }
 
 impl Transfers {
@@ -53,6 +58,7 @@ impl Transfers {
             parts,
             needed: Notify::new(),
             changed: watch::Sender::default(),
+            sweep_error: Mutex::default(),
         })
     }
 
@@ -157,19 +163,16 @@ impl Transfers {
                 || tier.state.has_lost_ownership()
                 || (!is_used && Instant::now() < idle_until)
             {
+                *self.sweep_error.lock() = None;
                 continue;
             }
             idle_until = Instant::now();
-            match tier
-                .tier
-                .sweep_transfers(&Sweep::new(&self.packer, &image))
-                .await
-            {
-                Ok(0) if !is_used => idle_until += TRANSFER_IDLE_SWEEP_INTERVAL,
-                Ok(_) => {}
-                // The tier's own findings report a failing store.
-                Err(error) => tracing::debug!(%error, "cannot delete transfer objects"),
+            let sweep = Sweep::new(&self.packer, &image);
+            let listed = tier.tier.sweep_transfers(&sweep).await;
+            if listed == Ok(0) && !is_used {
+                idle_until += TRANSFER_IDLE_SWEEP_INTERVAL;
             }
+            *self.sweep_error.lock() = listed.err().filter(|_| is_used);
         }
     }
 }
