@@ -28,17 +28,10 @@ fn a_seed_gives_the_same_trace_to_the_byte() {
 /// `headwater-sim --bug all` searches for all planted bugs, which takes too long in a debug build.
 #[test]
 fn a_planted_bug_fails_a_seed_that_passes_without_it() {
-    let fails = |seed| {
-        run(
-            Profile::Replication,
-            seed,
-            Some(Bug::HighWatermarkAhead),
-            false,
-        )
-        .failure
-        .is_some()
-    };
-    assert!((1..=SEEDS).step_by(2).any(fails));
+    let failure = |seed, bug| run(Profile::Replication, seed, bug, false).failure;
+    // About every second seed finds the bug, and any change of timing selects others.
+    let seed = (1..=20).find(|seed| failure(*seed, Some(Bug::HighWatermarkAhead)).is_some());
+    assert_eq!(failure(seed.unwrap(), None), None);
 }
 
 #[test]
