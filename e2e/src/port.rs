@@ -1,11 +1,14 @@
 //! Port allocation for servers that start later. The broker's and the CLI's tests also include this
 //! file.
 
-use std::collections::BTreeSet;
-use std::net::{Ipv4Addr, TcpStream};
+use std::net::{Ipv4Addr, TcpStream, UdpSocket};
+use std::ops::Range;
 use std::sync::Mutex;
 
-/// Returns a port that has no listener and that this process has not allocated before. A port is
+const PORTS: Range<u16> = 20_000..32_000;
+const BLOCK_SIZE: u16 = 100;
+
+/// Returns a port that has no listener and that no running test process has allocated. A port is
 /// never reused, because the server it was given to may not be listening yet or may be restarting.
 /// The port is outside the ephemeral range, so a client that reconnects during a restart cannot
 /// take it.
@@ -14,26 +17,53 @@ use std::sync::Mutex;
 /// another thread at that moment would inherit the socket for a few milliseconds, and the port
 /// would appear to have a listener.
 pub fn free_port() -> u16 {
-    static ALLOCATED: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
-    loop {
-        let port = rand::random_range(20_000..32_000);
-        let is_new = ALLOCATED
-            .lock()
-            .expect("the lock is not poisoned")
-            .insert(port);
-        if is_new && TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
-            return port;
+    static BLOCKS: Mutex<Blocks> = Mutex::new(Blocks::new());
+    BLOCKS.lock().expect("the lock is not poisoned").next_port()
+}
+
+/// A block of TCP ports belongs to the process that has bound its first number for UDP.
+struct Blocks {
+    claims: Vec<UdpSocket>,
+    unused: Range<u16>,
+}
+
+impl Blocks {
+    const fn new() -> Blocks {
+        Blocks {
+            claims: Vec::new(),
+            unused: 0..0,
+        }
+    }
+
+    fn next_port(&mut self) -> u16 {
+        let is_free = |port: &u16| TcpStream::connect((Ipv4Addr::LOCALHOST, *port)).is_err();
+        loop {
+            if let Some(port) = self.unused.find(is_free) {
+                return port;
+            }
+            // A random order avoids the ports to which an earlier test's clients may still connect.
+            let mut firsts = Vec::from_iter(PORTS.step_by(BLOCK_SIZE.into()));
+            firsts.sort_by_cached_key(|_| rand::random::<u32>());
+            let claim =
+                |first: u16| Some((first, UdpSocket::bind((Ipv4Addr::LOCALHOST, first)).ok()?));
+            let claimed = firsts.into_iter().find_map(claim);
+            let (first, socket) = claimed.expect("a block of ports is unclaimed");
+            self.claims.push(socket);
+            self.unused = first..first + BLOCK_SIZE;
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeSet;
+
     use super::*;
 
     #[test]
-    fn no_port_is_allocated_twice() {
-        let ports: BTreeSet<u16> = (0..1_000).map(|_| free_port()).collect();
-        assert_eq!(ports.len(), 1_000);
+    fn independent_allocators_return_no_port_twice() {
+        let mut other = Blocks::new();
+        let ports = (0..500).flat_map(|_| [free_port(), other.next_port()]);
+        assert_eq!(BTreeSet::from_iter(ports).len(), 1_000);
     }
 }
