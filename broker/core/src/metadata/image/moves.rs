@@ -141,10 +141,22 @@ impl Image {
         let mut copies = complete.chain(running);
         let is_awaited = partition.is_move_caught_up()
             && copies.any(|id| !partition.moving_to.contains(id))
-            && self.feature_level >= OUTCOMES_LEVEL
-            // Older brokers send no such report.
-            && self.supports_feature_level(RECOVERY_LEVEL);
+            && self.moves_need_confirmation();
         planted::substitute(Bug::MoveTrustsStoredIsr, is_awaited, false)
+    }
+
+    /// Whether moves wait for a report from an intact target replica. Older brokers send none.
+    pub(super) fn moves_need_confirmation(&self) -> bool {
+        self.feature_level >= OUTCOMES_LEVEL && self.supports_feature_level(RECOVERY_LEVEL)
+    }
+
+    /// Whether completing a move would remove the last in-sync replica without recorded damage.
+    fn awaits_repair(&self, partition: &Partition) -> bool {
+        let is_intact = |id| !partition.damaged.contains(id);
+        partition.is_move_caught_up()
+            && !partition.moving_to.iter().any(is_intact)
+            && partition.isr.iter().any(is_intact)
+            && self.moves_need_confirmation()
     }
 
     fn drive_moves(
@@ -179,7 +191,9 @@ impl Image {
             |partition: &Partition| partition.has_new_replicas() || partition.is_move_caught_up();
         let mut advancing = Vec::new();
         for (topic, key, partition) in moves.into_iter().filter(|it| can_advance(it.2)) {
-            if self.awaits_confirmation(partition, &live) && !confirmed.contains(&key) {
+            if self.awaits_repair(partition)
+                || (self.awaits_confirmation(partition, &live) && !confirmed.contains(&key))
+            {
                 continue;
             }
             let has_capacity = |id| {

@@ -17,7 +17,7 @@ use crate::metadata::rejected::Rejected;
 use crate::metadata::repair::{RepairAction, ReplicaHealth, ReportReplicas};
 
 /// Number of other replicas that must be in sync before a damaged replica is discarded. If the
-/// partition has fewer other replicas, all of them must be in sync.
+/// partition has fewer other replicas, all of them must be in sync, except those that a move removes.
 const IN_SYNC_PEERS_TO_DISCARD: usize = 2;
 
 impl Image {
@@ -69,9 +69,14 @@ impl Image {
         let mut damaged_in_sync = partition.damaged.clone();
         damaged_in_sync.retain(|id| partition.isr.contains(id));
         let has_intact_peer = in_sync_peer_count > count_usable_peers(&damaged_in_sync);
-        let has_enough_in_sync_peers = has_intact_peer
-            && in_sync_peer_count
-                >= (partition.replicas.len() - 1).clamp(1, IN_SYNC_PEERS_TO_DISCARD);
+        // A move may wait for this repair, and the replicas that it removes may never catch up.
+        let mut other_targets = partition.moving_to.iter().filter(|id| **id != broker);
+        let may_block_move = partition.moving_to.contains(&broker)
+            && other_targets.all(|id| partition.isr.contains(id))
+            && self.moves_need_confirmation();
+        let required_count = (partition.replicas.len() - 1).clamp(1, IN_SYNC_PEERS_TO_DISCARD);
+        let has_enough_in_sync_peers =
+            has_intact_peer && (in_sync_peer_count >= required_count || may_block_move);
         let is_healthy = |id| {
             self.broker(id)
                 .is_some_and(|registered| !registered.is_impaired())

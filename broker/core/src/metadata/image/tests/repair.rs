@@ -4,7 +4,8 @@
 use super::elections::{
     KEY, fence, isr_change, partition_state, propose_isr, restart, three_brokers, unfence,
 };
-use super::reassignments::with_topic;
+use super::moves::replicas;
+use super::reassignments::{apply, reassign, with_topic};
 use super::*;
 use crate::metadata::command::LostWrites;
 use crate::metadata::feature_level::{OUTCOMES_LEVEL, RECOVERY_LEVEL, REPAIR_LEVEL};
@@ -227,4 +228,59 @@ fn a_replica_is_not_discarded_while_its_only_peer_is_known_to_be_damaged() {
     assert!(report(&mut image, 2, Damaged));
     set_isr(&mut image, 1, &[2]).unwrap();
     assert_eq!(next_repair(&image, 1, Damaged), None);
+}
+
+/// Broker 1 is damaged and the only target of a move. Broker 2 leads, and broker 3 is out of sync.
+fn moving_to_damaged_replica() -> Image {
+    let mut image = with_topic(&[&[2, 1, 3]]);
+    set_isr(&mut image, 2, &[1]).unwrap();
+    assert!(report(&mut image, 1, Damaged));
+    apply(&mut image, &reassign(&[1]));
+    image
+}
+
+#[test]
+fn a_repair_does_not_wait_for_a_replica_that_a_move_removes() {
+    for is_fenced in [true, false] {
+        let mut image = moving_to_damaged_replica();
+        if is_fenced {
+            fence(&mut image, 3);
+        }
+        assert!(report(&mut image, 1, Damaged));
+        assert_eq!(next_repair(&image, 1, Damaged), Some(RepairAction::Discard));
+        assert!(report(&mut image, 1, Healthy));
+        set_isr(&mut image, 2, &[1]).unwrap();
+        assert_eq!(replicas(&image), (vec![1], vec![]));
+    }
+}
+
+#[test]
+fn a_repair_waits_for_a_replica_that_a_move_adds() {
+    let mut image = moving_to_damaged_replica();
+    apply(&mut image, &reassign(&[1, 4]));
+    assert_eq!(next_repair(&image, 1, Damaged), None);
+}
+
+#[test]
+fn a_repair_ignores_moves_until_every_broker_is_upgraded() {
+    let mut image = moving_to_damaged_replica();
+    image.feature_level = RECOVERY_LEVEL - 1;
+    let step = next_repair(&image, 1, Damaged);
+    assert_eq!(step, Some(RepairAction::TakeOffline));
+    let older = image.brokers.get_mut(&BrokerId(2)).unwrap();
+    older.feature_level_max = RECOVERY_LEVEL - 1;
+    assert_eq!(next_repair(&image, 1, Damaged), None);
+}
+
+#[test]
+fn a_move_keeps_the_last_intact_replica_when_a_damaged_target_rejoins() {
+    let mut image = moving_to_damaged_replica();
+    set_isr(&mut image, 2, &[]).unwrap();
+    set_isr(&mut image, 2, &[1]).unwrap();
+    assert_eq!(replicas(&image), (vec![2, 1, 3], vec![1]));
+
+    // Retention has deleted the damaged records.
+    assert!(report(&mut image, 1, Healthy));
+    confirm_moves(&mut image, 1);
+    assert_eq!(replicas(&image), (vec![1], vec![]));
 }
