@@ -37,7 +37,7 @@ fn tools(proof: Proof) -> &'static str {
         | Proof::KafkaTransactions
         | Proof::KafkaDifferences
         | Proof::KafkaSuites => "kcat",
-        Proof::Examples => "buf shellcheck chromium postgresql",
+        Proof::Examples => "buf shellcheck chromium postgresql grpcio",
         Proof::Console => "buf shellcheck chromium kcat",
         Proof::Operator | Proof::Kubernetes => "kubectl helm3 grpcurl kcat versitygw",
         _ => "",
