@@ -35,7 +35,7 @@ async fn measure(site: &Site, path: &str, text: &str) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a release build"]
 async fn lists_of_ten_thousand_topics_and_groups() {
-    let (brokers, _secret) = three_brokers(&[]);
+    let (brokers, _secret) = three_brokers(&["limits.partitions_max=10100"]);
     let admin = brokers[0].client().await.admin();
     let create = async |index: usize| {
         let topic = format!("topic-{index:05}");
