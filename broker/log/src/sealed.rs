@@ -10,7 +10,7 @@ use headwater_record::{LeaderEpoch, Offset};
 /// A local segment that is no longer appended to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SealedSegment {
-    /// Offset of its first record.
+    /// Offset of its first record, or of the first after known damage among deleted records.
     pub base_offset: Offset,
     /// Offset after its last record.
     pub end_offset: Offset,
@@ -45,7 +45,7 @@ impl Log {
             // damage.
             .filter(|segment| segment.size_bytes() > 0)
             .map(|segment| SealedSegment {
-                base_offset: segment.base_offset(),
+                base_offset: segment.base_offset().max(self.shared.deleted_damage_end()),
                 end_offset: segment.end_offset(),
                 size_bytes: segment.size_bytes(),
                 latest_append_ms: self.append_times.latest_below(segment.end_offset()),

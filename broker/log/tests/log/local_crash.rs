@@ -204,6 +204,22 @@ fn copying_starts_after_damage_among_deleted_records() {
 }
 
 #[test]
+fn an_upload_starts_after_damage_among_deleted_records() {
+    let fixture = Fixture::new();
+    let mut log = filled_log(&fixture);
+    let base = segment_bases(&log)[2];
+    log.advance_start(base.plus(5)).unwrap().run().unwrap();
+    fixture.disk.corrupt(&file(base, "log"), 70, 2);
+    let upload = || {
+        let first = log.sealed(log.end()).remove(0);
+        let view = log.view();
+        let read = view.read_sealed(first.base_offset, first.end_offset, 1 << 20);
+        read.ok().map(|_| first.base_offset)
+    };
+    assert_eq!([upload(), upload()], [None, Some(base.plus(3))]);
+}
+
+#[test]
 fn only_corruption_above_the_local_start_is_damage() {
     let fixture = Fixture::new();
     let mut log = filled_log(&fixture);
