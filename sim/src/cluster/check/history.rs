@@ -149,12 +149,12 @@ impl History {
             let is_same = known.bytes() == batch.bytes();
             return assert!(is_same, "{machine} has committed another batch at {offset}");
         }
-        if self.has_gap
-            && self
-                .batches
-                .first_key_value()
-                .is_some_and(|(first, _)| offset < *first)
-        {
+        // A new replica also copies the deleted records of the leader's first segment.
+        let is_before_history = match self.batches.first_key_value() {
+            Some((first, _)) => offset < *first,
+            None => header.end_offset() <= self.end,
+        };
+        if self.has_gap && is_before_history {
             return;
         }
         let is_contiguous = offset == self.end || (self.has_gap && self.batches.is_empty());
