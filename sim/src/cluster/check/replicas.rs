@@ -16,6 +16,10 @@ impl Simulation {
         let Some(state) = local.published() else {
             return;
         };
+        // A reset that fails halfway publishes no new view before the broker stops.
+        if state.view.is_stale() && self.serving(id).is_some_and(|it| it.storage.has_failed()) {
+            return;
+        }
         if !self.try_inherit_history(key, &state) {
             return;
         }
