@@ -155,13 +155,28 @@ impl ConsumerBuilder {
     /// # Errors
     ///
     /// Fails if nothing is subscribed, if a topic or partition does not exist, or if the cluster is
-    /// unreachable.
+    /// unreachable. Waits up to the request timeout for partitions that have no leader yet.
     pub async fn build(self) -> Result<Consumer, Error> {
         if self.topics.is_empty() && self.partitions.is_empty() {
             return Err(Error::invalid_config(
                 "a consumer needs at least one topic or partition",
             ));
         }
+        let (started, config) = (Instant::now(), self.client.config());
+        let mut backoff = Backoff::new(config);
+        loop {
+            match self.try_build().await {
+                Err(Error::Broker(error))
+                    if error.retriable && started.elapsed() < config.request_timeout =>
+                {
+                    tokio::time::sleep(backoff.next_delay()).await;
+                }
+                result => return result,
+            }
+        }
+    }
+
+    async fn try_build(&self) -> Result<Consumer, Error> {
         let admin = self.client.admin();
         let mut topics = BTreeMap::new();
         let named = self.partitions.iter().map(|(name, ..)| name);
@@ -196,7 +211,7 @@ impl ConsumerBuilder {
     }
 
     /// Creates a consumer without partitions.
-    pub(crate) fn empty(self) -> Result<Consumer, Error> {
+    pub(crate) fn empty(&self) -> Result<Consumer, Error> {
         let config = self.client.config();
         let admin = self.client.admin();
         let settings = StreamSettings {

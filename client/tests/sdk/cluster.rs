@@ -502,3 +502,23 @@ async fn any_configured_address_can_bootstrap() {
         .await
         .expect("it returns metadata");
 }
+
+#[tokio::test]
+async fn a_new_consumer_waits_for_a_leader_until_the_request_timeout() {
+    let [first, mut second, _third] = cluster().await;
+    second.stop().await;
+    let build = |client: &Client| client.consumer().topic("t", Position::Latest).build();
+    let config = first.config().request_timeout(Duration::from_secs(2));
+    let impatient = Client::connect(config).await.expect("it connects");
+    let error = build(&impatient).await.expect_err("there is no leader");
+    assert_eq!(error.reason(), "NOT_LEADER");
+
+    let lookups = first.state().metadata_requests;
+    let elect = async {
+        let is_retried = |state: &fake::State| state.metadata_requests > lookups + 1;
+        first.wait_until("a second lookup", is_retried).await;
+        first.lead([1, 4]);
+        Ok(())
+    };
+    tokio::try_join!(build(&first.client()), elect).expect("the new leader responds");
+}
