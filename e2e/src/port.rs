@@ -5,13 +5,14 @@ use std::net::{Ipv4Addr, TcpStream, UdpSocket};
 use std::ops::Range;
 use std::sync::Mutex;
 
-const PORTS: Range<u16> = 20_000..32_000;
+const PORTS: Range<u16> = 12_000..32_000;
 const BLOCK_SIZE: u16 = 100;
 
 /// Returns a port that has no listener and that no running test process has allocated. A port is
 /// never reused, because the server it was given to may not be listening yet or may be restarting.
 /// The port is outside the ephemeral range, so a client that reconnects during a restart cannot
-/// take it.
+/// take it. The following port is never returned, because a local cluster derives its internal
+/// port from its gRPC port.
 ///
 /// The port is probed by connecting, not by binding. If it were bound, a child process spawned by
 /// another thread at that moment would inherit the socket for a few milliseconds, and the port
@@ -36,7 +37,9 @@ impl Blocks {
     }
 
     fn next_port(&mut self) -> u16 {
-        let is_free = |port: &u16| TcpStream::connect((Ipv4Addr::LOCALHOST, *port)).is_err();
+        let is_free = |port: &u16| {
+            port.is_multiple_of(2) && TcpStream::connect((Ipv4Addr::LOCALHOST, *port)).is_err()
+        };
         loop {
             if let Some(port) = self.unused.find(is_free) {
                 return port;
@@ -63,7 +66,8 @@ mod tests {
     #[test]
     fn independent_allocators_return_no_port_twice() {
         let mut other = Blocks::new();
-        let ports = (0..500).flat_map(|_| [free_port(), other.next_port()]);
-        assert_eq!(BTreeSet::from_iter(ports).len(), 1_000);
+        let ports = (0..200).flat_map(|_| [free_port(), other.next_port()]);
+        let with_following = ports.flat_map(|port| [port, port + 1]);
+        assert_eq!(BTreeSet::from_iter(with_following).len(), 800);
     }
 }
