@@ -283,7 +283,7 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
         name: "storage.sync_interval_min",
         default: "0s",
         form: Some(Form::Time(0, 100)),
-        help: "Minimum time between two syncs of a storage thread. It saves disk operations, and adds up to this much latency.",
+        help: "Minimum time between two syncs of a storage thread. It saves disk operations, but a record can wait for it on each replica.",
     },
     Key {
         name: "storage.retention_check_interval",

@@ -169,8 +169,12 @@ impl Transfers {
             idle_until = Instant::now();
             let sweep = Sweep::new(&self.packer, &image);
             let listed = tier.tier.sweep_transfers(&sweep).await;
-            if listed == Ok(0) && !is_used {
-                idle_until += TRANSFER_IDLE_SWEEP_INTERVAL;
+            if !is_used {
+                match &listed {
+                    Ok(0) => idle_until += TRANSFER_IDLE_SWEEP_INTERVAL,
+                    Ok(_) => {}
+                    Err(error) => tracing::info!(%error, "cannot sweep transfer objects"),
+                }
             }
             *self.sweep_error.lock() = listed.err().filter(|_| is_used);
         }
