@@ -193,36 +193,32 @@ async fn soak_memory_descriptors_and_disk_use_level_off() {
         .await;
     site.create("shop/lasting", 3).await;
     site.create("shop/wide", 100).await;
-    let (mut pace, mut round, mut peaks) = (
-        tokio::time::interval(Duration::from_secs(1)),
-        0,
-        [[0; 3]; 6],
-    );
+    let (mut pace, mut round) = (tokio::time::interval(Duration::from_secs(1)), 0);
     pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
-    for peak in &mut peaks {
-        let started = Instant::now();
+    let mut levels = [[0; 3]; 6];
+    for [memory, descriptors, disk] in &mut levels {
+        let (started, mut disk_samples) = (Instant::now(), Vec::new());
         while started.elapsed() < PERIOD {
             pace.tick().await;
             use_briefly(&site, round).await;
             round += 1;
-            let descriptors = fs::read_dir(format!("/proc/{}/fd", site.process.child.id()))
-                .unwrap()
-                .count();
-            let sample = [
-                site.resident_mib(),
-                descriptors as u64,
-                directory_bytes(&site.process.dir.path().join("data")) >> 20,
-            ];
-            *peak = std::array::from_fn(|index| peak[index].max(sample[index]));
+            let open = fs::read_dir(format!("/proc/{}/fd", site.process.child.id())).unwrap();
+            *descriptors = (open.count() as u64).max(*descriptors);
+            *memory = site.resident_mib().max(*memory);
+            disk_samples.push(directory_bytes(&site.process.dir.path().join("data")) >> 20);
         }
-        println!("{round} rounds: peak MiB of memory, descriptors and MiB on disk: {peak:?}");
+        // The peak depends on how many of the groups' segments are nearly full at once.
+        *disk = disk_samples.iter().sum::<u64>() / disk_samples.len() as u64;
+        println!(
+            "{round} rounds: at most {memory} MiB of memory and {descriptors} descriptors, {disk} MiB of disk on average"
+        );
     }
     for index in 0..3 {
         let [earlier, later] =
-            [&peaks[..4], &peaks[4..]].map(|it| it.iter().map(|it| it[index]).max().unwrap());
+            [&levels[..4], &levels[4..]].map(|it| it.iter().map(|it| it[index]).max().unwrap());
         assert!(
             later * 10 <= earlier * 11,
-            "the last 20 minutes exceed the first 40 by over a tenth: {peaks:?}"
+            "the last 20 minutes exceed the first 40 by over a tenth: {levels:?}"
         );
     }
 }
