@@ -209,6 +209,21 @@ impl Simulation {
                 transaction::look_up(&image, name)
                     .is_ok_and(|route| self.prepare_route(id, &image, route))
             }
+            // A broker confirms its image through the quorum before it returns stable offsets.
+            Target::Group(
+                group,
+                group::Request::FetchOffsets {
+                    requires_stable: true,
+                    ..
+                },
+            ) => {
+                let partition = group.partition(GROUPS_TOPIC_PARTITIONS);
+                let leader_epoch = |image: &Image| {
+                    let key = coordinator::partition_key(image, partition)?;
+                    Some(image.partition(key)?.leader_epoch)
+                };
+                leader_epoch(&image) >= leader_epoch(&self.check.image)
+            }
             Target::Coordinator(..) | Target::Group(..) => true,
         };
         is_ready && target.server(&image).and_then(|it| self.machine_of(it)) == Some(id)
