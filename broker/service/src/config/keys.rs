@@ -97,7 +97,7 @@ const KEYS_BEFORE_TOPICS: &[Key] = &[
         name: "shutdown_grace",
         default: "30s",
         form: Some(Form::Time(0, HOUR)),
-        help: "Time allowed for a graceful shutdown.",
+        help: "Time allowed for a graceful shutdown. A hung disk delays the exit beyond it.",
     },
     Key {
         name: "shutdown_delay",
