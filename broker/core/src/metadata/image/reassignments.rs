@@ -1,7 +1,7 @@
 //! Partition reassignments requested through Kafka's API. They proceed like all other replica
 //! moves, see `moves.rs`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::Image;
@@ -12,6 +12,7 @@ use crate::ids::{BrokerId, TopicId};
 use crate::limits::BROKER_PARTITIONS_MAX;
 use crate::metadata::applied::Applied;
 use crate::metadata::entities::Partition;
+use crate::metadata::feature_level::RECOVERY_LEVEL;
 use crate::metadata::moves::{MoveReplicas, Reassignment, ReplicaMove};
 use crate::metadata::rejected::Rejected;
 
@@ -66,13 +67,17 @@ impl Image {
         }
 
         let (before, level) = (self.clone(), self.feature_level);
-        let mut resized = BTreeSet::new();
+        let mut resized = BTreeMap::new();
         for (key, target) in targets {
             let partition = self
                 .partition_mut(key)
                 .expect("the reassignment was validated");
-            if target.len() != partition.final_replicas().len() {
-                resized.insert(TopicId(key.topic));
+            let current_count = partition.final_replicas().len();
+            if target.len() != current_count {
+                let reduced_count = resized.entry(TopicId(key.topic)).or_insert(usize::MAX);
+                if target.len() < current_count {
+                    *reduced_count = target.len().min(*reduced_count);
+                }
             }
             let is_reordering = target.len() == partition.replicas.len()
                 && target.iter().all(|id| partition.replicas.contains(id));
@@ -85,8 +90,8 @@ impl Image {
                 }
             });
         }
-        for id in resized {
-            self.update_replication_factor(id);
+        for (id, reduced_count) in resized {
+            self.update_replication_factor(id, reduced_count);
         }
         self.start_moves(moves.moves.iter().map(|it| TopicId(it.partition.topic)));
         Ok(if *self == before {
@@ -98,11 +103,19 @@ impl Image {
 
     /// Sets a topic's replication factor to its partitions' smallest replica count. The default
     /// minimum ISR follows it.
-    fn update_replication_factor(&mut self, id: TopicId) {
+    ///
+    /// The factor falls no lower than `reduced_count`, the fewest replicas that the command leaves to
+    /// a partition it shrinks. After a restore, the other partitions still wait for their replicas.
+    fn update_replication_factor(&mut self, id: TopicId, reduced_count: usize) {
         let revision = self.next_revision();
+        let keeps_missing_replicas = self.supports_feature_level(RECOVERY_LEVEL);
         let topic = Arc::make_mut(self.topic_mut(id).expect("the reassignment was validated"));
         let factors = topic.partitions.iter().map(|it| it.final_replicas().len());
-        topic.replication_factor = factors.min().expect("a topic has partitions") as u32;
+        let mut factor = factors.min().expect("a topic has partitions");
+        if keeps_missing_replicas {
+            factor = factor.max(reduced_count.min(topic.replication_factor as usize));
+        }
+        topic.replication_factor = factor as u32;
         topic.default_min_in_sync_is_two &= topic.replication_factor > 2;
         topic.revision = revision;
         topic.update_default_min_in_sync();

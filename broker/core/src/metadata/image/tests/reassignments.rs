@@ -324,3 +324,20 @@ fn the_default_minimum_isr_stays_two_down_to_three_replicas() {
         }
     }
 }
+
+#[test]
+fn replicas_that_a_recovery_has_yet_to_add_do_not_lower_the_replication_factor() {
+    let image = with_topic(&[&[1, 2, 3], &[1, 2, 3]]);
+    let mut image = image.into_recovered(BrokerId(1)).unwrap();
+    let [second, third] = [5, 6].map(|number| {
+        let id = image.next_broker_id().0;
+        apply(&mut image, &register(number, &[number]));
+        unfence(&mut image, id);
+        id
+    });
+    for (target, factor) in [(&[1, second, third][..], 3), (&[1, second], 2)] {
+        apply(&mut image, &reassign(target));
+        assert_eq!(factor_and_min_isr(&image).0, factor);
+        assert_eq!(image.topics_missing_replicas().count(), 1);
+    }
+}
