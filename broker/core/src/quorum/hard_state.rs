@@ -31,6 +31,7 @@ impl HardState {
             .map_err(MetadataError::io("create", dir))?;
         let (mut file, _) = MarkFile::open(disk, Path::new(FILE))?;
         file.write_both(term, 0)?;
+        disk.sync_dir(dir).map_err(MetadataError::io("sync", dir))?;
         Ok(HardState {
             file,
             term,

@@ -66,9 +66,7 @@ impl Quorum {
                     write_marker(&*disk)?;
                 }
                 quarantine(&*disk, hard_state::FILE)?;
-                let hard_state = HardState::create(&*disk)?;
-                sync_dir(&*disk)?;
-                hard_state
+                HardState::create(&*disk)?
             }
         };
         if log.last().term > hard_state.term() {

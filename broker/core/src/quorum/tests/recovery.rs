@@ -2,12 +2,14 @@
 
 use std::path::Path;
 
-use super::cluster::registration_after_restart;
+use headwater_log::sim::{SimDisk, Survival};
+
+use super::cluster::{bootstrapped, registration_after_restart};
 use super::outcomes::diverge;
 use super::script::Script;
 use super::*;
 use crate::limits::RECOVERY_GAP;
-use crate::metadata::OUTCOMES_LEVEL;
+use crate::metadata::{Format, OUTCOMES_LEVEL};
 
 const LOG: &str = "metadata/log";
 const VOTE: &str = "metadata/vote";
@@ -132,4 +134,22 @@ fn a_recovered_quorum_has_one_voter_and_skips_the_terms_and_indexes_of_the_lost_
     assert_eq!(*script.broker(3).image, image);
     script.advance(3, 0);
     assert!(script.is_leader(3));
+}
+
+#[test]
+fn a_power_loss_during_the_bootstrap_leaves_no_quorum_without_its_vote() {
+    let disk = SimDisk::new(1);
+    disk.record_snapshots();
+    bootstrapped(&disk, 1);
+    let mut quorums = 0;
+    for snapshot in disk.finish_snapshots() {
+        for seed in 0..16 {
+            let crashed = snapshot.crash(Survival::Seeded(seed));
+            if Format::detect(&crashed) == Some(Format::Quorum) {
+                Quorum::open(Arc::new(crashed), BrokerId(1)).unwrap();
+                quorums += 1;
+            }
+        }
+    }
+    assert!(quorums > 0);
 }
