@@ -29,8 +29,12 @@ fn the_tester_passes_with_a_tier() {
 
 fn check(settings: &[&str]) {
     crate::require_installed();
-    let small_segments = ["topics.segment_bytes=1MiB"];
-    let mut cluster = ThreeBrokers::start(&[settings, &small_segments, &QUICK_COMPACTION].concat());
+    // A coordinator lives for about a second, which the default delay would outlast.
+    let common = [
+        "topics.segment_bytes=1MiB",
+        "groups.first_rebalance_delay=0s",
+    ];
+    let mut cluster = ThreeBrokers::start(&[settings, &common, &QUICK_COMPACTION].concat());
     let line = format!(
         "LogCompactionTester --messages {MESSAGES} --duplicates {DUPLICATES} --percent-deletes 10 --sleep 20"
     );
