@@ -1,6 +1,6 @@
 //! kcat prints the same from both sides, although brokers of both are killed during the copy.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
 use headwater_client::Position;
@@ -73,7 +73,10 @@ fn check(mut kafka: ApacheKafka, brokers: &mut [Broker], new: &str) {
     brokers[0].run("mirror describe old --wait");
     promote(&brokers[0]);
 
-    assert_eq!(compare([old, new], "flights", |it| it), FLIGHTS);
+    compare([old, new], "flights", |it| it);
+    // A killed source can store a batch twice.
+    let values = kcat(new, "-C -e -t flights", "");
+    assert_eq!(BTreeSet::from_iter(values.lines()).len(), FLIGHTS);
     // Each side compacts at its own time.
     assert!(compare([old, new], "planes", last_of_each_key) > 4_000);
     let committed = compare([old, new], "bookings", |it| it);
