@@ -89,7 +89,8 @@ impl FaultyCluster {
                 *brokers[0].options_mut() = options;
                 brokers[0].restart();
             } else {
-                options.join = Some(first_address.clone());
+                // An isolated broker returns to this address, so it must not bypass the relay.
+                options.join = Some(first_address.replace("127.0.0.1", "127.0.0.2"));
                 brokers.push(Broker::start_with(options));
             }
             start_relay(grpc, brokers[index].endpoint(), &links.clients);
