@@ -88,8 +88,10 @@ fn process_of(pod: &str) -> Pid {
         .flatten()
         .find_map(|process| {
             let path = process.path();
-            let is_broker = std::fs::read_link(path.join("exe"))
+            let is_broker = std::fs::read_to_string(path.join("cmdline"))
                 .ok()?
+                .split('\0')
+                .next()?
                 .ends_with("headwater-broker");
             let is_pods_broker = is_broker
                 && std::fs::read_to_string(path.join("root/etc/hostname"))
