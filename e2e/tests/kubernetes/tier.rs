@@ -71,7 +71,9 @@ async fn reports_tier_unavailable(kube: &Kubernetes) {
             "the Cluster reports that its tier is unavailable",
             async || {
                 let cluster: Cluster = kube.get(NAMESPACE, "tiered").await;
-                cluster.status?.findings.into_iter().next()
+                // A growing backlog is reported while failures are still tolerated.
+                let first = cluster.status?.findings.into_iter().next();
+                first.filter(|it| it.reason != "TIER_BACKLOG")
             },
         )
         .await;
