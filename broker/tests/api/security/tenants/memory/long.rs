@@ -131,6 +131,8 @@ async fn capped_small_broker_sheds_active_connections() {
     ];
     let site = cap.start(&settings).await;
     site.prepare_loads().await;
+    // Stalled readers use up the tenant's calls, so that most producers cannot connect beside them.
+    site.measure(&[(Load::ThrottledProducers, Protocol::Grpc)], 18);
     let loads = [Load::ThrottledProducers, Load::StalledReaders];
     site.measure(&loads.map(|it| (it, Protocol::Grpc)), 18);
     assert!(site.process.log().contains("memory is nearly full"));
