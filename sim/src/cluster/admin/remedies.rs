@@ -86,11 +86,11 @@ impl Simulation {
             let is_recovered = |it: &Partition| it.leader_epoch.0 >= RECOVERY_LEADER_EPOCH_GAP;
             let is_short =
                 |it: &Partition| it.final_replicas().len() < topic.min_in_sync() as usize;
-            if topic
-                .partitions
-                .iter()
-                .any(|it| is_recovered(it) && is_short(it))
-            {
+            let mut partitions = topic.partitions.iter();
+            // A mirror cannot add partitions with more replicas than there are brokers.
+            let blocks_mirror = topic.unpromoted_link().is_some()
+                && topic.replication_factor as usize > image.remaining_brokers().count();
+            if partitions.any(|it| is_recovered(it) && (is_short(it) || blocks_mirror)) {
                 self.submit_command(id, reduce_to_one_replica(topic));
             }
         }
