@@ -12,8 +12,8 @@ import sys
 import time
 from functools import cache
 
-from confluent_kafka import Producer
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka import Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic, OffsetSpec
 
 bootstrap, topic, *settings = sys.argv[1:]
 partitions = sys.stdin.readlines()
@@ -33,6 +33,11 @@ def producer_named(name: str) -> Producer:
     return producer
 
 
+def end_offset(partition: int) -> int:
+    (result,) = admin.list_offsets({TopicPartition(topic, partition): OffsetSpec.latest()}).values()
+    return int(result.result().offset)
+
+
 for partition, line in enumerate(partitions):
     timestamp = int(time.time() * 1000)
     for command in line.split(","):
@@ -41,7 +46,11 @@ for partition, line in enumerate(partitions):
         if words == "roll":
             timestamp += 30 * 60_000
         elif words in ("commit", "abort"):
+            marker_offset = end_offset(partition)
             (producer.commit_transaction if words == "commit" else producer.abort_transaction)()
+            # Kafka responds before it writes the marker, which another producer could overtake.
+            while end_offset(partition) == marker_offset:
+                time.sleep(0.01)
             producer.begin_transaction()
         else:
             for word in words.split():
