@@ -150,10 +150,13 @@ impl ProducerService for Service {
     }
 }
 
-/// A batch with a producer id may be repeated although it may be stored.
+/// A batch with a producer id may be repeated although it may be stored. After a storage failure,
+/// another replica or the restarted broker takes it.
 fn retry_after(error: &BrokerError, is_idempotent: bool) -> Option<Duration> {
     match error.reason() {
-        Reason::OutcomeUnknown if is_idempotent => Reason::ProduceIncomplete.retry_after(),
+        Reason::OutcomeUnknown | Reason::StorageFailed if is_idempotent => {
+            Reason::ProduceIncomplete.retry_after()
+        }
         reason => reason.retry_after(),
     }
 }
@@ -205,18 +208,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_unknown_outcome_is_retriable_only_with_a_producer_id() {
-        let unknown = ProduceResult {
-            partition: 0,
-            result: Err(BrokerError::Rejected {
-                topic: "orders".to_owned(),
+    fn a_batch_that_may_be_stored_is_retriable_only_with_a_producer_id() {
+        for rejection in [Rejection::OutcomeUnknown, Rejection::StorageFailed] {
+            let unknown = ProduceResult {
                 partition: 0,
-                rejection: Rejection::OutcomeUnknown,
-            }),
-        };
-        for is_idempotent in [false, true] {
-            let error = ack(&unknown, false, is_idempotent).error.unwrap();
-            assert_eq!(error.retriable, is_idempotent);
+                result: Err(BrokerError::Rejected {
+                    topic: "orders".to_owned(),
+                    partition: 0,
+                    rejection,
+                }),
+            };
+            for is_idempotent in [false, true] {
+                let error = ack(&unknown, false, is_idempotent).error.unwrap();
+                assert_eq!(error.retriable, is_idempotent);
+            }
         }
     }
 }
