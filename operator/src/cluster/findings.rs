@@ -70,9 +70,16 @@ fn truncate(text: String) -> String {
     }
 }
 
-/// Returns the key that identifies a finding.
-fn finding_key(finding: &Finding) -> (Severity, &str, &str) {
-    (finding.severity, &finding.reason, &finding.subject)
+/// Returns the key that identifies and orders a finding. `kubectl get` shows only the first, so a
+/// backlog follows its possible causes.
+fn finding_key(finding: &Finding) -> (Severity, bool, &str, &str) {
+    let is_backlog = finding.reason == "TIER_BACKLOG";
+    (
+        finding.severity,
+        is_backlog,
+        &finding.reason,
+        &finding.subject,
+    )
 }
 
 /// Returns the findings to write to the status: `old` if `current` has the same severities, reasons
@@ -165,6 +172,14 @@ mod tests {
 
     fn reasons(findings: &[Finding]) -> Vec<&str> {
         findings.iter().map(|finding| &*finding.reason).collect()
+    }
+
+    #[test]
+    fn an_unavailable_tier_precedes_its_backlog() {
+        let expected = ["TIER_UNAVAILABLE", "TIER_BACKLOG"];
+        let findings = expected.map(|reason| finding(v1::Severity::Warning, reason, ""));
+        let selected = select_for_status(findings.into(), &Config::default());
+        assert_eq!(reasons(&selected), expected);
     }
 
     #[test]
