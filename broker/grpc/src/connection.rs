@@ -7,23 +7,35 @@ use std::task::{Context, Poll};
 
 use headwater_broker_service::runtime::net::Connection;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio_util::sync::{CancellationToken, DropGuard};
 use tonic::transport::server::Connected;
 
 use super::transport::ConnectionInfo;
 
 /// Gives each call on the connection its [`ConnectionInfo`].
-pub(super) struct GrpcConnection(pub(super) Connection);
+pub(super) struct GrpcConnection {
+    inner: Connection,
+    closed: DropGuard,
+}
+
+impl GrpcConnection {
+    pub(super) fn new(inner: Connection) -> GrpcConnection {
+        let closed = CancellationToken::new().drop_guard();
+        GrpcConnection { inner, closed }
+    }
+}
 
 impl Connected for GrpcConnection {
     type ConnectInfo = ConnectionInfo;
 
     fn connect_info(&self) -> ConnectionInfo {
         ConnectionInfo {
-            address: Some(self.0.peer_address),
-            status: self.0.status.clone(),
+            address: Some(self.inner.peer_address),
+            status: self.inner.status.clone(),
             messages: Arc::default(),
             last_login: Arc::default(),
-            close_handle: self.0.close_handle.clone(),
+            close_handle: self.inner.close_handle.clone(),
+            closed: self.closed.token().clone(),
         }
     }
 }
@@ -34,7 +46,7 @@ impl AsyncRead for GrpcConnection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_read(context, buffer)
+        Pin::new(&mut self.inner).poll_read(context, buffer)
     }
 }
 
@@ -44,7 +56,7 @@ impl AsyncWrite for GrpcConnection {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write(context, bytes)
+        Pin::new(&mut self.inner).poll_write(context, bytes)
     }
 
     fn poll_write_vectored(
@@ -52,18 +64,18 @@ impl AsyncWrite for GrpcConnection {
         context: &mut Context<'_>,
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.0).poll_write_vectored(context, slices)
+        Pin::new(&mut self.inner).poll_write_vectored(context, slices)
     }
 
     fn is_write_vectored(&self) -> bool {
-        self.0.is_write_vectored()
+        self.inner.is_write_vectored()
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_flush(context)
+        Pin::new(&mut self.inner).poll_flush(context)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.0).poll_shutdown(context)
+        Pin::new(&mut self.inner).poll_shutdown(context)
     }
 }

@@ -122,7 +122,8 @@ pub fn serve(
         let open = OpenConnections::default();
         let admission = Admission::Authentication(ADMISSION_TIMEOUT, open.clone());
         let offer = tls.as_ref().map(|it| it.offer(Listener::Internal));
-        let incoming = Incoming::new(listener, limiter, offer, admission).map_ok(GrpcConnection);
+        let incoming =
+            Incoming::new(listener, limiter, offer, admission).map_ok(GrpcConnection::new);
         let unadmitted = open.clone();
         let stopped = async move {
             stopped.await;

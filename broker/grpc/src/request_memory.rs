@@ -215,9 +215,10 @@ impl Reader {
         }
         if reservation.is_none() && (!is_interleaved || memory.incomplete.is_half_free(tenant)) {
             let _paused = self.connection.status.pause();
-            reservation = timeout(MEMORY_WAIT_MAX, memory.ingest.take(tenant, bytes))
-                .await
-                .ok();
+            let take = timeout(MEMORY_WAIT_MAX, memory.ingest.take(tenant, bytes));
+            // The body would keep the buffers of a closed connection.
+            let taken = self.connection.closed.run_until_cancelled(take).await;
+            reservation = taken.and_then(Result::ok);
         }
         let _reservation = Some(reservation.ok_or(BrokerError::MemoryFull { what: "requests" })?);
         let partial = (self.unread.len() < bytes).then(|| PartialMessage {

@@ -180,8 +180,12 @@ pub fn serve(
                 };
                 if is_http1 {
                     connection.read_in_frames(HTTP1_BUFFER_BYTES, None);
-                    return Box::pin(http1::serve(GrpcConnection(connection), calls, stopped))
-                        .await;
+                    return Box::pin(http1::serve(
+                        GrpcConnection::new(connection),
+                        calls,
+                        stopped,
+                    ))
+                    .await;
                 }
                 let buffer = buffers.try_acquire_owned().ok();
                 let (server, frame_bytes) = match buffer {
@@ -189,7 +193,7 @@ pub fn serve(
                     None => (small, HTTP2_SMALL_FRAME_BYTES),
                 };
                 connection.read_in_frames(frame_bytes as usize, buffer);
-                drop(server.send(Ok(GrpcConnection(connection))));
+                drop(server.send(Ok(GrpcConnection::new(connection))));
             }
         };
         let distribute = async {

@@ -13,6 +13,7 @@ use headwater_broker_service::runtime::memory::HeldMemory;
 use headwater_broker_service::runtime::metrics::Metrics;
 use headwater_broker_service::runtime::net::{CloseHandle, ConnectionStatus, UnadmittedCall};
 use http_body::{Body, Frame, SizeHint};
+use tokio_util::sync::CancellationToken;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
 use tower::{Layer, Service};
@@ -90,6 +91,8 @@ pub(crate) struct ConnectionInfo {
     pub(super) address: Option<SocketAddr>,
     /// Closes the connection.
     pub(super) close_handle: CloseHandle,
+    /// Cancelled once the connection has closed.
+    pub(super) closed: CancellationToken,
     pub(super) status: Arc<ConnectionStatus>,
     pub(super) messages: Arc<PartialMessages>,
     pub(super) last_login: Arc<tokio::sync::Mutex<Option<LastLogin>>>,
