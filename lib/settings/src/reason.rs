@@ -191,7 +191,7 @@ reasons! {
     StorageFull "STORAGE_FULL" Limit Later,
         "free space is below the low water mark",
         "delete records or topics, shorten retention, or grow the volume; GetHealth reports the upload backlog";
-    StorageFailed "STORAGE_FAILED" Unavailable After("after a restart"),
+    StorageFailed "STORAGE_FAILED" Unavailable After("after a failover or a restart"),
         "a write or sync failed; the broker stops", "";
     OutcomeUnknown "OUTCOME_UNKNOWN" Unknown After("only with a producer id"),
         "the batch may or may not be stored", "";
