@@ -177,6 +177,7 @@ fn a_returning_replica_drops_records_that_differ_from_the_tier() {
     produce(&brokers[0], "old", 400, "--acks leader --batch-size 1KiB");
     brokers[3].stop();
     brokers[4].restart();
+    wait_for_isr(&brokers[0], &[5]);
     run(
         &brokers[0],
         "topic edit t --min-in-sync-replicas 1 --local-retention 0s",

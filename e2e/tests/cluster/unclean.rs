@@ -23,6 +23,7 @@ fn the_tier_replaces_the_uncommitted_records_of_an_unclean_leader() {
     produce(&brokers[0], "old", 400, "--acks leader --batch-size 1KiB");
     brokers[3].stop();
     brokers[4].restart();
+    wait_for_isr(&brokers[0], &[5]);
     run(&brokers[0], "topic edit t --min-in-sync-replicas 1");
     produce(&brokers[0], "new", 300, "--batch-size 1KiB");
     let tier_end = || {
