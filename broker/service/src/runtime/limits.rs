@@ -236,7 +236,7 @@ pub const PRESSURE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 pub const PRESSURE_WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// A read of this size makes a connection's buffers grow.
 pub const LARGE_READ_BYTES: usize = 4 << 10;
-/// Connections with large buffers that each tenant keeps when memory is nearly full.
+/// Connections that each tenant keeps when memory is nearly full: with large buffers, and as many without.
 pub const PRESSURE_CONNECTIONS_MIN: usize = 100;
 /// Memory of an open gRPC call: its tasks, its HTTP/2 stream and [`CALL_UNRESERVED_BYTES`].
 pub const CALL_BYTES: usize = 12 << 10;

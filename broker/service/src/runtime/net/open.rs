@@ -139,24 +139,31 @@ impl OpenConnections {
         }
     }
 
-    /// Closes up to `count` of the newest connections with large buffers of the tenant that has most,
-    /// but leaves it `kept_min`. Returns that tenant and the number, if any were closed.
+    /// Closes up to `count` of the newest connections of the tenant that has most with large buffers:
+    /// those first, and then its others. It keeps `kept_min` of each kind. Returns that tenant and the
+    /// number, if any were closed.
     pub(crate) fn shed(
         &self,
         count: usize,
         kept_min: usize,
     ) -> Option<(Option<PrincipalName>, usize)> {
         let open = self.0.lock();
-        let tenants = group_by(&open, |it| {
-            let is_large = it.status.has_large_buffers.load(Ordering::Relaxed);
-            is_large.then(|| it.status.subjects.lock().last().cloned())
-        });
-        let (tenant, largest) = tenants.into_iter().max_by_key(|(_, it)| it.len())?;
-        let count = count.min(largest.len().saturating_sub(kept_min));
-        for connection in largest.iter().rev().take(count) {
+        let is_large = |it: &&OpenConnection| it.status.has_large_buffers.load(Ordering::Relaxed);
+        let (tenant, (large, others)) =
+            group_by(&open, |it| Some(it.status.subjects.lock().last().cloned()))
+                .into_iter()
+                .map(|(tenant, all)| (tenant, all.into_iter().partition::<Vec<_>, _>(is_large)))
+                .filter(|(_, (large, _))| large.len() >= kept_min)
+                .max_by_key(|(_, (large, others))| (large.len(), others.len()))?;
+        let selected: Vec<&OpenConnection> = [large, others]
+            .into_iter()
+            .flat_map(|it| it.into_iter().skip(kept_min).rev())
+            .take(count)
+            .collect();
+        for connection in &selected {
             connection.close_handle.close();
         }
-        (count > 0).then_some((tenant, count))
+        (!selected.is_empty()).then_some((tenant, selected.len()))
     }
 
     pub fn close_all(&self) {
@@ -187,12 +194,10 @@ mod tests {
     fn only_the_newest_connections_of_the_largest_tenant_are_shed() {
         let name = |it| PrincipalName::parse(it).unwrap();
         let open = OpenConnections::default();
-        let connect = |tenant| {
+        let connect = |tenant, is_large| {
             let (close_handle, status) = (CloseHandle::default(), ConnectionStatus::default());
             *status.subjects.lock() = vec![name(tenant)];
-            status
-                .has_large_buffers
-                .store(tenant != "idle", Ordering::Relaxed);
+            status.has_large_buffers.store(is_large, Ordering::Relaxed);
             open.0.lock().push(OpenConnection {
                 address: IpAddr::from([127, 0, 0, 1]),
                 close_handle: close_handle.clone(),
@@ -200,8 +205,8 @@ mod tests {
             });
             close_handle
         };
-        let handles = ["shop", "shop", "bank", "shop", "shop", "bank"].map(connect);
-        let idle = ["idle"; 9].map(connect);
+        let handles = ["shop", "shop", "bank", "shop", "shop", "bank"].map(|it| connect(it, true));
+        let idle = ["idle"; 9].map(|it| connect(it, false));
         for count in [1, 100] {
             assert_eq!(open.shed(count, 2), Some((Some(name("shop")), 1)));
         }
@@ -209,5 +214,10 @@ mod tests {
         assert!(!idle.iter().any(CloseHandle::is_closed));
         let closed = handles.map(|it| it.is_closed());
         assert_eq!(closed, [false, false, false, true, true, false]);
+
+        let small = ["shop"; 4].map(|it| connect(it, false));
+        assert_eq!(open.shed(100, 3), None);
+        assert_eq!(open.shed(100, 2), Some((Some(name("shop")), 2)));
+        assert_eq!(small.map(|it| it.is_closed()), [false, false, true, true]);
     }
 }
