@@ -350,6 +350,9 @@ pub const SYNC_THREADS_PER_ROUND_MAX: usize = 8;
 /// consumers can still commit offsets. The rest of the reserve is kept for operations that free
 /// space.
 pub const GROUPS_RESERVE_DIVISOR: u64 = 4;
+/// Bounds of the free space that a truncation waits for. Between them, it is half of the reserve.
+pub const TRUNCATION_SPACE_BYTES_MIN: u64 = 32 << 10;
+pub const TRUNCATION_SPACE_BYTES_MAX: u64 = 4 << 20;
 /// The wall clock is distrusted if it moves further than this relative to the monotonic clock.
 pub const CLOCK_JUMP_MAX_MS: u64 = 600_000;
 /// A single broker that was down for longer than this does not trust its wall clock immediately.

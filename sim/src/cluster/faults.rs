@@ -208,7 +208,11 @@ impl Simulation {
                 let space = machine.disk.space().expect("the disk has a size");
                 let free_bytes = self.rng.below(2) * self.rng.below(GUARD_LIMITS.low_bytes);
                 let used_bytes = space.total_bytes - space.free_bytes;
-                machine.disk.set_capacity(used_bytes + free_bytes);
+                // Another program may also take the reserve once it is released.
+                let taken_bytes = self.rng.below(2) * GUARD_LIMITS.reserve_bytes;
+                machine
+                    .disk
+                    .set_capacity((used_bytes + free_bytes).saturating_sub(taken_bytes));
                 faults.disk_full_until_ms = Some(until_ms);
             }
             Fault::DiskError => {

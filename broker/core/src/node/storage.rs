@@ -7,7 +7,9 @@ use std::sync::{Arc, Mutex};
 use headwater_log::{DiskGuard, DiskSpace, DiskState, GuardLimits, LogEnv, LogError};
 
 use super::lock;
-use crate::limits::GROUPS_RESERVE_DIVISOR;
+use crate::limits::{
+    GROUPS_RESERVE_DIVISOR, TRUNCATION_SPACE_BYTES_MAX, TRUNCATION_SPACE_BYTES_MIN,
+};
 use crate::metadata::{Identity, MetadataError};
 
 type FailureCallback = Box<dyn Fn(&str) + Send>;
@@ -288,6 +290,15 @@ impl Storage {
         }
     }
 
+    /// Returns whether the small files of a truncation fit, and releases the reserve if they need it.
+    /// A truncation cannot be retried after a failed write. Blocks.
+    pub(super) fn make_space_for_truncation(&self) -> bool {
+        let bytes = (self.limits.reserve_bytes / 2)
+            .clamp(TRUNCATION_SPACE_BYTES_MIN, TRUNCATION_SPACE_BYTES_MAX);
+        let is_short = || self.log.disk.space().is_ok_and(|it| it.free_bytes < bytes);
+        !is_short() || (self.release_reserve().is_ok() && !is_short())
+    }
+
     /// Releases the reserve for operations that free or protect data. Blocks.
     pub fn release_reserve(&self) -> Result<(), LogError> {
         self.set_full(true);
@@ -362,6 +373,20 @@ mod tests {
         assert!(!storage.is_full(), "about 1 GiB is left");
         storage.charge(2 << 30);
         assert!(storage.is_full());
+    }
+
+    #[test]
+    fn a_truncation_uses_the_reserve_and_then_waits_for_space() {
+        let disk = SimDisk::new(1);
+        let storage = Storage::with_headroom(Arc::new(disk.clone()), 1 << 20);
+        let fill = || disk.set_capacity(storage.space().total_bytes - storage.space().free_bytes);
+        assert!(storage.make_space_for_truncation() && !storage.is_full());
+        fill();
+        assert!(storage.make_space_for_truncation() && storage.is_full());
+        fill();
+        assert!(!storage.make_space_for_truncation());
+        disk.set_capacity(1 << 30);
+        assert!(storage.make_space_for_truncation());
     }
 
     #[test]

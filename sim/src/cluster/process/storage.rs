@@ -220,8 +220,12 @@ impl Simulation {
         };
         let reason = serving.storage.failure().unwrap_or_default();
         self.note(format_args!("the storage of {id} has failed: {reason}"));
+        let process = self.machine(id).process.as_ref();
+        let is_stopping = process.is_some_and(|it| it.shutdown.is_some());
         assert!(
-            self.machine(id).may_disk_fail(),
+            // A full disk alone must not stop a broker.
+            self.machine(id).faults.has_disk_error
+                || (is_stopping && self.machine(id).may_disk_fail()),
             "{id} has failed: {reason}"
         );
         for shard in 0..self.scenario.shard_count {

@@ -11,7 +11,7 @@ mod host;
 mod lifecycle;
 mod truncation;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use headwater_log::PartitionKey;
@@ -74,6 +74,8 @@ pub struct Shard<H: ShardHost> {
     needs_reclaim: Vec<PartitionKey>,
     /// Partitions whose log must be truncated.
     truncations: Vec<PartitionKey>,
+    /// Truncations that wait for disk space. Unlike the others, they delay no sync round.
+    deferred_truncations: BTreeSet<PartitionKey>,
     /// Whether the syncer may still be writing the sync marks of its last round.
     mark_write_pending: bool,
     /// Whether a partition was closed whose files are not released yet.
@@ -112,6 +114,7 @@ impl<H: ShardHost> Shard<H> {
             unsynced: Vec::new(),
             needs_reclaim: Vec::new(),
             truncations: Vec::new(),
+            deferred_truncations: BTreeSet::new(),
             mark_write_pending: false,
             has_closed: false,
             last_tick_ms: 0,

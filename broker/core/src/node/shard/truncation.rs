@@ -16,6 +16,10 @@ impl<H: ShardHost> Shard<H> {
     /// This blocks the shard for several syncs. That is acceptable because truncation is rare, and
     /// it must update all state about the log's end together.
     pub(super) fn truncate_logs(&mut self) {
+        if !self.deferred_truncations.is_empty() && self.storage.make_space_for_truncation() {
+            self.truncations
+                .extend(std::mem::take(&mut self.deferred_truncations));
+        }
         if self.is_round_running || self.mark_write_pending || self.storage.has_failed() {
             return;
         }
@@ -23,6 +27,10 @@ impl<H: ShardHost> Shard<H> {
             let Some(slot) = self.slots.get_mut(&key) else {
                 continue;
             };
+            if !self.storage.make_space_for_truncation() {
+                self.deferred_truncations.insert(key);
+                continue;
+            }
             if let Err(error) = slot.replica.truncate() {
                 return self.storage.fail(&error);
             }
