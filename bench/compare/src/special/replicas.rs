@@ -112,7 +112,6 @@ fn run(bench: &mut Bench, clusters: &mut Clusters, rounds: &mut Rounds, uses_tls
         (SystemKind::Headwater, DurabilityClass::Fsynced),
         (SystemKind::Kafka, DurabilityClass::Unsynced),
     ];
-    // The previous release has no TLS.
     if bench.has(SystemKind::Previous) && !uses_tls {
         subjects.push((SystemKind::Previous, DurabilityClass::Unsynced));
         subjects.push((SystemKind::Previous, DurabilityClass::Fsynced));
