@@ -20,7 +20,7 @@ use headwater_kafka::messages::{
     ListOffsetsRequest, ListOffsetsResponse, OffsetForLeaderEpochRequest,
     OffsetForLeaderEpochResponse,
 };
-use headwater_record::Offset;
+use headwater_record::{LeaderEpoch, Offset};
 
 use super::error::to_failure_or_unknown_topic;
 use super::fetch::{isolation, parse_epoch};
@@ -187,33 +187,43 @@ async fn max_timestamp(caller: &Caller, partition: &Route) -> Result<OffsetLooku
     Ok(largest)
 }
 
+async fn epoch_end(
+    caller: &Caller,
+    topic: &str,
+    requested: &OffsetForLeaderPartition,
+) -> Result<Option<(LeaderEpoch, Offset)>, BrokerError> {
+    let (broker, image) = (&caller.broker, caller.broker.image());
+    let topic = names::topic(caller, &image, Action::Describe, topic)?;
+    let epoch = parse_epoch(requested.leader_epoch);
+    let Route::Local(partition) =
+        broker.route_for(&caller.principal, topic, requested.partition)?
+    else {
+        // Only the leader knows where epochs end, and a proxied client cannot reach it.
+        // franz-go sends this request anyway, with epochs taken from batches, and reads nothing
+        // until it gets a response. Report that nothing was truncated.
+        return Ok(epoch.map(|epoch| (epoch, Offset::MAX)));
+    };
+    partition.check_epoch(caller.leader_epoch(requested.current_leader_epoch))?;
+    let Some(epoch) = epoch else {
+        return Ok(None);
+    };
+    Ok(broker.epoch_history(&partition, epoch).await?.end_of(epoch))
+}
+
 /// Returns the end offsets of leader epochs, with which consumers detect log truncation.
-pub(super) fn epoch_ends(
+pub(super) async fn epoch_ends(
     caller: &Caller,
     request: OffsetForLeaderEpochRequest,
 ) -> OffsetForLeaderEpochResponse {
-    let image = caller.broker.image();
-    let end = |topic: &str, requested: &OffsetForLeaderPartition| -> Result<_, BrokerError> {
-        let topic = names::topic(caller, &image, Action::Describe, topic)?;
-        let route = caller
-            .broker
-            .route_for(&caller.principal, topic, requested.partition)?;
-        let Route::Local(partition) = route else {
-            // Only the leader knows where epochs end, and a proxied client cannot reach it.
-            // franz-go sends this request anyway, with epochs taken from batches, and reads nothing
-            // until it gets a response. Report that nothing was truncated.
-            return Ok(parse_epoch(requested.leader_epoch).map(|epoch| (epoch, Offset::MAX)));
-        };
-        partition.check_epoch(caller.leader_epoch(requested.current_leader_epoch))?;
-        parse_epoch(requested.leader_epoch).map_or(Ok(None), |epoch| partition.epoch_end(epoch))
-    };
-    let topics = request.topics.into_iter().map(|topic| {
-        let partitions = topic.partitions.iter().map(|requested| {
+    let mut topics = Vec::new();
+    for topic in request.topics {
+        let mut partitions = Vec::new();
+        for requested in &topic.partitions {
             let unknown = EpochEndOffset {
                 partition: requested.partition,
                 ..Default::default()
             };
-            match end(&topic.topic, requested) {
+            partitions.push(match epoch_end(caller, &topic.topic, requested).await {
                 Ok(Some((epoch, end))) => EpochEndOffset {
                     leader_epoch: epoch.0 as i32,
                     end_offset: end.to_i64(),
@@ -224,15 +234,15 @@ pub(super) fn epoch_ends(
                     error_code: to_failure_or_unknown_topic(caller, &error).0,
                     ..unknown
                 },
-            }
-        });
-        OffsetForLeaderTopicResult {
-            partitions: partitions.collect(),
-            topic: topic.topic,
+            });
         }
-    });
+        topics.push(OffsetForLeaderTopicResult {
+            partitions,
+            topic: topic.topic,
+        });
+    }
     OffsetForLeaderEpochResponse {
-        topics: topics.collect(),
+        topics,
         ..Default::default()
     }
 }

@@ -45,7 +45,7 @@ pub(super) async fn dispatch(
             Response::ListOffsets(offsets::list(caller, header.version, request).await)
         }
         Request::OffsetForLeaderEpoch(request) => {
-            Response::OffsetForLeaderEpoch(offsets::epoch_ends(caller, request))
+            Response::OffsetForLeaderEpoch(offsets::epoch_ends(caller, request).await)
         }
         Request::InitProducerId(request) => Response::InitProducerId(
             transactions::init_producer_id(caller, header.version, request).await,

@@ -61,7 +61,7 @@ impl Epochs {
 
     /// Returns the largest epoch at or below `epoch` and its end offset: the start of the next
     /// epoch, or `end` if there is none.
-    pub(crate) fn end_of(&self, epoch: LeaderEpoch, end: Offset) -> Option<(LeaderEpoch, Offset)> {
+    pub fn end_of(&self, epoch: LeaderEpoch, end: Offset) -> Option<(LeaderEpoch, Offset)> {
         let next_index = self
             .entries
             .partition_point(|&(entry_epoch, _)| entry_epoch <= epoch);

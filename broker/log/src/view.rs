@@ -259,9 +259,8 @@ impl LogView {
         self.0.epochs.end_of(epoch, self.0.end)
     }
 
-    /// Returns the start offset of the first known epoch, or the log end if there is none.
-    pub fn epochs_start(&self) -> Offset {
-        self.0.epochs.start().unwrap_or(self.0.end)
+    pub fn epochs(&self) -> &Epochs {
+        &self.0.epochs
     }
 
     /// Returns the offset and timestamp of the first record between the local start and `limit`

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use headwater_core::group::queue::{RecentEpochs, recent_epochs};
 use headwater_core::group::{Rejection, Response};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::replica::OrderStream;
 use headwater_core::transaction::{Decision, Receipt, TransactionError};
 use headwater_log::PartitionKey;
-use headwater_record::Batch;
+use headwater_record::{Batch, LeaderEpoch, Offset};
 
 use super::{Broker, ProduceRequest, Route};
 use crate::peer::forward::{AppendOptions, CoordinatorRequest, ForwardHandler};
@@ -44,6 +45,18 @@ impl ForwardHandler for Broker {
             transaction: options.transaction,
         };
         Broker::append(self, request, route, memory);
+    }
+
+    async fn find_epoch_end(
+        &self,
+        key: PartitionKey,
+        epoch: LeaderEpoch,
+        leader_epoch: LeaderEpoch,
+    ) -> Option<(Offset, RecentEpochs)> {
+        let partition = Broker::partition_by_key(self, key)?;
+        let history = self.epoch_history(&partition, epoch).await.ok()?;
+        let (_, end) = history.end_of(epoch)?;
+        (history.leader_epoch() == leader_epoch).then(|| (end, recent_epochs(&history)))
     }
 
     fn open_stream(&self) -> OrderStream {

@@ -21,6 +21,7 @@ pub use redrive::{RedriveRequest, Redriven};
 use tokio::time::sleep;
 
 use super::{Broker, Route};
+use crate::peer::forward::ForwardHandler as _;
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::QUEUE_REFRESH_INTERVAL;
@@ -75,7 +76,7 @@ impl Broker {
         leader_epoch: LeaderEpoch,
     ) -> Result<(Offset, queue::RecentEpochs), BrokerError> {
         let end = match route {
-            Route::Local(partition) => partition.epoch_end_in(epoch, leader_epoch),
+            Route::Local(_) => self.find_epoch_end(route.key(), epoch, leader_epoch).await,
             Route::Remote(remote) => {
                 self.forwarding()
                     .epoch_end(remote, epoch, leader_epoch)

@@ -5,7 +5,7 @@ use headwater_core::group::queue::limits::WATCH_MS_MAX;
 use headwater_core::group::queue::{
     Acquire, Align, FetchStep, Holder, Read, Request, recent_epochs,
 };
-use headwater_core::node::PublishedState;
+use headwater_core::node::{EpochHistory, PublishedState};
 use headwater_log::{PartitionKey, ReadSlice};
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
@@ -57,16 +57,25 @@ impl Simulation {
                         partition,
                         offset,
                         leader_epoch,
-                        epochs: recent_epochs(view, leader_epoch),
+                        epochs: recent_epochs(&EpochHistory::new(view, leader_epoch)),
                     },
                 );
             }
             Some(FetchStep::Align { previous }) => {
-                let epoch_end = |epoch| {
-                    view.epoch_end(epoch)
-                        .map_or(view.epochs_start(), |(_, end)| end)
-                };
-                let end = previous.map_or(state.high_watermark, epoch_end);
+                let mut history = EpochHistory::new(view, leader_epoch);
+                let requested = previous.unwrap_or(leader_epoch);
+                let metadata = self.check.image.partition(partition)?;
+                if history.needs_tier(requested, metadata.loss_epoch)
+                    && let Some(head) = metadata.tier
+                {
+                    // The newest head stands in for the leader's, which holds only for the current one.
+                    if metadata.leader_epoch != leader_epoch {
+                        return None;
+                    }
+                    history.prepend(self.tiered_epochs(partition, head));
+                }
+                let (_, end) = history.end_of(requested)?;
+                let end = previous.map_or(state.high_watermark, |_| end);
                 self.send_as_worker(
                     index,
                     Request::Align(Align {
@@ -75,7 +84,7 @@ impl Simulation {
                         leader_epoch,
                         log_start,
                         end,
-                        epochs: recent_epochs(view, leader_epoch),
+                        epochs: recent_epochs(&history),
                     }),
                 );
             }

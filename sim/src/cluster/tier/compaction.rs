@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use headwater_log::PartitionKey;
+use headwater_log::{Epochs, PartitionKey};
 use headwater_record::{Offset, StoredRecord, batches};
 use headwater_tier::Head;
 
@@ -41,6 +41,13 @@ impl Simulation {
         self.check
             .history(key)
             .check_deleted(&records, Offset::ZERO..head.end, &source);
+    }
+
+    pub(in crate::cluster) fn tiered_epochs(&mut self, key: PartitionKey, head: Head) -> Epochs {
+        let world = self.tier_world();
+        read_head(&world.bucket, world.check.cluster, key, head)
+            .0
+            .epochs
     }
 
     /// Returns the records that the newest head has at these offsets.

@@ -3,23 +3,16 @@
 //! The end of the previous leader's epoch does not suffice. An unclean election can return to an earlier
 //! leader, whose unreplicated records then replace later ones below that end.
 
-use headwater_log::LogView;
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::limits::RECENT_EPOCHS_MAX;
+use crate::node::EpochHistory;
 
 /// The last epochs of a leader's log with their start offsets, oldest first. The last is the leader's own.
 pub type RecentEpochs = Vec<(LeaderEpoch, Offset)>;
 
-/// `view` is the log of the leader of `leader_epoch`.
-pub fn recent_epochs(view: &LogView, leader_epoch: LeaderEpoch) -> RecentEpochs {
-    let before = |end: Offset| view.epoch_entry_at(Offset::new(end.get().checked_sub(1)?));
-    let own = before(view.end()).filter(|(epoch, _)| *epoch == leader_epoch);
-    let newest_first =
-        std::iter::successors(own.or(Some((leader_epoch, view.end()))), |(_, start)| {
-            before(*start)
-        });
-    let mut epochs: RecentEpochs = newest_first.take(RECENT_EPOCHS_MAX).collect();
+pub fn recent_epochs(history: &EpochHistory) -> RecentEpochs {
+    let mut epochs: RecentEpochs = history.newest_first().take(RECENT_EPOCHS_MAX).collect();
     epochs.reverse();
     epochs
 }

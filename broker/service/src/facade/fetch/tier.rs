@@ -1,8 +1,9 @@
-//! Reads and timestamp lookups in the tier.
+//! Reads, and lookups of timestamps and leader epochs in the tier.
 
 use futures::FutureExt as _;
+use headwater_core::node::EpochHistory;
 use headwater_log::{PartitionKey, ReadSlice};
-use headwater_record::{Batch, Offset};
+use headwater_record::{Batch, LeaderEpoch, Offset};
 use headwater_tier::{Head, ReadPosition, StoreError, StoreErrorKind, TierError};
 use tokio::time::timeout;
 
@@ -127,6 +128,29 @@ impl Broker {
             .await
             .map_err(|source| self.tier_error(partition, source))?;
         Ok(found.filter(|(offset, _)| *offset < local_start))
+    }
+
+    /// Returns the epochs that a reader from the epoch `requested` needs to detect a truncation.
+    pub async fn epoch_history(
+        &self,
+        partition: &PartitionRef,
+        requested: LeaderEpoch,
+    ) -> Result<EpochHistory, BrokerError> {
+        let (mut history, key) = (partition.local_epochs()?, partition.handle.key);
+        let head = self
+            .image()
+            .partition(key)
+            .filter(|it| history.needs_tier(requested, it.loss_epoch))
+            .and_then(|it| it.tier);
+        if let Some(head) = head {
+            // Boxed, so that the usual lookup needs no memory for it.
+            let read = Box::pin(self.tier()?.tier.manifest(key, head.number));
+            let manifest = with_read_timeout(key, read)
+                .await
+                .map_err(|source| self.tier_error(partition, source))?;
+            history.prepend(manifest.epochs.clone());
+        }
+        Ok(history)
     }
 
     fn tier_error(&self, partition: &PartitionRef, source: TierError) -> BrokerError {

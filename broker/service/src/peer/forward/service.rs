@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use futures::{Stream, stream as streams};
 use headwater_core::group;
+use headwater_core::group::queue::RecentEpochs;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::peer::AppendReceiver;
 use headwater_core::reason::Reason;
@@ -13,7 +14,7 @@ use headwater_core::transaction::{Decision, Receipt, TransactionError};
 use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
 use headwater_proto::internal::v1;
-use headwater_record::{Batch, LeaderEpoch};
+use headwater_record::{Batch, LeaderEpoch, Offset};
 use tokio::sync::{mpsc, watch};
 use tokio_util::task::AbortOnDropHandle;
 use tonic::body::Body;
@@ -53,6 +54,14 @@ pub trait ForwardHandler: Send + Sync {
         route: ReplyRoute,
         memory: Reservation,
     );
+
+    /// Returns the end offset of `epoch` and the last epochs, if this broker leads in `leader_epoch`.
+    async fn find_epoch_end(
+        &self,
+        key: PartitionKey,
+        epoch: LeaderEpoch,
+        leader_epoch: LeaderEpoch,
+    ) -> Option<(Offset, RecentEpochs)>;
 
     fn open_stream(&self) -> OrderStream;
 
@@ -203,9 +212,10 @@ impl ForwardServer {
             LeaderEpoch(request.epoch),
             LeaderEpoch(request.leader_epoch),
         );
-        let partition = self.broker.partition_by_key(key);
-        let (end, epochs) = partition
-            .and_then(|it| it.epoch_end_in(epoch, leader_epoch))
+        let (end, epochs) = self
+            .broker
+            .find_epoch_end(key, epoch, leader_epoch)
+            .await
             .unzip();
         Ok(v1::FindEpochEndResponse {
             end_offset: end.into_proto(),

@@ -1,11 +1,10 @@
 //! Reads from partitions: resolves positions to offsets, and reads batches below the high
 //! watermark.
 
-use std::cmp::Ordering;
 use std::ops::Range;
 use std::sync::Arc;
 
-use headwater_core::group::queue::{RecentEpochs, recent_epochs};
+use headwater_core::node::EpochHistory;
 use headwater_log::{LogError, PartitionKey, ReadSlice};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -172,39 +171,10 @@ impl PartitionRef {
         self.bounds()?.check_epoch(requested)
     }
 
-    /// Returns the largest epoch at or below `requested` and its end offset, for a reader that
-    /// checks whether its position was truncated. Returns `None` for a future epoch. `requested`
-    /// may be an epoch in which no records were written.
-    pub fn epoch_end(
-        &self,
-        requested: LeaderEpoch,
-    ) -> Result<Option<(LeaderEpoch, Offset)>, BrokerError> {
+    pub(crate) fn local_epochs(&self) -> Result<EpochHistory, BrokerError> {
         let published = self.published()?;
-        let view = &published.view;
-        Ok(
-            match requested.cmp(&Bounds::of(&published, self.isolation).leader_epoch) {
-                Ordering::Greater => None,
-                Ordering::Equal => Some((requested, view.end())),
-                Ordering::Less => view
-                    .epoch_end(requested)
-                    .or(Some((requested, view.epochs_start()))),
-            },
-        )
-    }
-
-    /// Returns the end offset of `requested` and the last epochs, if this broker leads in `leader_epoch`.
-    pub fn epoch_end_in(
-        &self,
-        requested: LeaderEpoch,
-        leader_epoch: LeaderEpoch,
-    ) -> Option<(Offset, RecentEpochs)> {
-        self.check_epoch(Some(leader_epoch)).ok()?;
-        let (_, end) = self.epoch_end(requested).ok()??;
-        let epochs = recent_epochs(&self.published().ok()?.view, leader_epoch);
-        // The epoch may have changed in between.
-        self.check_epoch(Some(leader_epoch))
-            .is_ok()
-            .then_some((end, epochs))
+        let leader_epoch = Bounds::of(&published, self.isolation).leader_epoch;
+        Ok(EpochHistory::new(&published.view, leader_epoch))
     }
 
     /// Resolves a position. Blocks for a timestamp, which needs a disk read. For

@@ -24,6 +24,15 @@ impl ForwardHandler for EmptyBroker {
         unreachable!("there is no partition");
     }
 
+    async fn find_epoch_end(
+        &self,
+        _: PartitionKey,
+        _: LeaderEpoch,
+        _: LeaderEpoch,
+    ) -> Option<(Offset, RecentEpochs)> {
+        None
+    }
+
     fn open_stream(&self) -> OrderStream {
         LOCAL_STREAM
     }
