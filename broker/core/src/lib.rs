@@ -3,6 +3,7 @@
 //! - [`compaction`]: the schedule of compaction on the local disk.
 //! - [`coordinator`]: log, replay and memory of state machines on a replicated partition.
 //! - [`cursor`]: the envelope of state that clients keep for the brokers.
+//! - [`epoch_history`]: the leader epochs with which readers detect a truncation.
 //! - [`group`]: consumer groups and their committed offsets.
 //! - [`groups_topic`]: the groups and transactions of one partition, and their life cycle.
 //! - [`health`]: findings about the cluster, and the report that merges them.
@@ -30,6 +31,7 @@
 pub mod compaction;
 pub mod coordinator;
 pub mod cursor;
+pub mod epoch_history;
 #[cfg(test)]
 mod golden;
 pub mod group;

@@ -13,7 +13,6 @@
 
 mod changes;
 mod clock;
-mod epoch_history;
 mod membership;
 mod metadata;
 mod published;
@@ -31,7 +30,6 @@ pub mod transfer;
 
 pub use changes::Changes;
 pub use clock::{AnomalyDetector, ClockAnomaly};
-pub use epoch_history::EpochHistory;
 pub use membership::{Standing, claim_registration, shutdown_command};
 pub use metadata::{
     Backend, ForwardOutcome, MetadataDriver, MetadataOutput, ProposalError, QuorumBootstrap,

@@ -1,11 +1,12 @@
 //! A worker's fetch, in place of `broker/service/src/facade/queue`.
 
+use headwater_core::epoch_history::EpochHistory;
 use headwater_core::group::MemberId;
 use headwater_core::group::queue::limits::WATCH_MS_MAX;
 use headwater_core::group::queue::{
     Acquire, Align, FetchStep, Holder, Read, Request, recent_epochs,
 };
-use headwater_core::node::{EpochHistory, PublishedState};
+use headwater_core::node::PublishedState;
 use headwater_log::{PartitionKey, ReadSlice};
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 

@@ -6,7 +6,7 @@
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::limits::RECENT_EPOCHS_MAX;
-use crate::node::EpochHistory;
+use crate::epoch_history::EpochHistory;
 
 /// The last epochs of a leader's log with their start offsets, oldest first. The last is the leader's own.
 pub type RecentEpochs = Vec<(LeaderEpoch, Offset)>;

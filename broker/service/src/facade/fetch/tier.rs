@@ -1,7 +1,7 @@
 //! Reads, and lookups of timestamps and leader epochs in the tier.
 
 use futures::FutureExt as _;
-use headwater_core::node::EpochHistory;
+use headwater_core::epoch_history::EpochHistory;
 use headwater_log::{PartitionKey, ReadSlice};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 use headwater_tier::{Head, ReadPosition, StoreError, StoreErrorKind, TierError};

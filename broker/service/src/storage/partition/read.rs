@@ -4,7 +4,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use headwater_core::node::EpochHistory;
+use headwater_core::epoch_history::EpochHistory;
 use headwater_log::{LogError, PartitionKey, ReadSlice};
 use headwater_record::{LeaderEpoch, Offset};
 
