@@ -65,8 +65,7 @@ impl EpochHistory {
     }
 
     fn start(&self) -> Offset {
-        let first = self.epochs.entries().first();
-        first.map_or(self.offsets.end, |(_, start)| *start)
+        self.epochs.start().unwrap_or(self.offsets.end)
     }
 }
 

@@ -74,7 +74,7 @@ impl Epochs {
     }
 
     /// Returns the start offset of the first epoch.
-    pub(crate) fn start(&self) -> Option<Offset> {
+    pub fn start(&self) -> Option<Offset> {
         self.entries.first().map(|&(_, start)| start)
     }
 
