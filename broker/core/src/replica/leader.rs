@@ -103,7 +103,10 @@ impl Leader {
         successors: Option<Vec<BrokerId>>,
     ) {
         assert!(self.epoch <= epoch, "leader epochs never go back");
-        local.committed.enter_epoch(epoch, LeaderEpoch::default());
+        // If the role ends before the reset, the next election must find the conflict again.
+        if !local.conflicts_with_tier {
+            local.committed.enter_epoch(epoch, LeaderEpoch::default());
+        }
         self.successors = successors;
         // Any broker restart bumps the partition epoch. At epoch 0 the partition is therefore newly
         // created, and its log cannot be an old copy.
@@ -144,7 +147,7 @@ impl Leader {
 
     /// Resets the log to the end of the tier. Blocking.
     pub(super) fn reset_to_tier_end(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
-        local.reset_to_tier_end()?;
+        local.reset_to_tier_end(self.epoch)?;
         self.initial_end = self.initial_end.min(LogEnd::of(&local.log));
         Ok(())
     }

@@ -197,13 +197,14 @@ impl LocalLog {
         };
     }
 
-    /// Resets the log to the end of the tier. Blocking.
-    pub(super) fn reset_to_tier_end(&mut self) -> Result<(), LogError> {
+    /// Resets the log of the leader of `epoch` to the end of the tier. Blocking.
+    pub(super) fn reset_to_tier_end(&mut self, epoch: LeaderEpoch) -> Result<(), LogError> {
         if !self.is_behind_tier() || self.failed {
             return Ok(());
         }
         self.reset(self.tier_range.start, self.tier_range.end, &[])?;
         self.conflicts_with_tier = false;
+        self.committed.enter_epoch(epoch, LeaderEpoch::default());
         Ok(())
     }
 

@@ -396,6 +396,24 @@ fn a_leader_that_lost_tiered_records_continues_after_them() {
     assert_eq!(view.leader_epoch, Some(LeaderEpoch(1)));
 }
 
+/// Leadership without other replicas, after a loss in epoch 5.
+fn lead_after_loss(epoch: u32, tier_epoch: u32, record_epoch: Option<u32>) -> Input {
+    Input::Lead {
+        has_intact_peer: false,
+        successors: Some(Vec::new()),
+        unclean: Some(crate::replica::UncleanElection {
+            loss_epoch: LeaderEpoch(5),
+            tier_epoch: LeaderEpoch(tier_epoch),
+            record_epoch: record_epoch.map(LeaderEpoch),
+        }),
+        epoch: LeaderEpoch(epoch),
+        partition_epoch: 1,
+        in_sync: Vec::new(),
+        followers: Vec::new(),
+        absent: Vec::new(),
+    }
+}
+
 /// Lets a replica win an unclean election, and returns its local start and log end once it serves
 /// requests.
 ///
@@ -413,7 +431,7 @@ fn after_unclean_election(
     replica.log().write_commit_mark(mark).unwrap();
     drop(replica);
     let mut harness = Harness::open(disk, tiered_config());
-    let (loss_epoch, tier_epoch) = (LeaderEpoch(5), LeaderEpoch(tier_epoch));
+    let loss_epoch = LeaderEpoch(5);
     harness.step([tier_head(2)]);
     if follows_first {
         harness.step([Input::Follow {
@@ -423,20 +441,7 @@ fn after_unclean_election(
             is_electable: true,
         }]);
     }
-    harness.step([Input::Lead {
-        has_intact_peer: false,
-        successors: Some(Vec::new()),
-        unclean: Some(crate::replica::UncleanElection {
-            loss_epoch,
-            tier_epoch,
-            record_epoch: record_epoch.map(LeaderEpoch),
-        }),
-        epoch: LeaderEpoch(6),
-        partition_epoch: 1,
-        in_sync: Vec::new(),
-        followers: Vec::new(),
-        absent: Vec::new(),
-    }]);
+    harness.step([lead_after_loss(6, tier_epoch, record_epoch)]);
     harness.replica.truncate().unwrap();
     harness.step([Input::Tick]);
     let view = harness.replica.tier_view();
@@ -481,23 +486,25 @@ fn an_unclean_leader_discards_records_that_follow_the_tier_with_an_earlier_epoch
         harness.run(tier_head_with_eager_deletion(2));
         assert_eq!(harness.replica.log().local_start(), segment_start(2));
         harness.run(follow_after_loss(5, 5));
-        harness.step([Input::Lead {
-            has_intact_peer: false,
-            successors: Some(Vec::new()),
-            unclean: Some(crate::replica::UncleanElection {
-                loss_epoch: LeaderEpoch(5),
-                tier_epoch: LeaderEpoch(3),
-                record_epoch: Some(LeaderEpoch(record_epoch)),
-            }),
-            epoch: LeaderEpoch(6),
-            partition_epoch: 1,
-            in_sync: Vec::new(),
-            followers: Vec::new(),
-            absent: Vec::new(),
-        }]);
+        harness.step([lead_after_loss(6, 3, Some(record_epoch))]);
         harness.replica.truncate().unwrap();
         assert_eq!(harness.replica.log().end() > segment_start(2), is_kept);
     }
+}
+
+#[test]
+fn a_conflict_with_the_tier_outlasts_a_leadership_that_ends_before_the_reset() {
+    let Harness { disk, replica, .. } = replica_with_segments(tiered_config(), 4);
+    drop(replica);
+    let mut harness = Harness::open(disk, tiered_config());
+    harness.step([tier_head(2), lead_after_loss(5, 3, Some(2))]);
+    harness.step([follow_after_loss(6, 5)]);
+    harness.step([lead_after_loss(7, 3, Some(2))]);
+    assert_eq!(harness.replica.leader_epoch(), None);
+
+    harness.replica.truncate().unwrap();
+    assert_eq!(harness.replica.leader_epoch(), Some(LeaderEpoch(7)));
+    assert_eq!(harness.replica.log().end(), segment_start(2));
 }
 
 #[test]
