@@ -12,6 +12,10 @@ pub(super) fn add_findings(
     node_name: &str,
 ) {
     if let Some(reason) = &last_run.poison_reason {
+        let reason = match reason.as_str() {
+            "" => "its error could not be saved, so see the output of that run",
+            saved => saved,
+        };
         findings.add(Finding::new(
             FindingReason::WasPoisoned,
             node_name,
