@@ -28,6 +28,8 @@ impl EpochHistory {
     }
 
     /// Whether the log of `requested` may depart from this one before the first known epoch.
+    ///
+    /// `loss_epoch` alone cannot tell: it records neither a restore nor a sole replica's power failure.
     pub fn needs_tier(&self, requested: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
         let first = self.epochs.entries().first();
         let first_epoch = first.map_or(self.leader_epoch, |(epoch, _)| *epoch);
