@@ -322,6 +322,7 @@ impl Replica {
     ) {
         if !matches!(self.role, Role::Leader(_)) {
             self.assert_newer_epoch(epochs.0);
+            self.local.leave_open_transactions_to_tier();
             self.local.log.backdate_active_segment(context.now);
             // A follower that has caught up knows only upper bounds of the append times.
             if self.local.config.has_recovery_point {

@@ -133,7 +133,12 @@ impl LocalLog {
         let committed = self.committed.before_loss(election.loss_epoch);
         self.conflicts_with_tier =
             self.log.last_epoch() < Some(election.tier_epoch) && committed.is_some_and(may_differ);
-        // Uploads wait for the markers, so a transaction that is open here has ended in the tier.
+    }
+
+    /// Uploads wait for the markers, so a tiered transaction that is open here has lost its marker.
+    /// Every new leader checks this, because it may have copied such a transaction after the loss.
+    pub(super) fn leave_open_transactions_to_tier(&mut self) {
+        let tier_end = self.tier_range.end;
         let oldest_open = self.log.transactions().oldest_first().next();
         if let Some(open) = oldest_open.filter(|open| open.first_offset < tier_end) {
             self.add_tier_outcomes(open.first_offset..tier_end);

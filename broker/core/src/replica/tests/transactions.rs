@@ -467,8 +467,14 @@ fn a_late_copy_of_a_lost_marker_does_not_end_the_next_transaction() {
 }
 
 #[test]
-fn an_unclean_leader_leaves_a_transaction_to_the_tier_if_it_lacks_the_marker() {
-    for (has_marker, local_start) in [(true, 0), (false, 2)] {
+fn a_new_leader_leaves_a_transaction_to_the_tier_if_it_lacks_the_marker() {
+    let cases = [
+        (true, true, 0),
+        (true, false, 2),
+        (false, true, 0),
+        (false, false, 2),
+    ];
+    for (is_unclean, has_marker, local_start) in cases {
         let mut harness = leader();
         harness.run(Input::Configure(ReplicaConfig {
             tiering: true,
@@ -487,7 +493,7 @@ fn an_unclean_leader_leaves_a_transaction_to_the_tier_if_it_lacks_the_marker() {
         });
         harness.run(Input::Lead {
             has_intact_peer: false,
-            unclean: Some(UncleanElection {
+            unclean: is_unclean.then_some(UncleanElection {
                 loss_epoch: LeaderEpoch(5),
                 tier_epoch: LeaderEpoch(1),
                 record_epoch: Some(LeaderEpoch(1)),
