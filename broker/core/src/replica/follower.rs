@@ -27,6 +27,8 @@ pub(super) struct Follower {
     is_leaving: bool,
     /// Whether the log start and the open transactions are known to be valid after a recorded loss.
     is_checked_since_loss: bool,
+    /// The log was reset with this leader's producer state, which includes the open transactions.
+    has_leader_producers: bool,
     pub(super) log_match: LogMatch,
     /// The follower neither fetches nor appends until it is done.
     pending_truncation: Option<Truncation>,
@@ -46,6 +48,7 @@ impl Follower {
             is_leaving,
             // An electable replica has led or followed since the loss.
             is_checked_since_loss: is_electable,
+            has_leader_producers: false,
             log_match: LogMatch::Unknown,
             pending_truncation: None,
             records_awaiting_epoch: None,
@@ -94,10 +97,12 @@ impl Follower {
     /// Returns the first offset of the transactions that were open in this log at a recorded loss.
     ///
     /// The leader may have compacted them with markers that are now lost. It would then write no
-    /// marker for them, and their aborted records would count as committed here.
+    /// marker for them, and their aborted records would count as committed here. An empty log can
+    /// have such transactions too, in its producer snapshot.
     fn first_in_doubt(&self, local: &LocalLog) -> Option<Offset> {
         let log = &local.log;
-        if self.is_checked_since_loss || log.last_epoch()? >= self.loss_epoch {
+        let predates_loss = log.last_epoch().unwrap_or_default() < self.loss_epoch;
+        if self.is_checked_since_loss || self.has_leader_producers || !predates_loss {
             return None;
         }
         // The leader that confirmed this log may since have resigned in favour of a longer one.
@@ -282,7 +287,8 @@ impl Follower {
     pub(super) fn truncate(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
         let result = match self.pending_truncation.take().filter(|_| !local.failed) {
             None => return Ok(()),
-            Some(Truncation::Diverged(diverged, end)) => truncation::apply(local, &diverged, end),
+            Some(Truncation::Diverged(diverged, end)) => truncation::apply(local, &diverged, end)
+                .map(|was_reset| self.has_leader_producers |= was_reset),
             Some(Truncation::InDoubt(end)) => {
                 // This may reopen earlier transactions, but the leader has their markers.
                 let result = local.log.truncate(end);

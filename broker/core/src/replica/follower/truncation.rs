@@ -66,22 +66,24 @@ pub(super) fn plan(local: &LocalLog, from: Offset) -> Result<Offset, LogMatch> {
 
 /// Truncates the log to `end`. If the leader's log contains none of the follower's epochs, the
 /// records before `end` are discarded too. They may differ from the leader's, and cannot be
-/// compared because the leader has tiered or deleted its copies. Blocking.
+/// compared because the leader has tiered or deleted its copies. Returns whether the log was reset
+/// in this way. Blocking.
 pub(super) fn apply(
     local: &mut LocalLog,
     diverged: &Diverged,
     end: Offset,
-) -> Result<(), LogError> {
+) -> Result<bool, LogError> {
     local.log.truncate(end)?;
     let has_epochs = planted::substitute(
         Bug::UnknownEpochKeepsLog,
         local.log.last_epoch().is_some(),
         false,
     );
-    if diverged.epoch.is_none() && (local.log.end() < end || has_epochs) {
+    let needs_reset = diverged.epoch.is_none() && (local.log.end() < end || has_epochs);
+    if needs_reset {
         local.reset(diverged.log_start, end, &diverged.producers)?;
     }
-    Ok(())
+    Ok(needs_reset)
 }
 
 /// Returns an upper bound on the first diverging offset. The next fetch may find an earlier one.

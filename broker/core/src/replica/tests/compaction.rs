@@ -346,6 +346,41 @@ fn a_transaction_that_is_open_at_a_loss_is_copied_from_the_leader() {
 }
 
 #[test]
+fn an_empty_log_is_copied_again_if_its_open_transaction_predates_a_loss() {
+    let mut leader = compacted_replica();
+    leader.lead_with(1, &[], &[]);
+    leader.put("a", Some("committed"));
+    transactions::open(&mut leader, 0, 1);
+    leader.roll();
+    let log = &mut leader.replica.local.log;
+    log.drop_local(at(2)).unwrap().run().unwrap();
+    let reset = |follower: &mut Harness, fetch| {
+        let diverged = fetch_response(&leader, fetch, 100).unwrap_err();
+        let diverged = diverged.with_producers(&leader.replica.view()).unwrap();
+        let next = follower.run(Input::Diverged(diverged)).0.unwrap();
+        assert_eq!(follower.replica.log().transactions().open_count(), 1);
+        next
+    };
+    let confirm = |follower: &mut Harness, fetch| {
+        let confirmation = fetch_response(&leader, fetch, 100).unwrap();
+        follower.run(Input::Replicate(confirmation));
+        follower.replica.log_match()
+    };
+
+    let mut stale = compacted_replica();
+    let fetch = stale.follow(1);
+    reset(&mut stale, fetch);
+    let fetch = rejoin(&mut stale, 2);
+    assert_eq!(confirm(&mut stale, fetch), LogMatch::MustCopyAgain);
+
+    // The new copy must be accepted, or the follower would start over forever.
+    let mut copy = compacted_replica();
+    let fetch = rejoin(&mut copy, 2);
+    let fetch = reset(&mut copy, fetch);
+    assert_eq!(confirm(&mut copy, fetch), LogMatch::Confirmed);
+}
+
+#[test]
 fn a_follower_with_a_transaction_in_doubt_fetches_again_when_it_is_removed() {
     let (_, mut follower) = aborted_while_away();
     let first = rejoin(&mut follower, 2);
