@@ -40,6 +40,23 @@ pub(super) enum Step<'a> {
     ElectPreferredLeaders,
 }
 
+impl Step<'_> {
+    /// Whether the step removes a broker that the stored status does not show as `joined` yet. Such
+    /// a step must wait: if the status update failed, the broker's claim could never be deleted.
+    pub(super) fn removes_unrecorded_member(&self, slots: &[Slot]) -> bool {
+        let removed = match self {
+            Step::ScaleIn(members) => members.as_slice(),
+            Step::ChangeClass(member) | Step::Abandon(_, member) => std::slice::from_ref(member),
+            _ => return false,
+        };
+        slots
+            .iter()
+            .filter(|slot| slot.claim.is_some() && !slot.last_status.joined)
+            .filter_map(Slot::storage_id)
+            .any(|storage| removed.iter().any(|member| member.storage_id == *storage))
+    }
+}
+
 /// Returns the Cluster with a definite [`Cluster::replicas`]. Without `spec.replicas`, it keeps the
 /// brokers that it has.
 pub(super) fn with_replica_count(cluster: &Cluster, observed: &ObservedState) -> Cluster {

@@ -20,7 +20,7 @@ use crate::{apply, events};
 /// The result of executing the membership steps.
 #[derive(Default)]
 pub(super) struct ScaleOutcome {
-    /// The readiness that describes the last step that succeeded.
+    /// The readiness that describes the last step that succeeded or awaits the status update.
     pub(super) applied: Option<Readiness>,
     /// The readiness that describes the last step that was rejected.
     pub(super) rejected: Option<Readiness>,
@@ -67,6 +67,10 @@ pub(super) async fn scale(
     };
     for step in members::plan(cluster, observed, Timestamp::now()) {
         let (reason, event, message) = describe_step(&step);
+        if step.removes_unrecorded_member(&observed.slots) {
+            scaled.applied = Some(Readiness::Reconciling { reason, message });
+            continue;
+        }
         if let Err(error) = send_step(context, cluster, observed, endpoint, &step).await {
             scaled.rejected = Some(rejection_readiness(&step, &error));
             continue;

@@ -5,7 +5,7 @@ use headwater_proto::internal::v1::ScaleIn;
 use headwater_proto::internal::v1::change_members_request::Change;
 use serde_json::json;
 
-use super::world::{World, claim_path, pod_path};
+use super::world::{CLUSTER, World, claim_path, pod_path};
 
 /// Asserts that the Cluster settles with `reason` and keeps all its brokers.
 async fn assert_settles_with_same_members(world: &mut World, reason: &str) {
@@ -169,4 +169,25 @@ async fn a_new_pod_without_a_node_blocks_neither_drains_nor_restarts() {
     world.patch_spec(json!({"version": "9.9.9"}));
     assert_settles_with_same_members(&mut world, "Unschedulable").await;
     assert_eq!(world.evicted_pods, ["demo-3", "demo-2", "demo-1", "demo-0"]);
+}
+
+#[tokio::test]
+async fn a_broker_is_not_removed_until_the_status_records_that_it_joined() {
+    let mut ready = World::with_topic(4).await;
+    let status = &mut ready.objects.get_mut(CLUSTER).unwrap()["status"];
+    for broker in status["brokers"].as_array_mut().unwrap() {
+        broker["joined"] = json!(false);
+    }
+    ready.frozen_status = Some(status.clone());
+    let [mut smaller, mut class, mut node] = [(); 3].map(|()| ready.clone());
+    smaller.patch_spec(json!({"replicas": 3}));
+    class.patch_spec(json!({"replicas": 3, "storage": {"size": "1Gi", "className": "fast"}}));
+    node.lose_node("demo-3");
+    for mut world in [smaller, class, node] {
+        world.settle().await;
+        assert_eq!(world.members(), ready.members());
+        world.frozen_status = None;
+        assert_eq!(world.settle().await, "Ready");
+        assert_ne!(world.claim_storage("demo-3"), ready.claim_storage("demo-3"));
+    }
 }

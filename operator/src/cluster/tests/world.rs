@@ -62,6 +62,8 @@ pub(super) struct World {
     pub(super) declared: BTreeMap<String, Vec<SecurityChange>>,
     /// Whether running pods see no changes of Secrets.
     pub(super) has_slow_kubelets: bool,
+    /// If set, replaces each status that the operator writes, as if the update were lost.
+    pub(super) frozen_status: Option<Value>,
     /// The Secrets as each pod last saw them.
     mounted: BTreeMap<String, security::Mounted>,
     /// The volumes that belong to the cluster, including those of brokers that are still joining.

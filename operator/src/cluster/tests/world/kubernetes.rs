@@ -82,7 +82,8 @@ impl World {
             }
             _ if path.ends_with("/eviction") => return self.evict(name, &body["deleteOptions"]),
             _ if path.ends_with("/status") => {
-                self.objects.get_mut(CLUSTER).unwrap()["status"] = body["status"].clone();
+                let status = self.frozen_status.as_ref().unwrap_or(&body["status"]);
+                self.objects.get_mut(CLUSTER).unwrap()["status"] = status.clone();
                 return read(&self.objects, CLUSTER);
             }
             "POST" if self.objects.contains_key(&format!("{path}/{name}")) => return failure(409),
