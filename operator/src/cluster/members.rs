@@ -8,7 +8,7 @@ use k8s_openapi::jiff::Timestamp;
 use super::dereference::ObservedState;
 use super::slot::{Node, Slot};
 use super::volume::StrandedVolume;
-use super::{build, claims, storage_class};
+use super::{build, claims, restart, storage_class};
 
 /// Default of `spec.replaceAfterSeconds`: long enough for a host to reboot and register again.
 const REPLACE_AFTER_SECONDS_DEFAULT: i64 = 900;
@@ -131,27 +131,42 @@ pub(super) fn reclaimable_slots<'a>(
         return Vec::new();
     };
     let (remaining, surplus) = observed.split_slots_at(required_pod_count(cluster, observed));
-    // Require that the broker was seen as a member while it used this claim. Otherwise the volume
-    // may have been restored manually, and may hold records that the cluster has declared lost.
-    let has_left = |slot: &Slot| slot.last_status.joined && slot.is_retired(quorum);
-    let is_empty = |slot: &Slot| {
-        slot.broker_if(BrokerState::Unformed)
-            .is_some_and(|broker| broker.disk_empty)
-            || slot.claim.as_ref().is_some_and(claims::is_unprovisioned)
-    };
-    let surplus = surplus
-        .iter()
-        .filter(|slot| has_left(slot) || is_empty(slot));
+    // The StatefulSet would recreate a claim that is deleted before it shrinks. An empty volume
+    // cannot wait for that, because only its running broker proves that it is empty.
+    let surplus = surplus.iter().filter(|slot| {
+        has_left(slot, quorum) && !is_in_stateful_set(slot, observed) || is_empty(slot)
+    });
     // Slots within `spec.replicas` whose broker has left also lose their claim. They then get an
     // empty volume and join as new brokers.
     let desired = remaining
         .iter()
         .take(desired_count(cluster, observed) as usize)
-        .filter(|slot| has_left(slot));
+        .filter(|slot| has_left(slot, quorum));
     surplus
         .chain(desired)
         .filter(|slot| !slot.is_claim_terminating())
         .collect()
+}
+
+/// Requires that the broker was seen as a member while it used this claim. Otherwise the volume may
+/// have been restored manually, and may hold records that the cluster has declared lost.
+fn has_left(slot: &Slot, quorum: &GetMembersResponse) -> bool {
+    slot.last_status.joined && slot.is_retired(quorum)
+}
+
+fn is_empty(slot: &Slot) -> bool {
+    slot.broker_if(BrokerState::Unformed)
+        .is_some_and(|broker| broker.disk_empty)
+        || slot.claim.as_ref().is_some_and(claims::is_unprovisioned)
+}
+
+fn is_in_stateful_set(slot: &Slot, observed: &ObservedState) -> bool {
+    let set = observed.stateful_set.as_ref();
+    set.is_some_and(|set| {
+        restart::slots_of(set, observed)
+            .iter()
+            .any(|it| it.name == slot.name)
+    })
 }
 
 /// Reports a slot that has the volume of a former broker. The operator does not delete such a

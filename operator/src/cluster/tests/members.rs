@@ -191,3 +191,28 @@ async fn a_broker_is_not_removed_until_the_status_records_that_it_joined() {
         assert_ne!(world.claim_storage("demo-3"), ready.claim_storage("demo-3"));
     }
 }
+
+#[tokio::test]
+async fn the_claim_of_a_removed_broker_is_not_recreated() {
+    let mut retired = World::with_topic(4).await;
+    let volume = retired.claim_storage("demo-3").unwrap();
+    retired.patch_spec(json!({"paused": true}));
+    let scale_in = Change::ScaleIn(ScaleIn {
+        broker_ids: vec![4],
+    });
+    retired.quorum.change_members(scale_in).unwrap();
+    assert_eq!(retired.settle().await, "Paused");
+    retired.patch_spec(json!({"paused": false, "replicas": 3}));
+    for calls in 0..usize::MAX {
+        let mut world = retired.clone();
+        if !world.run_operator(calls).await {
+            assert_eq!(world.claim_storage("demo-3"), None);
+            break;
+        }
+        world.terminate(&pod_path("demo-3"));
+        world.run_round();
+        world.run_round();
+        let current = world.claim_storage("demo-3");
+        assert!(current.is_none_or(|it| it == volume), "after {calls} calls");
+    }
+}

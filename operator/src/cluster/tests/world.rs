@@ -174,7 +174,7 @@ impl World {
         *self = operator.world();
     }
 
-    fn run_round(&mut self) {
+    pub(super) fn run_round(&mut self) {
         self.run_controllers();
         self.run_kubelets();
         self.run_brokers();
