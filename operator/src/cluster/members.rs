@@ -1,7 +1,7 @@
 //! Pure decisions about which brokers join, leave or are replaced. Each step depends only on the
 //! pods, the claims and the quorum, so a new operator can resume wherever the previous one stopped.
 
-use headwater_crds::{BROKERS_MAX, Cluster, Readiness, Reason};
+use headwater_crds::{BROKERS_MAX, Cluster, Finding, Readiness, Reason, Severity};
 use headwater_proto::internal::v1::{BrokerState, GetMembersResponse, Member};
 use k8s_openapi::jiff::Timestamp;
 
@@ -12,6 +12,8 @@ use super::{build, claims, restart, storage_class};
 
 /// Default of `spec.replaceAfterSeconds`: long enough for a host to reboot and register again.
 const REPLACE_AFTER_SECONDS_DEFAULT: i64 = 900;
+/// Reason of the finding that lists the unused claims that the operator does not delete.
+pub(super) const UNUSED_CLAIM: &str = "UNUSED_CLAIM";
 
 /// A membership operation to request from the cluster.
 pub(super) enum Step<'a> {
@@ -166,6 +168,29 @@ fn is_in_stateful_set(slot: &Slot, observed: &ObservedState) -> bool {
         restart::slots_of(set, observed)
             .iter()
             .any(|it| it.name == slot.name)
+    })
+}
+
+/// Reports the claims that have neither a pod nor a member, but are not known to be safe to delete.
+pub(super) fn unused_claim_finding(observed: &ObservedState) -> Option<Finding> {
+    let quorum = observed.quorum.as_ref()?;
+    let pod_count = observed.stateful_set.as_ref()?.spec.as_ref()?.replicas?;
+    let (_, surplus) = observed.split_slots_at(pod_count);
+    let names: Vec<String> = surplus
+        .iter()
+        .filter(|slot| slot.claim.is_some() && !slot.is_claim_terminating())
+        .filter(|slot| slot.pod.is_none() && slot.members(quorum).next().is_none())
+        .filter(|slot| !has_left(slot, quorum) && !is_empty(slot))
+        .map(|slot| build::claim_name(&slot.name))
+        .collect();
+    (!names.is_empty()).then(|| Finding {
+        severity: Severity::Warning,
+        reason: UNUSED_CLAIM.to_owned(),
+        subject: names.join(", "),
+        message: "no broker uses these claims; the operator keeps them because it cannot verify \
+                  that they hold no records"
+            .to_owned(),
+        remedy: "back up any data you need, then delete the claims".to_owned(),
     })
 }
 

@@ -40,6 +40,7 @@ pub(super) fn status(
         findings = findings::findings_to_publish(&findings, now.clone());
     }
     findings.extend(observed.placement_finding.clone());
+    findings.extend(members::unused_claim_finding(observed));
     let (ca_fingerprint, next_ca_fingerprint) = observed.certificates.ca_fingerprints();
     let recovery = recovery::propose(observed).map(|it| it.status());
     let mut brokers: Vec<BrokerStatus> = observed

@@ -5,7 +5,8 @@ use headwater_proto::internal::v1::ScaleIn;
 use headwater_proto::internal::v1::change_members_request::Change;
 use serde_json::json;
 
-use super::world::{CLUSTER, World, claim_path, pod_path};
+use super::world::{CLUSTER, SET, World, claim_path, pod_path};
+use crate::cluster::findings;
 
 /// Asserts that the Cluster settles with `reason` and keeps all its brokers.
 async fn assert_settles_with_same_members(world: &mut World, reason: &str) {
@@ -215,4 +216,20 @@ async fn the_claim_of_a_removed_broker_is_not_recreated() {
         let current = world.claim_storage("demo-3");
         assert!(current.is_none_or(|it| it == volume), "after {calls} calls");
     }
+}
+
+#[tokio::test]
+async fn a_surplus_claim_is_kept_and_reported_unless_its_broker_reports_an_empty_disk() {
+    let mut world = World::with_topic(3).await;
+    world.schedulable_pod_limit = Some(4);
+    world.objects.get_mut(SET).unwrap()["spec"]["replicas"] = json!(5);
+    world.run_round();
+    assert!(world.has_intact_claim("demo-3"));
+    assert_settles_with_same_members(&mut world, "Ready").await;
+    assert!(!world.has_intact_claim("demo-3") && world.has_intact_claim("demo-4"));
+    assert_eq!(world.reported_claims(), ["data-demo-4"]);
+    assert_eq!(findings::from_brokers(&world.cluster().status.unwrap()), []);
+    world.terminate(&claim_path("demo-4"));
+    assert_settles_with_same_members(&mut world, "Ready").await;
+    assert_eq!(world.reported_claims(), [""; 0]);
 }

@@ -127,6 +127,16 @@ impl World {
             .clone()
     }
 
+    /// Returns the names of the claims in the `UNUSED_CLAIM` finding.
+    pub(super) fn reported_claims(&self) -> Vec<String> {
+        let findings = self.cluster().status.unwrap().findings;
+        let unused = findings.iter().filter(|it| it.reason == "UNUSED_CLAIM");
+        unused
+            .flat_map(|it| it.subject.split(", "))
+            .map(str::to_owned)
+            .collect()
+    }
+
     /// Reconciles until nothing changes, and returns the reason of the `Ready` condition.
     pub(super) async fn settle(&mut self) -> String {
         self.run_operator(usize::MAX).await;
