@@ -98,6 +98,20 @@ fn is_only_fault(world: &World, pod: &str) -> bool {
     is_known && world.quorum.image.brokers().all(is_sound)
 }
 
+/// Applies the remedy of `UNUSED_CLAIM`. The operator cannot inspect the volume of a broker that is
+/// down and has never joined, so it must keep that claim. It must not leave that of a former member.
+fn delete_reported_claims(world: &mut World) {
+    let quorum = world.quorum.members();
+    for claim in world.reported_claims() {
+        let pod = claim.strip_prefix("data-").unwrap();
+        let storage = world.claim_storage(pod).unwrap().to_string();
+        let has_joined = quorum.retired_storage_ids.contains(&storage)
+            || quorum.members.iter().any(|it| it.storage_id == storage);
+        assert!(!has_joined, "the broker of {claim} has been a member");
+        world.objects.remove(&claim_path(pod));
+    }
+}
+
 async fn run_seed(start: &World, seed: u64) {
     let (mut world, mut random) = (start.clone(), StdRng::seed_from_u64(!seed));
     *checked_at(&mut world) = Value::Null;
@@ -120,6 +134,7 @@ async fn run_seed(start: &World, seed: u64) {
         world.members()
     );
     assert!(world.budget_allows_eviction());
+    delete_reported_claims(&mut world);
     let claims = world
         .objects
         .iter()
