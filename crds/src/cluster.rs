@@ -456,7 +456,7 @@ pub struct ClusterStatus {
     pub rejected_generation: Option<i64>,
     /// Up to 16 health findings from the brokers, most severe first. Each keeps the text with which
     /// it was first reported. The operator adds one more finding if a majority of the brokers share
-    /// a node or a zone.
+    /// a node or a zone, and one if it keeps unused claims.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub findings: Vec<Finding>,
@@ -499,6 +499,13 @@ impl Finding {
     pub const MAJORITY_ON_ONE_NODE: &str = "MAJORITY_ON_ONE_NODE";
     /// Reason of the operator's finding that a majority of the brokers share one of several zones.
     pub const MAJORITY_IN_ONE_ZONE: &str = "MAJORITY_IN_ONE_ZONE";
+    /// Reason of the operator's finding that lists the unused claims that it does not delete.
+    pub const UNUSED_CLAIM: &str = "UNUSED_CLAIM";
+
+    /// Returns whether the operator raised this finding, and not a broker.
+    pub fn is_from_operator(&self) -> bool {
+        self.is_placement_finding() || self.reason == Finding::UNUSED_CLAIM
+    }
 
     /// Returns whether this finding is about pod placement. The operator raises such findings,
     /// because brokers do not know which Kubernetes nodes they run on.

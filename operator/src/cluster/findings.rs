@@ -11,7 +11,6 @@ use headwater_proto::v1;
 use kube::runtime::reflector::ObjectRef;
 
 use super::fields::{self, Config};
-use super::members::UNUSED_CLAIM;
 use crate::brokers::{BrokerEndpoint, BrokerError};
 use crate::context::{ClusterLookup, Context};
 use crate::directory::{ClusterKey, Endpoints};
@@ -101,7 +100,7 @@ pub(super) fn findings_to_publish(old: &[Finding], current: Vec<Finding>) -> Vec
 /// Returns the findings in a status that came from brokers.
 pub(super) fn from_brokers(status: &ClusterStatus) -> Vec<Finding> {
     let mut findings = status.findings.clone();
-    findings.retain(|finding| !finding.is_placement_finding() && finding.reason != UNUSED_CLAIM);
+    findings.retain(|finding| !finding.is_from_operator());
     findings
 }
 

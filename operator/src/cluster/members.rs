@@ -12,8 +12,6 @@ use super::{build, claims, restart, storage_class};
 
 /// Default of `spec.replaceAfterSeconds`: long enough for a host to reboot and register again.
 const REPLACE_AFTER_SECONDS_DEFAULT: i64 = 900;
-/// Reason of the finding that lists the unused claims that the operator does not delete.
-pub(super) const UNUSED_CLAIM: &str = "UNUSED_CLAIM";
 
 /// A membership operation to request from the cluster.
 pub(super) enum Step<'a> {
@@ -185,7 +183,7 @@ pub(super) fn unused_claim_finding(observed: &ObservedState) -> Option<Finding> 
         .collect();
     (!names.is_empty()).then(|| Finding {
         severity: Severity::Warning,
-        reason: UNUSED_CLAIM.to_owned(),
+        reason: Finding::UNUSED_CLAIM.to_owned(),
         subject: names.join(", "),
         message: "no broker uses these claims; the operator keeps them because it cannot verify \
                   that they hold no records"

@@ -2291,7 +2291,7 @@ spec:
                 description: |-
                   Up to 16 health findings from the brokers, most severe first. Each keeps the text with which
                   it was first reported. The operator adds one more finding if a majority of the brokers share
-                  a node or a zone.
+                  a node or a zone, and one if it keeps unused claims.
                 items:
                   description: A health problem reported by a broker.
                   properties:

@@ -43,7 +43,7 @@ pub(super) async fn add_health(
         let mut health = merge(responses, cluster.brokers.len());
         health
             .findings
-            .extend(cluster.placement.iter().map(warning));
+            .extend(cluster.operator_findings.iter().map(warning));
         cluster.health = Some(health.into());
     }
 }

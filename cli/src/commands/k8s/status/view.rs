@@ -52,9 +52,9 @@ pub(super) struct ClusterView {
     pub(super) warnings: Vec<WarningView>,
     /// The merged findings of all brokers that responded.
     pub(super) health: Option<HealthView>,
-    /// The operator's placement findings, which are merged into `health`.
+    /// The operator's own findings, which are merged into `health`.
     #[serde(skip)]
-    pub(super) placement: Vec<Finding>,
+    pub(super) operator_findings: Vec<Finding>,
     /// The reason why `health` is `None`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) health_unknown: Option<String>,
@@ -300,10 +300,10 @@ impl ClusterView {
             mirrors: mirrors.collect(),
             warnings,
             health: None,
-            placement: status
+            operator_findings: status
                 .findings
                 .into_iter()
-                .filter(Finding::is_placement_finding)
+                .filter(Finding::is_from_operator)
                 .collect(),
             health_unknown: None,
             namespace,
