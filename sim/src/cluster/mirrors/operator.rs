@@ -214,9 +214,9 @@ async fn run_verification(host: SimHost, name: &'static str) -> Option<()> {
         topic.id,
         host.runtime.within(1, topic.partitions.len() as u64) as u32 - 1,
     );
-    let difference = verify(&host, MIRROR, name, index).await.ok()?.difference;
+    let result = verify(&host, MIRROR, name, index).await.ok()?;
     host.runtime.after(0, move |simulation| {
-        let Some(difference) = difference else {
+        let Some(difference) = result.difference else {
             return simulation
                 .check
                 .counts
@@ -228,8 +228,12 @@ async fn run_verification(host: SimHost, name: &'static str) -> Option<()> {
         let log = world.source.topics[name].logs.get(index as usize);
         let lacks_tombstone = world.topics[&id].has_missed_tombstone
             || log.is_some_and(|it| it.has_removed_tombstone(end));
+        // A deposed leader's copy can end before a tombstone that the current leader has.
+        let ends_before_tombstone =
+            log.is_some_and(|it| it.has_removed_tombstone_of(difference.0, result.offsets.end));
         assert!(
             lacks_tombstone
+                || ends_before_tombstone
                 || simulation.may_have_diverged(id)
                 || simulation.check.history(key).may_have_lost(),
             "the verification of {key:?} reports {difference:?}"

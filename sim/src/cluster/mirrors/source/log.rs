@@ -81,6 +81,13 @@ impl SourceLog {
             .any(|it| self.committed[it].value.is_none())
     }
 
+    /// Like [`SourceLog::has_removed_tombstone`], for the key of the record at `offset`.
+    pub(in super::super) fn has_removed_tombstone_of(&self, offset: Offset, from: Offset) -> bool {
+        let key = self.committed.get(&offset).map(|it| &it.key);
+        let mut removed = self.removed.range(from..).map(|it| &self.committed[it]);
+        removed.any(|it| it.value.is_none() && Some(&it.key) == key)
+    }
+
     pub(super) fn open_producers(&self) -> Vec<i64> {
         self.open.keys().copied().collect()
     }
