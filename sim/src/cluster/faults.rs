@@ -330,6 +330,7 @@ impl Simulation {
                 // A pause or a sync that has begun lasts until its end.
                 disturbed_until_ms: machine.faults.disturbed_until_ms,
                 paused_until_ms: machine.faults.paused_until_ms,
+                disk_stall_ms: machine.faults.disk_stall_ms,
                 has_disk_error: machine.faults.has_disk_error,
                 ..MachineFaults::default()
             };
