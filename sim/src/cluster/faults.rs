@@ -1,5 +1,6 @@
 //! Fault injection.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
@@ -7,6 +8,7 @@ use headwater_core::ids::BrokerId;
 use headwater_core::metadata::AdminState;
 use headwater_log::sim::{self, SimOp};
 use headwater_log::{Disk as _, GuardLimits, Log};
+use headwater_record::{BatchHeader, Offset};
 
 use super::machine::{Exit, Machine, MachineFaults, MachineId};
 use super::network::Network;
@@ -272,7 +274,7 @@ impl Simulation {
         self.exit(victim, Exit::Process);
         self.check.amnesiac = Some(victim);
         let path = *self.rng.choose(&["metadata/log", "metadata/vote"]);
-        self.flip_bit(victim, Path::new(path))
+        self.flip_bit(victim, Path::new(path)).is_some()
     }
 
     /// Damages a sealed segment of a partition that has no damaged replica yet.
@@ -295,16 +297,22 @@ impl Simulation {
         }
         let path: PathBuf = Log::dir(key).join(self.rng.choose(&names));
         self.check.history(key).damaged_on = Some(victim);
-        self.flip_bit(victim, &path).then_some(())
+        let (intact, position) = self.flip_bit(victim, &path)?;
+        let offsets = batch_at(&intact, position);
+        self.note(format_args!(
+            "{victim} has damage in {offsets:?} of {key:?}"
+        ));
+        self.check.history(key).damaged_batch = offsets;
+        Some(())
     }
 
-    fn flip_bit(&mut self, id: MachineId, path: &Path) -> bool {
+    /// Returns the previous contents of the file, and the position of the changed byte.
+    fn flip_bit(&mut self, id: MachineId, path: &Path) -> Option<(Vec<u8>, usize)> {
         let disk = &self.machines[id.0].disk;
-        let length = disk.read(path).map_or(0, |bytes| bytes.len() as u64);
-        if length > 0 {
-            disk.corrupt(path, self.rng.below(length), self.rng.below(8) as u8);
-        }
-        length > 0
+        let bytes = disk.read(path).filter(|it| !it.is_empty())?;
+        let position = self.rng.below(bytes.len() as u64);
+        disk.corrupt(path, position, self.rng.below(8) as u8);
+        Some((bytes, position as usize))
     }
 
     /// Frees the disks whose fault has ended.
@@ -336,6 +344,18 @@ impl Simulation {
             };
             let delay_ms = self.rng.below(1_000);
             self.schedule(delay_ms, Event::Start(id));
+        }
+    }
+}
+
+/// Returns the offsets of the batch that contains a byte of a segment.
+fn batch_at(segment: &[u8], position: usize) -> Option<Range<Offset>> {
+    let mut end = 0;
+    loop {
+        let header = BatchHeader::decode(segment.get(end..)?).ok()?;
+        end += header.size_bytes;
+        if position < end {
+            return Some(header.base_offset..header.end_offset());
         }
     }
 }

@@ -80,6 +80,8 @@ pub(in crate::cluster) struct History {
     rewrite_ends: BTreeMap<Offset, Offset>,
     /// The machine whose replica has a flipped bit.
     pub(in crate::cluster) damaged_on: Option<MachineId>,
+    /// The offsets of the batch with that bit.
+    pub(in crate::cluster) damaged_batch: Option<Range<Offset>>,
     /// The damage with which the only in-sync replica has restarted. No log has these batches any more.
     pub(super) destroyed: Vec<Range<Offset>>,
     /// Records below this offset may have been deleted.

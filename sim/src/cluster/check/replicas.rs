@@ -226,7 +226,15 @@ impl Simulation {
                 );
                 let (own_id, partition) =
                     (self.machine(id).broker, self.check.image.partition(key));
-                if !is_intact && partition.is_some_and(|it| it.isr == own_id.as_slice()) {
+                let is_only_copy = partition.is_some_and(|it| it.isr == own_id.as_slice());
+                let history = self.check.history(key);
+                if is_only_copy && history.damaged_on == Some(id) {
+                    // Recovery replays the deleted batches of the first segment, but reports no damage there.
+                    let batch = history.damaged_batch.clone();
+                    let deleted = batch.filter(|it| it.end <= history.highest_log_start);
+                    history.destroyed.extend(deleted);
+                }
+                if !is_intact && is_only_copy {
                     self.note(format_args!(
                         "{id} has the only copy of {key:?}, without {:?}",
                         report.damaged
