@@ -195,6 +195,12 @@ fn run_case(
     {
         observation.extend(share::observe_group(&mut fixture, client));
     } else if let Some(group) = group.filter(|_| api.spec.changes_group) {
+        // Kafka responds to a first JoinGroup before the group is committed, and describes only
+        // committed state. A fetch of stable offsets waits for the commit, so it goes first.
+        let all = json!({"GroupId": group, "Topics": null, "RequireStable": true});
+        let offsets = client.call(owner, "OffsetFetch", 7, &all);
+        let offsets = normalize(Api::named("OffsetFetch"), 7, &offsets);
+        observation.extend(prefixed("then.", offsets));
         let described = if case.state.has_consumers() || api.name == "ConsumerGroupHeartbeat" {
             consumer::describe(client, owner, &group)
         } else {
@@ -202,10 +208,6 @@ fn run_case(
         };
         observation.insert("then.State".to_owned(), described["GroupState"].clone());
         observation.insert("then.Members".to_owned(), json!(member_count(&described)));
-        let all = json!({"GroupId": group, "Topics": null, "RequireStable": true});
-        let offsets = client.call(owner, "OffsetFetch", 7, &all);
-        let offsets = normalize(Api::named("OffsetFetch"), 7, &offsets);
-        observation.extend(prefixed("then.", offsets));
     }
     if api.spec.changes_transaction {
         observation.extend(transaction::observe_state(&mut fixture, client));
