@@ -8,7 +8,7 @@ use headwater_core::ids::BrokerId;
 use headwater_core::metadata::AdminState;
 use headwater_log::sim::{self, SimOp};
 use headwater_log::{Disk as _, GuardLimits, Log};
-use headwater_record::{BatchHeader, Offset};
+use headwater_record::{Offset, headers};
 
 use super::machine::{Exit, Machine, MachineFaults, MachineId};
 use super::network::Network;
@@ -351,11 +351,8 @@ impl Simulation {
 /// Returns the offsets of the batch that contains a byte of a segment.
 fn batch_at(segment: &[u8], position: usize) -> Option<Range<Offset>> {
     let mut end = 0;
-    loop {
-        let header = BatchHeader::decode(segment.get(end..)?).ok()?;
+    headers(segment).find_map(|header| {
         end += header.size_bytes;
-        if position < end {
-            return Some(header.base_offset..header.end_offset());
-        }
-    }
+        (position < end).then(|| header.base_offset..header.end_offset())
+    })
 }
