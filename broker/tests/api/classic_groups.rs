@@ -120,6 +120,19 @@ fn caller(joined: &JoinResponse) -> Caller {
     }
 }
 
+/// Makes `client` the only member of `billing`, with partition 0 of `orders`.
+pub(super) async fn join_billing(harness: &Harness, client: Client, session_timeout_ms: u32) {
+    let group = GroupClient::of(harness);
+    let request = JoinRequest {
+        client,
+        session_timeout_ms,
+        ..join("first")
+    };
+    let member = group.join(request).await;
+    let assignments = vec![(&member, group.partition(0))];
+    group.sync(&member, assignments).await;
+}
+
 #[tokio::test]
 async fn classic_members_share_partitions_and_continue_after_a_restart() {
     let no_delay = ("groups.first_rebalance_delay", "0s");

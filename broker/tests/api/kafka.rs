@@ -44,6 +44,7 @@ use kafka_protocol::protocol::StrBytes;
 use uuid::Uuid;
 
 pub(super) use self::client::{Client, produce, topic_name};
+pub(super) use self::configs::{create as create_with_settings, overrides as topic_overrides};
 pub(super) use self::nearest::{RACK, set_rack};
 pub(super) use self::share_groups::{share_accept, share_fetch};
 pub(super) use self::topic_ids::{use_topic_id, use_topic_id_for_offsets};

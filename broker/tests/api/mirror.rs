@@ -98,7 +98,7 @@ impl Harness {
         self.mirrors().create_mirror(request).await.map(drop)
     }
 
-    async fn mirror(&self) -> v1::Mirror {
+    pub(crate) async fn mirror(&self) -> v1::Mirror {
         let response = self
             .mirrors()
             .get_mirror(message!(GetMirrorRequest { name: NAME }))
@@ -106,7 +106,11 @@ impl Harness {
         response.unwrap().into_inner().mirror.unwrap()
     }
 
-    async fn await_mirror(&self, event: &str, check: impl Fn(&v1::Mirror) -> bool) -> v1::Mirror {
+    pub(crate) async fn await_mirror(
+        &self,
+        event: &str,
+        check: impl Fn(&v1::Mirror) -> bool,
+    ) -> v1::Mirror {
         WAIT.until(event, async || observe(self.mirror().await, &check))
             .await
     }

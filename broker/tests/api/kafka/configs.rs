@@ -33,7 +33,7 @@ fn text(text: &str) -> StrBytes {
 }
 
 /// Creates a topic of one partition. Returns the error code and message.
-pub(super) async fn create(
+pub(crate) async fn create(
     kafka: &mut Client,
     name: &str,
     configs: &[(&str, &str)],
@@ -127,7 +127,7 @@ async fn describe(kafka: &mut Client, kind: i8, name: &str) -> DescribeConfigsRe
 }
 
 /// Returns the topic's overrides as `key=value`.
-pub(super) async fn overrides(kafka: &mut Client, topic: &str) -> Vec<String> {
+pub(crate) async fn overrides(kafka: &mut Client, topic: &str) -> Vec<String> {
     describe(kafka, TOPIC, topic)
         .await
         .configs

@@ -1,6 +1,8 @@
 //! The fixture of feature level 13: a `bucket`, a `broker` that was restored from it to a point in
-//! time, and a `drill` that was restored from that broker's objects and has never started.
+//! time, a `drill` that was restored from that broker's objects and has never started, and an
+//! unrelated broker that is `untiered`.
 
+mod untiered;
 mod write;
 
 use std::path::Path;
@@ -73,6 +75,7 @@ async fn verify(root: &Path) {
     verify_bucket(root).await;
     verify_broker(root, "drill", &["tiered commit"], 1).await;
     verify_broker(root, "broker", &["tiered commit", "local commit"], 2).await;
+    untiered::verify(&root.join("untiered")).await;
 }
 
 async fn verify_bucket(root: &Path) {

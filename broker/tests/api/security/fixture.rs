@@ -113,10 +113,7 @@ impl TestCluster {
                 .unwrap();
         }
         let key = SigningKey::new("first");
-        let issuer = SecurityChange::SetIssuer(Issuer {
-            keys: parse_key_set(key_set(&[&key]).as_bytes()).unwrap(),
-            ..issuer("corp", IssuerKind::Static, ISSUER_URL)
-        });
+        let issuer = SecurityChange::SetIssuer(issuer_with(&key));
         let cluster = TestCluster {
             brokers,
             files,
@@ -233,6 +230,18 @@ impl TestCluster {
         let mut client = connect_kafka(self.brokers[broker].broker.kafka_address().unwrap()).await;
         client.log_in(login).await.unwrap();
         client
+    }
+}
+
+/// Returns the issuer `corp` with a new key.
+pub(crate) fn static_issuer() -> Issuer {
+    issuer_with(&SigningKey::new("first"))
+}
+
+fn issuer_with(key: &SigningKey) -> Issuer {
+    Issuer {
+        keys: parse_key_set(key_set(&[key]).as_bytes()).unwrap(),
+        ..issuer("corp", IssuerKind::Static, ISSUER_URL)
     }
 }
 

@@ -34,6 +34,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use self::clients::*;
+pub(super) use self::fixture::static_issuer;
 use self::fixture::*;
 use super::kafka::topic_name;
 use super::*;

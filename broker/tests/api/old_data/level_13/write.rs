@@ -11,7 +11,7 @@ use headwater_proto::v1::DeliveryOutcome::{Accept, Reject, Release};
 use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 
-use super::{bucket_url, copy, flights, preview, settings};
+use super::{bucket_url, copy, flights, preview, settings, untiered};
 use crate::transactions::{ABORT, COMMIT, Till};
 use crate::{Harness, mirror, record};
 
@@ -46,6 +46,7 @@ pub(super) async fn write() -> TempDir {
     })
     .await
     .unwrap();
+    untiered::write(&root.join("untiered")).await;
     prune(root);
     fixture
 }
