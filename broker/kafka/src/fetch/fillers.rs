@@ -8,7 +8,7 @@ use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::storage::partition::read::{Bounds, Position};
 use headwater_kafka::ErrorCode;
 use headwater_log::PartitionKey;
-use headwater_record::{BatchHeader, Offset};
+use headwater_record::BatchHeader;
 
 use super::super::error;
 use super::batches::{Translated, translate};
@@ -137,16 +137,21 @@ impl FillerRuns {
     }
 
     /// Gives each partition that had only fillers an empty batch at their last offset.
+    ///
+    /// That batch makes the Java client's `poll` return no records, which applications take for the
+    /// end. A run before the reader's end therefore gets one only if the connection may forget it.
     pub(super) fn add_empty_batches(
         &self,
         starts: &[Option<ReadStart>],
         fetched: &mut [FetchedPartition],
     ) {
+        let may_forget = self.0.len() > RUNS_MAX;
         for (start, fetched) in starts.iter().zip(fetched) {
-            let read_end: Option<Offset> = fetched.bounds.map(|it| it.read_end());
             if let Some(run) = start.and_then(|it| self.0.get(&it.key))
                 && is_empty(fetched)
-                && Some(run.last.end_offset()) <= read_end
+                && let Some(read_end) = fetched.bounds.map(|it| it.read_end())
+                && let end = run.last.end_offset()
+                && (end == read_end || (end < read_end && may_forget))
             {
                 let batch = Bytes::copy_from_slice(&run.last.to_empty_kafka_batch());
                 fetched.result = Ok(Payload::Batches(batch));
@@ -176,7 +181,7 @@ mod tests {
     use std::ops::Range;
 
     use headwater_broker_service::storage::partition::read::Isolation;
-    use headwater_record::{Batch, BatchBuilder, Compression, LeaderEpoch, Record};
+    use headwater_record::{Batch, BatchBuilder, Compression, LeaderEpoch, Offset, Record};
 
     use super::*;
 
@@ -239,6 +244,23 @@ mod tests {
             assert!(is_empty(&fetched[0]));
             assert_eq!(runs.resume(start(0, 5)), 5);
         }
+    }
+
+    /// Returns whether each of `count` partitions gets an empty batch after reading these fillers.
+    fn sends_empty_batches(count: usize, offsets: Range<u64>) -> bool {
+        let starts = Vec::from_iter((0..).take(count).map(|it| Some(start(it, 0))));
+        let mut fetched = Vec::from_iter(starts.iter().map(|_| filler(offsets.clone())));
+        let mut runs = FillerRuns::default();
+        runs.translate(&starts, &mut fetched);
+        runs.add_empty_batches(&starts, &mut fetched);
+        !fetched.iter().any(is_empty)
+    }
+
+    #[test]
+    fn a_run_before_the_end_gets_an_empty_batch_only_if_it_could_be_forgotten() {
+        assert!(sends_empty_batches(1, 0..100));
+        assert!(!sends_empty_batches(1, 0..10));
+        assert!(sends_empty_batches(RUNS_MAX + 1, 0..10));
     }
 
     #[test]
