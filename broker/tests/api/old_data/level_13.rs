@@ -11,6 +11,7 @@ use std::sync::Arc;
 use headwater_broker::program::restore::{RestoreOptions, RestoreReport, restore};
 use headwater_broker::runtime::auth::Principal;
 use headwater_broker::tier::store::{self, StoreMetrics, StoreOptions};
+use headwater_core::group::GroupDescription;
 use headwater_core::metadata::LocalBackend;
 use headwater_core::node::transfer::uses_bucket;
 use headwater_log::OsDisk;
@@ -69,6 +70,13 @@ async fn preview(root: &Path) -> anyhow::Result<RestoreReport> {
         ..options
     })
     .await
+}
+
+async fn describe(harness: &Harness, name: &str) -> GroupDescription {
+    let broker = harness.broker.facade();
+    let group = broker.group_key("", name).unwrap();
+    let described = broker.describe_group(&Principal::local(), &group).await;
+    described.unwrap()
 }
 
 async fn verify(root: &Path) {
@@ -174,12 +182,7 @@ async fn verify_mirror(harness: &mut Harness, has_data: bool) {
     );
     if has_data {
         assert_eq!(harness.values("copied", 0).await, ["mirrored"]);
-        let broker = harness.broker.facade();
-        let key = broker.group_key("", "standby").unwrap();
-        let group = broker
-            .describe_group(&Principal::local(), &key)
-            .await
-            .unwrap();
+        let group = describe(harness, "standby").await;
         assert!(group.offsets[0].1.checkpoint.is_some());
     }
     harness.promote(true).await;

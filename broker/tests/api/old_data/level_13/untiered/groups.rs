@@ -5,7 +5,7 @@ use std::path::Path;
 
 use headwater_broker::runtime::auth::Principal;
 use headwater_core::group::consumer::{Heartbeat, MemberEpoch};
-use headwater_core::group::{Client, GroupDescription, MemberId, Request};
+use headwater_core::group::{Client, MemberId, Request};
 use headwater_core::ids::TopicId;
 use headwater_core::names::TopicName;
 use headwater_wait::Wait;
@@ -13,6 +13,7 @@ use prost::Message;
 
 use crate::Harness;
 use crate::classic_groups::join_billing;
+use crate::old_data::level_13::describe;
 
 const WAIT: Wait = Wait::seconds(120).every_ms(100);
 /// Outlasts the test, in which no member sends a heartbeat.
@@ -82,13 +83,6 @@ pub(super) async fn verify(harness: &Harness, stored: &Path) {
     assert!(has_abandoned_topic(stored, groups_topic));
     let offsets = describe(harness, "shipping").await.offsets;
     assert!(offsets.iter().map(|(_, it)| it.offset.get()).eq([1]));
-}
-
-async fn describe(harness: &Harness, name: &str) -> GroupDescription {
-    let broker = harness.broker.facade();
-    let group = broker.group_key("", name).unwrap();
-    let described = broker.describe_group(&Principal::local(), &group).await;
-    described.unwrap()
 }
 
 fn has_abandoned_topic(data_dir: &Path, groups_topic: TopicId) -> bool {
