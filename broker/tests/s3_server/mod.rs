@@ -190,6 +190,10 @@ impl S3Server {
         assert!(self.state.lock().unwrap().objects.remove(key).is_some());
     }
 
+    pub(crate) fn lose_all_objects(&self) {
+        self.state.lock().unwrap().objects.clear();
+    }
+
     /// Flips a bit of an object.
     pub(crate) fn corrupt(&self, key: &str, byte: usize) {
         self.state.lock().unwrap().corrupt(key, byte);

@@ -231,7 +231,8 @@ impl Broker {
             let remedy = format!(
                 "{}. To keep this broker instead, stop the other one and restart this one. If the \
                  finding returns, delete {cluster}/owner/ and {cluster}/metadata/ in the tier and \
-                 restart again",
+                 restart again. If there is no other broker, the bucket was emptied or has lost \
+                 {cluster}/owner/: restore the objects if you can, and then restart this broker",
                 Reason::TierSuperseded.remedy()
             );
             let superseded = tier_finding(Reason::TierSuperseded, message.to_owned());

@@ -107,3 +107,28 @@ async fn broker_yields_the_tier_to_a_later_one_on_a_copy_of_its_directory() {
     original.broker.stop().await.unwrap();
     copy.broker.stop().await.unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_remedy_for_an_emptied_bucket_resumes_uploads() {
+    let bucket = Bucket::start().await;
+    let mut harness = bucket.broker().await;
+    harness.create_with("t", 1, small_segments()).await.unwrap();
+    harness.fill("t", 0, 0..100).await;
+    harness.settle("t").await;
+    bucket.server.lose_all_objects();
+    let finding = WAIT
+        .every_ms(1_000)
+        .until("it misses its owner object", async || {
+            harness.fill("t", 0, 100..200).await;
+            harness.finding("TIER_SUPERSEDED").await
+        })
+        .await;
+    let remedy = finding.remedy;
+    assert!(remedy.contains("the bucket was emptied"), "{remedy}");
+
+    let mut harness = bucket.restart(harness).await;
+    harness.fill("t", 0, 200..300).await;
+    harness.settle("t").await;
+    assert_eq!(harness.finding("TIER_SUPERSEDED").await, None);
+    harness.broker.stop().await.unwrap();
+}
