@@ -204,7 +204,7 @@ struct SharedState {
     redrive_locks: queue::RedriveLocks,
     queue_dispatchers: queue::Dispatchers,
     next_stream_id: AtomicU64,
-    next_partition: AtomicU64,
+    keyless_turns: produce::KeylessTurns,
 }
 
 impl Broker {

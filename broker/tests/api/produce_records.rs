@@ -1,5 +1,7 @@
 //! `ProduceRecords`.
 
+use std::collections::BTreeSet;
+
 use headwater_record::partition_for_key;
 
 use super::*;
@@ -9,6 +11,8 @@ direct_and_forwarded!(
     a_cursor_that_is_reused_for_other_records_is_rejected,
     a_repeat_is_recognised_after_its_records_were_deleted,
     records_without_a_cursor_are_stored_each_time,
+    keyless_records_reach_every_partition_between_other_requests,
+    keyless_records_of_alternating_racks_reach_every_partition,
     one_bad_record_stores_none_and_leaves_the_cursor_usable,
     a_cursor_of_another_or_a_deleted_topic_is_rejected,
 );
@@ -151,6 +155,48 @@ async fn records_without_a_cursor_are_stored_each_time(mut harness: Harness) {
         );
         assert!(response.cursor.is_empty());
     }
+}
+
+/// Produces a keyless record without a cursor, and returns its partition.
+async fn produce_keyless(harness: &mut Harness, topic: &str, rack: Option<&str>) -> i32 {
+    let mut request = tonic::Request::new(message!(ProduceRecordsRequest {
+        topic,
+        rack_aware: rack.is_some(),
+        records: [record("keyless")]
+    }));
+    if let Some(rack) = rack {
+        let headers = request.metadata_mut();
+        headers.insert("headwater-rack", rack.parse().unwrap());
+    }
+    let response = harness.producer.produce_records(request).await.unwrap();
+    response.into_inner().records[0].partition
+}
+
+async fn keyless_records_reach_every_partition_between_other_requests(mut harness: Harness) {
+    harness.create("orders", 12).await;
+    harness.create("payments", 12).await;
+    let mut cursor = open_cursor(&mut harness).await;
+    let mut partitions = BTreeSet::new();
+    for _ in 0..12 {
+        partitions.insert(produce_keyless(&mut harness, "orders", None).await);
+        produce_keyless(&mut harness, "payments", None).await;
+        produce(&mut harness, &Bytes::new(), keyed(&["a"]))
+            .await
+            .unwrap();
+        let with_cursor = produce(&mut harness, &cursor, vec![record("keyless")]).await;
+        cursor = with_cursor.unwrap().cursor;
+    }
+    assert_eq!(partitions, BTreeSet::from_iter(0..12));
+}
+
+async fn keyless_records_of_alternating_racks_reach_every_partition(mut harness: Harness) {
+    harness.create("orders", 4).await;
+    let mut partitions = BTreeSet::new();
+    for _ in 0..4 {
+        partitions.insert(produce_keyless(&mut harness, "orders", Some("east")).await);
+        produce_keyless(&mut harness, "orders", Some("west")).await;
+    }
+    assert_eq!(partitions, BTreeSet::from_iter(0..4));
 }
 
 async fn one_bad_record_stores_none_and_leaves_the_cursor_usable(mut harness: Harness) {

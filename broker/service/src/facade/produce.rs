@@ -1,6 +1,7 @@
 //! Appending records.
 
 mod complete;
+mod turns;
 
 use std::sync::atomic::Ordering;
 
@@ -20,6 +21,7 @@ use headwater_record::{Batch, BatchBuilder, Compression, Offset, ProducerIdentit
 use tokio::sync::oneshot;
 
 pub use self::complete::{CompleteRequest, StoredRecords};
+pub(super) use self::turns::KeylessTurns;
 use super::{Broker, Route, key_of};
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
@@ -199,7 +201,8 @@ impl Broker {
         let topic = self.topic(&image, principal, Action::Write, &request.topic)?;
         self.check_keys(topic, &request.records)?;
         let compression = request.compression.unwrap_or(self.compression_of(topic));
-        let partitioner = self.partitioner(topic, request.partition, None)?;
+        let fixed = fixed_partition(topic, request.partition)?;
+        let partitioner = self.partitioner(topic, fixed, None, &request.records);
         let parts = partitioner.split(request.records.iter().map(|it| it.0.key.as_deref()));
         let mut records = request.records;
         let append = |(partition, indexes): (u32, Vec<usize>)| {
@@ -220,24 +223,27 @@ impl Broker {
         parts.into_iter().map(append).collect()
     }
 
-    /// Returns the partitioner of a request without a cursor. Fails if `partition` does not exist.
+    /// Returns the partitioner of a request without a cursor. Only keyless records take a turn.
     fn partitioner(
         &self,
         topic: &Topic,
-        partition: Option<i32>,
+        fixed: Option<u32>,
         rack: Option<&str>,
-    ) -> Result<Partitioner, BrokerError> {
-        Ok(match partition {
-            Some(partition) => Partitioner::Fixed(key_of(topic, partition)?.index),
-            None => {
-                let turn = self.shared.next_partition.fetch_add(1, Ordering::Relaxed);
-                let in_rack = |rack| rack_partition(&self.image(), topic, rack, turn);
-                Partitioner::ByKey {
-                    partition_count: topic.partitions.len() as u32,
-                    turn: rack.and_then(in_rack).map_or(turn, u64::from),
-                }
-            }
-        })
+        records: &[(Record, bool)],
+    ) -> Partitioner {
+        if let Some(partition) = fixed {
+            return Partitioner::Fixed(partition);
+        }
+        let has_keyless = records.iter().any(|it| it.0.key.is_none());
+        let turn = has_keyless.then(|| {
+            let turn = self.shared.keyless_turns.next(topic.id, rack);
+            let in_rack = |rack| rack_partition(&self.image(), topic, rack, turn);
+            rack.and_then(in_rack).map_or(turn, u64::from)
+        });
+        Partitioner::ByKey {
+            partition_count: topic.partitions.len() as u32,
+            turn: turn.unwrap_or_default(),
+        }
     }
 
     /// Builds one batch from plain records for a partition, and returns it with the rule that detects
@@ -318,6 +324,12 @@ impl Broker {
         self.authorize(principal, Action::Write, Resource::Producer(&name))?;
         self.metadata.init_named_producer(name).await
     }
+}
+
+/// Returns the partition that a request names. Fails if it does not exist.
+fn fixed_partition(topic: &Topic, partition: Option<i32>) -> Result<Option<u32>, BrokerError> {
+    let key = partition.map(|it| key_of(topic, it)).transpose()?;
+    Ok(key.map(|it| it.index))
 }
 
 /// Moves the records at these indexes out of a request.

@@ -252,6 +252,8 @@ pub const STORAGE_QUOTA_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum number of plain records and headers in one message, in either direction. Each takes a
 /// hundred bytes of memory, regardless of its content.
 pub const PLAIN_RECORDS_MAX: usize = 100_000;
+/// Maximum pairs of a topic and a rack whose rotation of keyless records a broker remembers.
+pub const KEYLESS_TURNS_MAX: usize = 1_024;
 
 /// Size of a fetch when the response budget is exhausted: small, but enough to make progress.
 pub const FETCH_STARVED_BYTES: usize = 16 * 1024;

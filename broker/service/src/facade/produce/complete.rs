@@ -15,7 +15,7 @@ use headwater_core::replica::{
 use headwater_log::PartitionKey;
 use headwater_record::{Batch, Compression, Offset, Record};
 
-use super::{ProduceRequest, take_records};
+use super::{ProduceRequest, fixed_partition, take_records};
 use crate::facade::failover::FailoverWait;
 use crate::facade::{Broker, key_of};
 use crate::runtime::auth::{Action, Principal, Resource};
@@ -77,12 +77,10 @@ impl Broker {
             .rack_aware
             .then(|| required_rack(principal))
             .transpose()?;
-        let partitioner =
-            self.partitioner(&topic, request.partition, rack.filter(|_| cursor.is_none()))?;
+        let fixed = fixed_partition(&topic, request.partition)?;
         let keys = request.records.iter().map(|it| it.0.key.as_deref());
         let (parts, mut next_cursor) = match &cursor {
             Some(cursor) => {
-                let fixed = request.partition.map(|it| it as u32);
                 let (parts, next) = cursor.plan(&topic, fixed, keys);
                 (parts, Some(next))
             }
@@ -90,7 +88,10 @@ impl Broker {
                 let (id, _) = self.init_producer(principal, "").await?;
                 (Vec::new(), Some(ProduceCursor::new(id, &topic)))
             }
-            None => (parts_without_cursor(partitioner, keys), None),
+            None => {
+                let partitioner = self.partitioner(&topic, fixed, rack, &request.records);
+                (parts_without_cursor(partitioner, keys), None)
+            }
         };
         if let (Some(next), Some(rack)) = (&mut next_cursor, rack) {
             next.prefer_rack(&self.image(), &topic, rack);

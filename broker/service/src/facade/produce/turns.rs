@@ -1,0 +1,42 @@
+//! Rotates the keyless records of requests without a cursor through a topic's partitions.
+
+use headwater_core::ids::TopicId;
+use parking_lot::Mutex;
+use quick_cache::unsync::Cache;
+
+use crate::runtime::limits::KEYLESS_TURNS_MAX;
+
+/// One rotation for each topic and rack. With a common one, two callers that alternate would each
+/// get every second turn, and so reach only half of an even number of partitions.
+#[derive(Default)]
+pub(in crate::facade) struct KeylessTurns(Mutex<Rotations>);
+
+struct Rotations {
+    last_turns: Cache<(TopicId, Option<String>), u64>,
+    /// Varies the first turn, so that evicted rotations do not all restart at one partition.
+    started_count: u64,
+}
+
+impl Default for Rotations {
+    fn default() -> Rotations {
+        Rotations {
+            last_turns: Cache::new(KEYLESS_TURNS_MAX),
+            started_count: 0,
+        }
+    }
+}
+
+impl KeylessTurns {
+    pub(super) fn next(&self, topic: TopicId, rack: Option<&str>) -> u64 {
+        let key = (topic, rack.map(str::to_owned));
+        let mut rotations = self.0.lock();
+        if let Some(mut turn) = rotations.last_turns.get_mut(&key) {
+            *turn += 1;
+            return *turn;
+        }
+        let turn = rotations.started_count;
+        rotations.started_count += 1;
+        rotations.last_turns.insert(key, turn);
+        turn
+    }
+}
