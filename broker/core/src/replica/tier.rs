@@ -115,6 +115,7 @@ impl LocalLog {
     /// different records at the same offsets. The tier's records are committed, so they take
     /// precedence over the local ones. The epoch of the tier's last record decides. The commit mark
     /// is only a fallback: it may lag, and an earlier loss may have discarded records below it.
+    /// An empty tier conflicts with no log.
     pub(super) fn compare_with_tier(&mut self, election: UncleanElection) {
         let tier_end = self.tier_range.end;
         let holds_last_record = |epoch| {
@@ -128,7 +129,7 @@ impl LocalLog {
         let may_differ = |committed| match election.record_epoch {
             Some(epoch) if self.log.local_start() < tier_end => !holds_last_record(epoch),
             Some(epoch) => self.log.local_start() == tier_end && continues_with_earlier(epoch),
-            None => committed < tier_end,
+            None => !self.tier_range.is_empty() && committed < tier_end,
         };
         let committed = self.committed.before_loss(election.loss_epoch);
         self.conflicts_with_tier =

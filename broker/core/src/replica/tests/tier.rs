@@ -480,6 +480,29 @@ fn an_unclean_leader_keeps_a_log_that_continues_the_tier_although_its_commit_mar
 }
 
 #[test]
+fn an_unclean_leader_keeps_its_records_after_an_empty_tier_although_its_commit_mark_lags() {
+    let Harness { disk, replica, .. } = replica_with_segments(tiered_config(), 4);
+    let (end, epoch) = (segment_start(1), LeaderEpoch(1));
+    let mark = headwater_log::CommitMark { end, epoch };
+    replica.log().write_commit_mark(mark).unwrap();
+    drop(replica);
+    let mut harness = Harness::open(disk, tiered_config());
+    // Another leader's batch may have ended inside one of this log.
+    let start = segment_start(2).plus(1);
+    harness.step([Input::Tiered {
+        start,
+        end: start,
+        eager_local_deletion: false,
+        first_dirty_offset: start,
+    }]);
+    harness.step([lead_after_loss(6, 3, None)]);
+    harness.replica.truncate().unwrap();
+    harness.run(Input::Tick);
+    let log = harness.replica.log();
+    assert_eq!((log.log_start(), log.end()), (start, segment_start(5)));
+}
+
+#[test]
 fn an_unclean_leader_discards_records_that_follow_the_tier_with_an_earlier_epoch() {
     for (record_epoch, is_kept) in [(1, true), (2, false)] {
         let mut harness = replica_with_segments(tiered_config(), 4);
