@@ -151,6 +151,7 @@ impl Follower {
             };
         }
         if local.references_lost_records
+            || starts_inside_batch(local, &records)
             || !local.follow_tombstone_removal_offset(records.tombstone_removal_offset)
         {
             self.log_match = LogMatch::MustCopyAgain;
@@ -228,12 +229,14 @@ impl Follower {
                 if !is_next || (local.is_full(context) && !header.is_marker()) {
                     return false;
                 }
+                // Gaps in uncommitted batches are a mirror's, and not worth a sync per fetch.
+                let is_committed = header.end_offset() <= records.high_watermark;
+                if is_committed && (header.is_filler() || header.has_gaps()) {
+                    local.log.raise_referenced_end(records.high_watermark);
+                }
                 if !local.log.may_append(epoch) {
                     local.start_epoch(epoch, outputs);
                     return true;
-                }
-                if header.is_filler() || header.has_gaps() {
-                    local.log.raise_referenced_end(records.high_watermark);
                 }
                 match local.append(batch, epoch, now) {
                     Ok(_) => local.prefer_tiered_outcome(batch, self.loss_epoch),
@@ -312,4 +315,15 @@ impl Follower {
     pub(super) fn finish_step(&self, local: &LocalLog, outputs: &mut Vec<Output>) {
         local.request_sync(outputs);
     }
+}
+
+/// Whether an empty log starts inside a batch of the leader. It was reset under a leader whose
+/// records are lost, and has no epoch that would show the divergence.
+fn starts_inside_batch(local: &LocalLog, records: &FetchedRecords) -> bool {
+    let end = local.log.end();
+    local.log.last_epoch().is_none()
+        && records.batches.front().is_some_and(|batch| {
+            let header = batch.header();
+            !header.is_filler() && header.base_offset < end && end < header.end_offset()
+        })
 }

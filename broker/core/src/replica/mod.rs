@@ -359,6 +359,8 @@ impl Replica {
         if self.local.committed.enter_epoch(epoch, loss_epoch) {
             let log = &mut self.local.log;
             self.local.high_watermark = log.local_start();
+            // Its result would raise the referenced end after a truncation was checked against it.
+            log.cancel_pass();
             // An electable replica has led or followed since the loss.
             if is_electable {
                 log.rewind_compaction(log.end());

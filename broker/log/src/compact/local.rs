@@ -57,16 +57,17 @@ impl Log {
         self.compaction.swap_count
     }
 
-    /// Returns the offset below which any record may have replaced an earlier one. If such a record
-    /// is lost, the log lacks values that other replicas have.
+    /// Returns the offset below which any record may have replaced an earlier one, and any marker may
+    /// have been applied to its batches. If one is lost, the log differs from other replicas.
     pub fn referenced_end(&self) -> Offset {
         self.compaction.stored.referenced_end
     }
 
-    /// Records that compacted batches were copied from a leader with this high watermark.
+    /// Prepares to copy compacted batches from a leader with this high watermark. If that changes
+    /// anything, the next append needs a new [`Log::begin_epoch`].
     pub fn raise_referenced_end(&mut self, to: Offset) {
         if to > self.referenced_end() {
-            Arc::make_mut(&mut self.compaction.stored).referenced_end = to;
+            self.change_compaction().referenced_end = to;
         }
     }
 

@@ -127,6 +127,7 @@ struct Work {
     generation: u64,
     view: LogView,
     request: PassRequest,
+    committed: Offset,
     stored: StoredCompaction,
     producers: BTreeMap<i64, Offset>,
     markers: BTreeMap<i64, Offset>,
@@ -173,6 +174,7 @@ impl Log {
                 generation: self.shared.compaction.generation(),
                 view,
                 request,
+                committed,
                 stored,
                 producers: self.producers.needed_from(committed),
                 markers: self.transactions().markers_needed_from(committed),
@@ -261,11 +263,16 @@ impl Work {
 
     /// Reads the filter's next batches. Also returns their size.
     fn read_for(
-        &self,
+        &mut self,
         filter: &mut Filter,
         from: Offset,
     ) -> Result<(impl Iterator<Item = Batch> + use<>, u64), PassError> {
         let (bytes, aborted) = self.read(from)?;
+        // The filter applies the outcomes of markers that may lie anywhere below `committed`.
+        if self.stored.referenced_end < self.committed && transactional_range(&bytes).is_some() {
+            self.stored.referenced_end = self.committed;
+            self.write_state()?;
+        }
         filter.set_aborted(aborted);
         let read_bytes = bytes.len() as u64;
         Ok((batches(bytes).map_while(Result::ok), read_bytes))

@@ -15,7 +15,7 @@ pub(crate) struct StoredCompaction {
     pub(crate) progress: Progress,
     /// The number of the last pass that was started.
     pub(crate) pass: u64,
-    /// Records may have been removed in favour of any record below this offset.
+    /// See [`Log::referenced_end`](crate::Log::referenced_end).
     pub(crate) referenced_end: Offset,
 }
 

@@ -1,6 +1,6 @@
 //! Compaction between a leader and its followers: fillers, and the tombstone removal offset.
 
-use headwater_log::compact::{CompactionConfig, CompactionLimits, PassRequest, PassStep};
+use headwater_log::compact::{CompactionConfig, CompactionLimits, Pass, PassRequest, PassStep};
 use headwater_record::batches;
 
 use super::follower::{FOLLOWER, catch_up, fetch_response};
@@ -44,7 +44,7 @@ impl Harness {
         self.replica.local.log.seal_below(Offset::MAX).unwrap();
     }
 
-    fn compact(&mut self) {
+    fn start_pass(&self) -> Pass {
         let request = PassRequest {
             limit: self.replica.log().sealed_end(),
             limits: CompactionLimits {
@@ -56,7 +56,11 @@ impl Harness {
             step_bytes: 1 << 16,
             free_bytes_min: 0,
         };
-        let mut pass = self.replica.start_pass(request, self.now).unwrap();
+        self.replica.start_pass(request, self.now).unwrap()
+    }
+
+    fn compact(&mut self) {
+        let mut pass = self.start_pass();
         loop {
             match pass.step(self.now).unwrap() {
                 PassStep::Install(update) => drop(self.run(Input::Compacted(update))),
@@ -294,15 +298,19 @@ fn a_log_compacted_against_lost_records_is_copied_again() {
     );
 }
 
-/// A leader that has aborted the transaction at offset 1, and a follower that lacks the marker.
 fn aborted_while_away() -> (Harness, Harness) {
+    ended_while_away(TransactionOutcome::Abort)
+}
+
+/// A leader that has ended the transaction at offset 1, and a follower that lacks the marker.
+fn ended_while_away(outcome: TransactionOutcome) -> (Harness, Harness) {
     let (mut leader, mut follower) = (compacted_replica(), compacted_replica());
     leader.lead_with(1, &[], &[]);
     leader.put("a", Some("committed"));
     transactions::open(&mut leader, 0, 1);
     let fetch = follower.follow(1);
     catch_up(&mut leader, &mut follower, fetch);
-    transactions::end(&mut leader, 1, TransactionOutcome::Abort, None);
+    transactions::end(&mut leader, 1, outcome, None);
     (leader, follower)
 }
 
@@ -343,6 +351,60 @@ fn a_transaction_that_is_open_at_a_loss_is_copied_from_the_leader() {
     assert_eq!(follower.replica.log().transactions().open_count(), 0);
     // The follower must not join the ISR with records that it then truncates.
     assert!(first.stored_end == at(0) && first.is_leaving);
+}
+
+#[test]
+fn a_log_compacted_with_a_lost_marker_is_copied_again() {
+    for outcome in [TransactionOutcome::Abort, TransactionOutcome::Commit] {
+        let (mut former, mut elected) = ended_while_away(outcome);
+        // The marker is in the active segment, beyond the pass's limit.
+        former.compact();
+        elected.lead(2, &[]);
+        let fetch = rejoin(&mut former, 2);
+        let diverged = fetch_response(&elected, fetch, 100).unwrap_err();
+        former.run(Input::Diverged(diverged));
+        assert_eq!(former.replica.log_match(), LogMatch::MustCopyAgain);
+    }
+}
+
+#[test]
+fn a_copy_of_a_log_compacted_with_a_lost_marker_is_copied_again_after_a_restart() {
+    let (mut former, mut elected) = aborted_while_away();
+    let mut copy = unfinished_copy(&mut former).restart();
+    elected.lead(2, &[]);
+    let fetch = rejoin(&mut copy, 2);
+    let confirmation = fetch_response(&elected, fetch, 100).unwrap();
+    copy.run(Input::Replicate(confirmation));
+    assert_eq!(copy.replica.log_match(), LogMatch::MustCopyAgain);
+}
+
+#[test]
+fn a_pass_from_before_a_loss_is_not_installed() {
+    let (mut former, mut elected) = aborted_while_away();
+    let mut pass = former.start_pass();
+    let update = loop {
+        if let PassStep::Install(update) = pass.step(former.now).unwrap() {
+            break update;
+        }
+    };
+    elected.lead(2, &[]);
+    let fetch = rejoin(&mut former, 2);
+    let diverged = fetch_response(&elected, fetch, 100).unwrap_err();
+    former.step([Input::Diverged(diverged), Input::Compacted(update)]);
+    former.replica.truncate().unwrap();
+    assert_eq!((former.record_offsets(), former.end()), (vec![0, 1], 2));
+}
+
+#[test]
+fn an_empty_log_that_starts_inside_a_batch_of_the_leader_is_copied_again() {
+    let (mut leader, mut follower) = (compacted_replica(), compacted_replica());
+    leader.lead(2, &[]);
+    leader.write(3);
+    follower.replica.local.reset(at(2), at(2), &[]).unwrap();
+    let fetch = rejoin(&mut follower, 2);
+    let records = fetch_response(&leader, fetch, 100).unwrap();
+    follower.run(Input::Replicate(records));
+    assert_eq!(follower.replica.log_match(), LogMatch::MustCopyAgain);
 }
 
 #[test]
