@@ -6102,6 +6102,10 @@ pub struct ReplicateAnswer {
     /// Set instead of `batches`: their places in objects that the follower has downloaded, in order.
     #[prost(message, repeated, tag = "11")]
     pub references: ::prost::alloc::vec::Vec<TransferRange>,
+    /// The offset below which the leader's compaction may have relied on a record or a marker. Unset
+    /// from brokers before version 0.2.0.
+    #[prost(int64, optional, tag = "12")]
+    pub referenced_end: ::core::option::Option<i64>,
 }
 /// The append time of one batch.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

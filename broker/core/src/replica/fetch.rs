@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 use headwater_log::planted::{self, Bug};
 use headwater_log::{Log, LogError, LogView};
-use headwater_record::{Batch, LeaderEpoch, Offset};
+use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset};
 
 /// A follower's fetch request, which also reports its progress.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -124,9 +124,19 @@ pub struct FetchedRecords {
     pub log_start: Offset,
     /// Tombstones below this offset may be removed, and may be missing from `batches`.
     pub tombstone_removal_offset: Offset,
+    /// The leader's [`Log::referenced_end`]. `None` from brokers before version 0.2.0.
+    pub referenced_end: Option<Offset>,
 }
 
 impl FetchedRecords {
+    /// Returns the referenced end that a copy of this batch needs, if compaction may have changed it.
+    pub(super) fn referenced_end_for(&self, header: &BatchHeader) -> Option<Offset> {
+        let has_gaps = header.is_filler() || header.has_gaps();
+        self.referenced_end
+            .or(has_gaps.then_some(self.high_watermark))
+            .filter(|end| header.base_offset < *end)
+    }
+
     pub fn batch_bytes(&self) -> usize {
         self.batches.iter().map(|batch| batch.bytes().len()).sum()
     }

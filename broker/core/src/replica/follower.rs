@@ -70,7 +70,9 @@ impl Follower {
             && self.records_awaiting_epoch.is_none()
             && !local.failed
             && planted::substitute(Bug::StaleFetchAfterMove, true, !self.is_leaving);
-        let is_in_doubt = self.first_in_doubt(local).is_some() || self.is_start_in_doubt(local);
+        let is_in_doubt = self.first_in_doubt(local).is_some()
+            || self.is_start_in_doubt(local)
+            || self.is_reset_in_doubt(local);
         let rejected_truncation = match self.log_match {
             LogMatch::LeaderMissingRecords { from, .. } => Some(from),
             _ => None,
@@ -121,6 +123,16 @@ impl Follower {
             && local.log.last_epoch().unwrap_or_default() < self.loss_epoch
     }
 
+    /// Whether the log is empty, and may have been reset before a recorded loss. It has no epoch that
+    /// would show a divergence, but its start and its producers may come from lost records.
+    fn is_reset_in_doubt(&self, local: &LocalLog) -> bool {
+        !self.is_checked_since_loss
+            && !self.has_leader_producers
+            && self.loss_epoch > LeaderEpoch::default()
+            && local.log.last_epoch().is_none()
+            && local.log.end() > Offset::ZERO
+    }
+
     /// Handles records from the leader, skipping those already in the log.
     pub(super) fn replicate(
         &mut self,
@@ -138,7 +150,8 @@ impl Follower {
         if self.is_leaving {
             return;
         }
-        if self.is_start_in_doubt(local) && records.log_start < local.log.log_start() {
+        let starts_later = records.log_start < local.log.log_start();
+        if self.is_reset_in_doubt(local) || (self.is_start_in_doubt(local) && starts_later) {
             self.log_match = LogMatch::MustCopyAgain;
             return;
         }
@@ -229,10 +242,8 @@ impl Follower {
                 if !is_next || (local.is_full(context) && !header.is_marker()) {
                     return false;
                 }
-                // Gaps in uncommitted batches are a mirror's, and not worth a sync per fetch.
-                let is_committed = header.end_offset() <= records.high_watermark;
-                if is_committed && (header.is_filler() || header.has_gaps()) {
-                    local.log.raise_referenced_end(records.high_watermark);
+                if let Some(referenced_end) = records.referenced_end_for(header) {
+                    local.log.raise_referenced_end(referenced_end);
                 }
                 if !local.log.may_append(epoch) {
                     local.start_epoch(epoch, outputs);
@@ -317,8 +328,7 @@ impl Follower {
     }
 }
 
-/// Whether an empty log starts inside a batch of the leader. It was reset under a leader whose
-/// records are lost, and has no epoch that would show the divergence.
+/// Whether an empty log starts inside a batch of the leader, as after a loss that was not recorded.
 fn starts_inside_batch(local: &LocalLog, records: &FetchedRecords) -> bool {
     let end = local.log.end();
     local.log.last_epoch().is_none()

@@ -63,7 +63,7 @@ impl Log {
         self.compaction.stored.referenced_end
     }
 
-    /// Prepares to copy compacted batches from a leader with this high watermark. If that changes
+    /// Prepares to copy compacted batches from a leader with this referenced end. If that changes
     /// anything, the next append needs a new [`Log::begin_epoch`].
     pub fn raise_referenced_end(&mut self, to: Offset) {
         if to > self.referenced_end() {

@@ -17,6 +17,11 @@ impl LogView {
         &self.0.compaction.progress
     }
 
+    /// See [`Log::referenced_end`](crate::Log::referenced_end).
+    pub fn referenced_end(&self) -> Offset {
+        self.0.compaction.referenced_end
+    }
+
     /// Summarizes the local sealed segments that end at or below `end`.
     pub fn compaction_backlog(&self, end: Offset) -> Backlog {
         let view = &*self.0;

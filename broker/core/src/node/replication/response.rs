@@ -77,6 +77,8 @@ pub struct FetchResponse {
     pub log_start: Offset,
     /// See [`FetchedRecords::tombstone_removal_offset`].
     pub tombstone_removal_offset: Offset,
+    /// See [`FetchedRecords::referenced_end`].
+    pub referenced_end: Option<Offset>,
     /// Upper bound on the batches' append times, by the leader's wall clock.
     pub append_time_ms: i64,
     /// See [`FetchedRecords::append_markers`].
@@ -119,6 +121,7 @@ impl FetchResponse {
             high_watermark: self.high_watermark,
             log_start: self.log_start,
             tombstone_removal_offset: self.tombstone_removal_offset,
+            referenced_end: self.referenced_end,
         }))
     }
 }

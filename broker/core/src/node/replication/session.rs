@@ -262,12 +262,12 @@ impl<P: LeaderPartition> FetchSession<P> {
     ) -> Option<FetchResponse> {
         let partition = self.partitions.get_mut(&planned.token)?;
         let view = &planned.published.view;
-        let (references, referenced_end) = match &planned.update {
+        let (references, references_end) = match &planned.update {
             Update::References(references, end) => (references.clone(), Some(*end)),
             _ => (Vec::new(), None),
         };
         let (batches, end, divergence) = match payload {
-            Ok(Payload::None) => (Bytes::new(), referenced_end, None),
+            Ok(Payload::None) => (Bytes::new(), references_end, None),
             Ok(Payload::Records(slice)) => (slice.bytes, Some(slice.next_offset), None),
             Ok(Payload::Divergence(diverged)) => (Bytes::new(), None, Some(diverged)),
             Err(error) => {
@@ -289,6 +289,7 @@ impl<P: LeaderPartition> FetchSession<P> {
             high_watermark: planned.published.high_watermark,
             log_start: view.log_start(),
             tombstone_removal_offset: view.compaction().tombstone_removal_offset,
+            referenced_end: Some(view.referenced_end()),
             append_time_ms: append_time_ms.unwrap_or(now.wall_ms),
             append_markers: markers.unwrap_or_default(),
             divergence,

@@ -401,10 +401,59 @@ fn an_empty_log_that_starts_inside_a_batch_of_the_leader_is_copied_again() {
     leader.lead(2, &[]);
     leader.write(3);
     follower.replica.local.reset(at(2), at(2), &[]).unwrap();
-    let fetch = rejoin(&mut follower, 2);
+    let fetch = follower.follow(2);
     let records = fetch_response(&leader, fetch, 100).unwrap();
     follower.run(Input::Replicate(records));
     assert_eq!(follower.replica.log_match(), LogMatch::MustCopyAgain);
+}
+
+#[test]
+fn an_empty_log_that_was_reset_before_a_loss_is_copied_again() {
+    let (mut leader, mut follower) = (compacted_replica(), compacted_replica());
+    leader.lead(2, &[]);
+    leader.write(2);
+    leader.write(2);
+    follower.replica.local.reset(at(2), at(2), &[]).unwrap();
+    let fetch = rejoin(&mut follower, 2);
+    // In the ISR, it could lead with a start that deletes the first batch.
+    assert!(fetch.stored_end == at(0) && fetch.is_leaving);
+    let records = fetch_response(&leader, fetch, 100).unwrap();
+    follower.run(Input::Replicate(records));
+    assert_eq!(follower.replica.log_match(), LogMatch::MustCopyAgain);
+}
+
+#[test]
+fn a_copy_takes_the_referenced_end_of_a_leader_that_knows_no_high_watermark() {
+    for outcome in [TransactionOutcome::Abort, TransactionOutcome::Commit] {
+        let (mut leader, _) = ended_while_away(outcome);
+        leader.compact();
+        let mut copy = compacted_replica();
+        let mut fetch = copy.follow(1);
+        while copy.end() < 2 {
+            let records = FetchedRecords {
+                high_watermark: at(0),
+                ..fetch_response(&leader, fetch, 1).unwrap()
+            };
+            fetch = copy.run(Input::Replicate(records)).0.unwrap();
+        }
+        assert_eq!(copy.replica.log().referenced_end(), at(3));
+    }
+}
+
+#[test]
+fn a_copy_of_an_older_leaders_filler_takes_its_high_watermark() {
+    let (mut leader, _) = aborted_while_away();
+    leader.compact();
+    let mut copy = compacted_replica();
+    let mut fetch = copy.follow(1);
+    for expected in [0, 3] {
+        let records = FetchedRecords {
+            referenced_end: None,
+            ..fetch_response(&leader, fetch, 1).unwrap()
+        };
+        fetch = copy.run(Input::Replicate(records)).0.unwrap();
+        assert_eq!(copy.replica.log().referenced_end(), at(expected));
+    }
 }
 
 #[test]

@@ -45,6 +45,7 @@ pub(super) fn fetch_response(
         high_watermark: replica.high_watermark(),
         log_start: replica.log().log_start(),
         tombstone_removal_offset: replica.log().compaction().tombstone_removal_offset,
+        referenced_end: Some(replica.view().referenced_end()),
     })
 }
 
@@ -330,6 +331,7 @@ fn a_followers_high_watermark_and_start_are_capped_by_its_log() {
         high_watermark: Offset::new(9),
         log_start: Offset::new(7),
         tombstone_removal_offset: Offset::ZERO,
+        referenced_end: None,
     };
     let later = FetchedRecords {
         batches: VecDeque::new(),

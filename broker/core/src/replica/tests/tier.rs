@@ -616,6 +616,7 @@ fn replicate_after_loss(
         high_watermark: at(4),
         log_start: at(0),
         tombstone_removal_offset: at(0),
+        referenced_end: None,
     }));
 }
 

@@ -82,6 +82,7 @@ pub(super) fn encode_response(response: FetchResponse) -> v1::ReplicateAnswer {
         high_watermark: response.high_watermark.to_i64(),
         log_start: response.log_start.to_i64(),
         erase_end: response.tombstone_removal_offset.to_i64(),
+        referenced_end: response.referenced_end.map(Offset::to_i64),
         append_time_ms: response.append_time_ms,
         divergence: response.divergence.as_ref().map(encode_divergence),
         batches: response.batches,
@@ -99,6 +100,7 @@ pub(super) fn decode_response(response: v1::ReplicateAnswer) -> Result<FetchResp
         high_watermark: offset(response.high_watermark)?,
         log_start: offset(response.log_start)?,
         tombstone_removal_offset: offset(response.erase_end)?,
+        referenced_end: response.referenced_end.map(offset).transpose()?,
         append_time_ms: response.append_time_ms,
         append_markers: response
             .append_markers
