@@ -37,7 +37,9 @@ impl Simulation {
             return;
         };
         for topic in image.topics() {
-            if let Some(link) = &topic.link {
+            let is_new = !world.topics.contains_key(&topic.id);
+            let first_link = world.proposed_links.get(&topic.id).filter(|_| is_new);
+            if let Some(link) = topic.link.as_deref().or(first_link) {
                 let (name, source) = (&link.source_name, &world.source);
                 // The command may have been planned before a recreation.
                 let is_current = link.source_id == source.topics[name].id

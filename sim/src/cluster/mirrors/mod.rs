@@ -15,6 +15,7 @@ mod source;
 use std::collections::BTreeMap;
 
 use headwater_core::ids::TopicId;
+use headwater_core::metadata::MirrorLink;
 
 use self::check::TopicFacts;
 use self::faults::Faults;
@@ -45,6 +46,8 @@ pub(super) struct MirrorWorld {
     tasks: BTreeMap<u64, MirrorTask>,
     /// Every topic that was ever linked.
     topics: BTreeMap<TopicId, TopicFacts>,
+    /// The links with which topics were proposed. One step may apply both a creation and the link's removal.
+    proposed_links: BTreeMap<TopicId, MirrorLink>,
     offsets: OffsetFacts,
 }
 
@@ -65,6 +68,7 @@ impl MirrorWorld {
             processes: BTreeMap::new(),
             tasks: BTreeMap::new(),
             topics: BTreeMap::new(),
+            proposed_links: BTreeMap::new(),
             offsets: OffsetFacts::default(),
         }
     }

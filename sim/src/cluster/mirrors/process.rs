@@ -222,8 +222,10 @@ impl Simulation {
         if let Command::ChangeMirror(command) = &mut command {
             let is_cutover = cutover_version == Some(self.mirror_world().source.version);
             match &mut *command.change {
-                MirrorChange::CreateTopic { topic, .. } => {
-                    self.randomize_local_settings(&mut topic.config)
+                MirrorChange::CreateTopic { topic, link } => {
+                    let links = &mut self.mirror_world().proposed_links;
+                    links.insert(topic.id, link.clone());
+                    self.randomize_local_settings(&mut topic.config);
                 }
                 MirrorChange::SetLinks { updates } if is_cutover => {
                     for update in updates {
