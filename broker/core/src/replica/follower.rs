@@ -70,7 +70,8 @@ impl Follower {
             && self.records_awaiting_epoch.is_none()
             && !local.failed
             && planted::substitute(Bug::StaleFetchAfterMove, true, !self.is_leaving);
-        let is_in_doubt = self.first_in_doubt(local).is_some()
+        let is_in_doubt = local.references_lost_records
+            || self.first_in_doubt(local).is_some()
             || self.is_start_in_doubt(local)
             || self.is_reset_in_doubt(local);
         let rejected_truncation = match self.log_match {

@@ -373,6 +373,8 @@ fn a_copy_of_a_log_compacted_with_a_lost_marker_is_copied_again_after_a_restart(
     let mut copy = unfinished_copy(&mut former).restart();
     elected.lead(2, &[]);
     let fetch = rejoin(&mut copy, 2);
+    // It is as long as the leader's log. In the ISR, it could neither be reset nor append.
+    assert!(fetch.stored_end == at(0) && fetch.is_leaving);
     let confirmation = fetch_response(&elected, fetch, 100).unwrap();
     copy.run(Input::Replicate(confirmation));
     assert_eq!(copy.replica.log_match(), LogMatch::MustCopyAgain);
