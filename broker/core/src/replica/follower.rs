@@ -97,6 +97,11 @@ impl Follower {
         })
     }
 
+    /// Whether the log has been neither checked nor appended to since a recorded loss.
+    fn predates_loss(&self, local: &LocalLog) -> bool {
+        !self.is_checked_since_loss && local.log.last_epoch().unwrap_or_default() < self.loss_epoch
+    }
+
     /// Returns the first offset of the transactions that were open in this log at a recorded loss.
     ///
     /// The leader may have compacted them with markers that are now lost. It would then write no
@@ -104,8 +109,7 @@ impl Follower {
     /// have such transactions too, in its producer snapshot.
     fn first_in_doubt(&self, local: &LocalLog) -> Option<Offset> {
         let log = &local.log;
-        let predates_loss = log.last_epoch().unwrap_or_default() < self.loss_epoch;
-        if self.is_checked_since_loss || self.has_leader_producers || !predates_loss {
+        if !self.predates_loss(local) || self.has_leader_producers {
             return None;
         }
         // The leader that confirmed this log may since have resigned in favour of a longer one.
@@ -119,17 +123,15 @@ impl Follower {
     /// state that the leader still has in earlier records.
     fn is_start_in_doubt(&self, local: &LocalLog) -> bool {
         local.config.starts_at_snapshot
-            && !self.is_checked_since_loss
+            && self.predates_loss(local)
             && local.log.log_start() > Offset::ZERO
-            && local.log.last_epoch().unwrap_or_default() < self.loss_epoch
     }
 
     /// Whether the log is empty, and may have been reset before a recorded loss. It has no epoch that
     /// would show a divergence, but its start and its producers may come from lost records.
     fn is_reset_in_doubt(&self, local: &LocalLog) -> bool {
-        !self.is_checked_since_loss
+        self.predates_loss(local)
             && !self.has_leader_producers
-            && self.loss_epoch > LeaderEpoch::default()
             && local.log.last_epoch().is_none()
             && local.log.end() > Offset::ZERO
     }
@@ -281,12 +283,17 @@ impl Follower {
             self.log_match = LogMatch::HoldsLostRecords;
             return;
         }
+        // A reset never lowers the log start, which may come from a deletion of lost records.
+        let keeps_lost_start = diverged.epoch.is_none()
+            && self.predates_loss(local)
+            && diverged.log_start < local.log.log_start();
         match truncation::plan(local, truncation::first_difference(local, &diverged)) {
             Err(log_match) => self.log_match = log_match,
             // A leaving follower would discard its whole log anyway.
             Ok(_) if self.is_leaving && diverged.epoch.is_none() => {
                 self.log_match = LogMatch::Confirmed;
             }
+            Ok(_) if keeps_lost_start => self.log_match = LogMatch::MustCopyAgain,
             Ok(end) => self.request_truncation(Truncation::Diverged(diverged, end), outputs),
         }
     }

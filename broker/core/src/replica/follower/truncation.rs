@@ -24,7 +24,7 @@ pub enum LogMatch {
     },
     /// No truncation makes the logs match, so the follower must start again with an empty log.
     /// Either a recorded data loss reaches below its local start or into records that have replaced
-    /// earlier ones, or it has missed tombstones that the leader has removed, or it is empty at an
+    /// earlier ones, or it has missed tombstones that the leader has removed, or it starts at an
     /// offset that lost records may have determined.
     MustCopyAgain,
     /// This replica was removed, and the leader lacks some of its records after a recorded loss. No

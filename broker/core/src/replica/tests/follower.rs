@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 
 use headwater_record::batches;
 
+use super::support::{at, delete_before, leader_with};
 use super::*;
 use crate::ids::{BrokerEpoch, BrokerId};
 
@@ -462,4 +463,28 @@ fn records_that_await_their_epoch_are_not_fetched_again() {
     job.run().unwrap();
     let fetch = follower.run(Input::EpochStarted(job.epoch)).0.unwrap();
     assert_eq!(fetch.fetch_offset, Offset::new(3));
+}
+
+#[test]
+fn a_reset_keeps_no_log_start_from_before_a_loss() {
+    for (leader_start, expected) in [(0, LogMatch::MustCopyAgain), (2, LogMatch::Unknown)] {
+        let mut former = leader_with(&[], &[2, 2]);
+        former.run(delete_before(2));
+        assert_eq!(former.replica.log().log_start(), at(2));
+        let (fetch, _) = former.run(Input::Follow {
+            epoch: LeaderEpoch(2),
+            loss_epoch: LeaderEpoch(2),
+            is_leaving: false,
+            is_electable: false,
+        });
+        // The leader has its records below offset 9 only in the tier.
+        former.step([Input::Diverged(Diverged {
+            fetch: fetch.unwrap(),
+            epoch: None,
+            end: at(9),
+            log_start: at(leader_start),
+            producers: Default::default(),
+        })]);
+        assert_eq!(former.replica.log_match(), expected);
+    }
 }
