@@ -49,7 +49,7 @@ pub struct KeyMap {
     base: Offset,
     pub(super) end: Offset,
     pub(super) is_full: bool,
-    /// The last offset of the last batch with records.
+    /// The offset of the last record. A batch of a mirrored topic may end with a gap after it.
     pub(super) last_record: Option<Offset>,
 }
 
@@ -92,10 +92,10 @@ impl KeyMap {
         if header.is_control() {
             return self.skip_to(header.end_offset());
         }
-        self.last_record = Some(header.last_offset());
         if let Ok(decoded) = batch.decode(self.decoded_bytes_max) {
             let start = self.end;
             for record in decoded.keys().filter(|record| record.offset >= start) {
+                self.last_record = Some(record.offset);
                 if record
                     .key
                     .is_some_and(|key| !self.insert(key, record.offset))
@@ -105,6 +105,8 @@ impl KeyMap {
                     return;
                 }
             }
+        } else {
+            self.last_record = Some(header.last_offset());
         }
         self.end = header.end_offset();
     }

@@ -11,7 +11,7 @@ use headwater_log::compact::{
 use headwater_log::limits::COMPACTION_PASSES_MAX;
 use headwater_record::limits::FILLER_OFFSETS_MAX;
 use headwater_record::{
-    Batch, BatchBuilder, Compression, LeaderEpoch, Offset, ProducerIdentity, Record,
+    Batch, BatchBuilder, Compression, LeaderEpoch, Offset, ProducerIdentity, Record, Retained,
 };
 use proptest::prelude::*;
 
@@ -157,6 +157,21 @@ fn a_map_covers_fewer_than_2_to_the_32_offsets_from_its_first_key() {
         batches.map(|it| filter.apply(&it).is_some()),
         [true, false, false]
     );
+}
+
+/// A mirror copies such batches from a compacted source.
+#[test]
+fn the_last_record_stays_although_its_batch_ends_with_a_gap() {
+    let decoded = log_of(&["a=1 a b=1"])[0].decode(1_000).unwrap();
+    let Ok(Retained::Some(batch)) = decoded.retain(|record| record.offset < at(2)) else {
+        panic!("two records remain");
+    };
+    let (mut log, mut progress) = (vec![batch], Progress::default());
+    pass(&mut log, &mut progress, &SMALL);
+    let removal_offset = progress.local_tombstone_removal_offset(time(10), 10);
+    progress.raise_tombstone_removal_offset(removal_offset);
+    pass(&mut log, &mut progress, &SMALL);
+    assert_eq!(offsets(&log), [1]);
 }
 
 #[test]
