@@ -80,9 +80,14 @@ impl StoreClient {
 }
 
 pub(super) fn flip_bit(runtime: &Runtime, bytes: &[u8]) -> Bytes {
+    flip_bits(runtime, bytes, 0b1)
+}
+
+/// Flips the bits of `mask` at a random position within one byte.
+fn flip_bits(runtime: &Runtime, bytes: &[u8], mask: u8) -> Bytes {
     let mut bytes = BytesMut::from(bytes);
     let bit = runtime.random(|rng| rng.below(8 * bytes.len() as u64));
-    bytes[bit as usize / 8] ^= 1 << (bit % 8);
+    bytes[bit as usize / 8] ^= mask.rotate_left((bit % 8) as u32);
     bytes.freeze()
 }
 
@@ -115,7 +120,8 @@ impl Store for StoreClient {
                 return Ok(bytes);
             }
             world.check.corrupted_in_transit.insert(key.to_owned());
-            Ok(flip_bit(&world.runtime, &bytes))
+            // One flipped bit could undo a corrupt write, which no verification can detect.
+            Ok(flip_bits(&world.runtime, &bytes, 0b11))
         })
         .await
     }
