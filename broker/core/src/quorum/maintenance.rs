@@ -49,19 +49,24 @@ impl Quorum {
 
     /// Renews the lease that lets this broker act as a partition leader.
     ///
-    /// A lease that is still valid is extended by any confirmed message. After it has expired,
-    /// other brokers may have taken over this broker's partitions, so renewal also requires
-    /// metadata that is up to date and shows this broker as unfenced.
+    /// A confirmed message extends a valid lease, but on a follower only as far as its metadata was
+    /// current, because a successor waits for one lease after a planned handover. After the lease
+    /// has expired, other brokers may have taken over this broker's partitions, so renewal also
+    /// requires metadata that is up to date and shows this broker as unfenced.
     pub(super) fn renew_lease(&mut self, context: &Context) {
         let is_valid = |ms: u64| !lease::is_expired(ms, context.now_ms);
-        let is_current = match &self.role {
-            Role::Leader(_) => self.is_leader_up_to_date(),
-            Role::Follower | Role::Candidate(_) => self.caught_up_ms.is_some_and(is_valid),
+        let (is_current, limit_ms) = match &self.role {
+            Role::Leader(_) => (self.is_leader_up_to_date(), Some(context.now_ms)),
+            Role::Follower | Role::Candidate(_) => (
+                self.caught_up_ms.is_some_and(is_valid),
+                self.caught_up_ms.max(self.lease_renewed_at_ms),
+            ),
         };
         let may_renew =
             self.lease_renewed_at_ms.is_some_and(is_valid) || (is_current && self.is_unfenced());
         self.lease_renewed_at_ms = self
             .session_renewed_at_ms(context)
+            .min(limit_ms)
             .filter(|_| may_renew && !self.image.is_diverged());
     }
 

@@ -2,6 +2,7 @@
 
 use super::script::Script;
 use super::*;
+use crate::lease;
 use crate::limits::{QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_HEARTBEAT_MS, QUORUM_SESSION_MS};
 use crate::metadata::OUTCOMES_LEVEL;
 use crate::metadata::testing::peer;
@@ -65,6 +66,31 @@ fn a_new_leader_fences_its_predecessor_an_election_timeout_before_other_silent_b
     assert_eq!(are_fenced(&script), [true, false]);
     script.run(&[2, 3], QUORUM_ELECTION_TIMEOUT_MS_MIN);
     assert_eq!(are_fenced(&script), [true, true]);
+}
+
+#[test]
+fn a_follower_that_stores_no_entries_loses_its_lease_although_it_responds() {
+    let mut script = Script::stable(3);
+    let heartbeat = |script: &mut Script, stores_entries: bool| {
+        (1..=3).for_each(|id| script.advance(id, QUORUM_HEARTBEAT_MS));
+        for _ in 0..4 {
+            for mut envelope in std::mem::take(&mut script.in_flight) {
+                if let Body::Append { entries, .. } = &mut envelope.message.body {
+                    entries.retain(|_| stores_entries || envelope.to != 2);
+                }
+                script.receive(envelope);
+            }
+        }
+        let status = script.status(2);
+        let lease_ms = status.lease_renewed_at_ms.unwrap_or(0);
+        !lease::is_expired(lease_ms, status.confirmed_ms.unwrap())
+    };
+    assert!(heartbeat(&mut script, true));
+    // This entry could move its partitions to another broker.
+    script.write(1);
+    let mut heartbeats = 0..QUORUM_SESSION_MS / QUORUM_HEARTBEAT_MS;
+    assert!(heartbeats.any(|_| !heartbeat(&mut script, false)));
+    assert!((0..3).any(|_| heartbeat(&mut script, true)));
 }
 
 #[test]
