@@ -7,10 +7,9 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use crate::broker::Broker;
-use crate::cluster::{Cluster, choose_ports};
-use crate::mirror::Pair;
-use crate::support::{program, run, run_to_completion};
+use headwater_test_support::cli::{
+    Broker, Cluster, Pair, choose_ports, program, run, run_to_completion,
+};
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
@@ -25,6 +24,7 @@ const ONE_BROKER: &[&str] = &[
     "docs/operations/permissions.md",
     "docs/operations/sizing.md",
     "docs/operations/standalone.md",
+    "docs/operations/tenants.md",
     "docs/operations/tiering.md",
     "docs/operations/upgrade.md",
 ];
@@ -84,9 +84,10 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/operations/logins.md", "", "needs a cluster that requires authentication; security.rs runs such commands on one"),
     ("docs/guides/transactions.md", "", "needs an open transaction; transactions.rs runs these commands on one"),
     ("docs/operations/quorum-recovery.md", "", "needs a lost quorum; e2e/tests/cluster/recovery.rs recovers one"),
+    ("docs/operations/sizing.md", "headwater-broker ", "is another program; broker/service/src/config/tests.rs checks the printed settings"),
     ("docs/operations/standalone.md", "sudo ", "changes the host; e2e/tests/standalone/installation.rs installs into a directory"),
     ("docs/operations/disaster-recovery.md", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),
-    ("broker/tests/fixtures/", "", "replaces committed files; broker/tests/api runs the writer"),
+    ("broker/tests/fixtures/", "", "replaces committed files; broker/tests/storage runs the writer"),
     ("e2e/clients/", "", "needs other toolchains; .ci/run runs these programs"),
     ("examples/", "", "needs other toolchains; examples/check builds these programs"),
     ("docs/internals/design/", "cargo ", "takes minutes; .ci/run runs the exhaustive search"),
