@@ -30,7 +30,12 @@ const ONE_BROKER: &[&str] = &[
 ];
 
 /// Pages whose `headwater` commands run against three brokers.
-const THREE_BROKERS: &[&str] = &["docs/guides/tutorial.md", "docs/operations/cluster.md"];
+const THREE_BROKERS: &[&str] = &[
+    "docs/guides/tutorial.md",
+    "docs/operations/cluster.md",
+    "docs/operations/maintenance.md",
+    "docs/operations/replace-broker.md",
+];
 
 /// Pages whose `headwater` commands run against a broker that mirrors another.
 const TWO_CLUSTERS: &[&str] = &["docs/guides/migration.md", "docs/operations/standby.md"];
@@ -79,7 +84,9 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("sdk/", "", "needs other toolchains; each SDK's `test-package` installs it"),
     ("docs/guides/schemas.md", "", "needs a registry; e2e/tests/kafka_proofs/schemas.rs runs such commands"),
     ("docs/guides/spring-boot.md", "", "needs a JDK; e2e/tests/spring_boot runs the example"),
-    ("docs/operations/cluster.md#On three machines", "", "needs three hosts; e2e/tests/cluster uses loopback"),
+    ("docs/operations/cluster.md#On three machines", "(umask ", "needs three hosts; e2e/tests/cluster uses loopback"),
+    ("docs/operations/cluster.md#On three machines", "headwater-broker ", "needs three hosts; e2e/tests/cluster uses loopback"),
+    ("docs/operations/replace-broker.md", "headwater broker replace ", "needs a lost disk; e2e/tests/cluster/remedies/brokers.rs runs both steps"),
     ("docs/operations/security.md", "", "needs a cluster that requires authentication; security.rs runs such commands on one"),
     ("docs/operations/logins.md", "", "needs a cluster that requires authentication; security.rs runs such commands on one"),
     ("docs/guides/transactions.md", "", "needs an open transaction; transactions.rs runs these commands on one"),

@@ -99,7 +99,7 @@ class Cluster:
         return topic_dir / str(partition.number)
 
     def replace(self, node: int) -> None:
-        """Wipes the node's disk, and follows the steps of docs/operations/cluster.md."""
+        """Wipes the node's disk, and follows the steps of docs/operations/replace-broker.md."""
         others = self.brokers.others(node)
         command = ("broker", "replace", self.broker_ids[node], "--yes")
         self.brokers.kill(node)
