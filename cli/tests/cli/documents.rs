@@ -94,6 +94,7 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/operations/sizing.md", "headwater-broker ", "is another program; broker/service/src/config/tests.rs checks the printed settings"),
     ("docs/operations/standalone.md", "sudo ", "changes the host; e2e/tests/standalone/installation.rs installs into a directory"),
     ("docs/operations/disaster-recovery.md", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),
+    ("docs/reference/restore.md", "headwater tier release ", "needs a bucket; e2e/tests/cluster runs the remedy of TIER_HOLDING"),
     ("broker/tests/fixtures/", "", "replaces committed files; broker/tests/storage runs the writer"),
     ("e2e/clients/", "", "needs other toolchains; .ci/run runs these programs"),
     ("examples/", "", "needs other toolchains; examples/check builds these programs"),
