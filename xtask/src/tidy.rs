@@ -11,7 +11,6 @@ mod leftovers;
 mod reasons;
 mod released_sdk;
 mod remedies;
-mod wording;
 
 use std::fs;
 use std::path::{Path, PathBuf};

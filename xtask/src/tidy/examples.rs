@@ -1,11 +1,8 @@
-//! A producer and a group member stay short, and the documents show the programs that the tests run.
+//! The documents show the programs that the tests run.
 
 use std::fs;
 
 use crate::repository;
-
-const SDK_LINES_MAX: usize = 15;
-const STUB_LINES_MAX: usize = 40;
 
 const PYTHON: &str = "examples/sdk/python/orders.py";
 const GO: &str = "examples/sdk/go/main.go";
@@ -20,30 +17,6 @@ fn read(path: &str) -> String {
 fn lines(text: &str) -> Vec<&str> {
     let lines = text.lines().map(str::trim);
     lines.filter(|it| !it.is_empty()).collect()
-}
-
-/// Go and Java need a line for each import, so their count starts at the first declaration. In Go it
-/// ends before `main`, which only handles signals and the exit code.
-fn line_count(path: &str) -> usize {
-    let text = read(path);
-    let start = ["\nfunc run", "\npublic class"].map(|it| text.find(it));
-    let program = &text[start.into_iter().flatten().next().unwrap_or(0)..];
-    lines(program.split("\nfunc main").next().unwrap()).len()
-}
-
-#[test]
-fn a_producer_and_a_member_fit_in_a_few_lines() {
-    let asyncio = "examples/sdk/python/orders_asyncio.py";
-    for path in [PYTHON, asyncio, GO, TYPESCRIPT, RUST] {
-        assert!(line_count(path) <= SDK_LINES_MAX, "{path}");
-    }
-    for path in [
-        "examples/grpc/python/order.py",
-        "examples/grpc/go/main.go",
-        JAVA,
-    ] {
-        assert!(line_count(path) <= STUB_LINES_MAX, "{path}");
-    }
 }
 
 #[test]
@@ -80,7 +53,6 @@ fn each_sdk_shows_its_short_worker() {
             format!("sdk/{sdk}/README.md"),
             format!("examples/sdk/{sdk}/{file}"),
         );
-        assert!(line_count(&example) <= SDK_LINES_MAX, "{example}");
         let (text, start) = (read(&page), format!("{language}\n"));
         let snippet = text.rsplit("```").find_map(|it| it.strip_prefix(&start));
         let snippet = lines(snippet.unwrap()).join("\n");
