@@ -8,6 +8,7 @@
 mod check;
 mod dist;
 mod image;
+mod inputs;
 mod instructions;
 mod licenses;
 mod programs;
@@ -56,8 +57,10 @@ enum Task {
     Image(image::Image),
     /// Packs a tarball and a Debian package, for machines without Kubernetes.
     Dist(dist::Dist),
-    /// Runs the proofs, test suites that are too slow for every change, and prints a summary table.
+    /// Runs the proofs, test suites that are too slow for every change, unless they have passed with the same inputs.
     Prove(prove::Prove),
+    /// Prints one hash over packages, paths and texts. An equal hash lets a check reuse its pass.
+    Inputs(inputs::Arguments),
 }
 
 fn main() -> Result<()> {
@@ -73,6 +76,7 @@ fn main() -> Result<()> {
         Task::Image(image) => image::run(&image, repository()),
         Task::Dist(dist) => dist::run(&dist, repository()),
         Task::Prove(prove) => prove::run(&prove),
+        Task::Inputs(arguments) => inputs::run(arguments, repository()),
     }
 }
 

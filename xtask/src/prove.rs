@@ -1,121 +1,133 @@
 //! `cargo xtask prove`: runs the proofs, which are test suites too slow for every change.
+//! `docs/internals/proofs.md` describes the units and their results.
 
+mod catalog;
 mod changed;
-mod commands;
-mod proof;
+mod execution;
+mod need;
 pub(crate) mod released;
+mod results;
+mod runner;
+mod suite;
+mod unit;
 
-use std::time::{Duration, Instant};
+use std::path::Path;
 
 use anyhow::{Result, ensure};
-use clap::{Args, ValueEnum as _};
+use clap::{Args, value_parser};
 
-use self::proof::Proof;
+use self::need::Need;
+use self::results::{Results, State};
+use self::runner::Runner;
+use self::unit::Unit;
+use crate::inputs::Checkout;
 
-/// Runs the named proofs, or all of them.
 #[derive(Args)]
-#[command(args_override_self = true)]
+#[command(args_override_self = true, after_long_help = catalog::help())]
 pub(crate) struct Prove {
-    /// The proofs to run [default: all].
-    proofs: Vec<Proof>,
-    /// Adds the proofs for the directories changed since this commit, uncommitted changes included.
+    /// Proofs, such as `chaos`, or single units, such as `chaos/1` [default: all].
+    proofs: Vec<String>,
+    /// Adds the units whose files have changed since this commit, uncommitted changes included.
     #[arg(long, value_name = "REV")]
     changed: Option<String>,
-    /// Prints the selected proofs and runs none.
+    /// Keeps only the units with one of these needs.
+    #[arg(long, value_delimiter = ',', value_name = "NEED")]
+    needs: Vec<Need>,
+    /// Leaves out the units with one of these needs.
+    #[arg(long, value_delimiter = ',', value_name = "NEED")]
+    without: Vec<Need>,
+    /// Prints the state of each selected unit, and runs none.
+    #[arg(long)]
+    status: bool,
+    /// Prints only the names of the units that would run.
     #[arg(long)]
     list: bool,
-    /// Number of seeds per simulation.
-    #[arg(long, default_value_t = 5000)]
-    seeds: u64,
+    /// Runs current units too.
+    #[arg(long)]
+    force: bool,
+    /// Starts no unit that is expected to end more than this many minutes after the start.
+    #[arg(long, value_name = "N")]
+    minutes: Option<u32>,
+    /// Simulates at most this many new seeds in all. They add up with those of earlier runs.
+    #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..))]
+    seeds: Option<u64>,
 }
 
-struct Outcome {
-    proof: Proof,
-    duration: Duration,
-    result: Result<()>,
-}
-
-/// Runs all selected proofs, even after one has failed.
 pub(crate) fn run(arguments: &Prove) -> Result<()> {
-    let proofs = select(arguments)?;
-    if arguments.list {
-        proofs.iter().for_each(|proof| println!("{proof}"));
-        return Ok(());
+    let root = crate::repository();
+    let checkout = Checkout::read(root)?;
+    let units = select(arguments, root, &checkout)?;
+    if !arguments.list && !arguments.status {
+        return Runner::new(root, arguments).run(&units);
     }
-    let outcomes = run_all(&proofs, |proof| commands::prove(proof, arguments.seeds));
-    print!("{}", table(&outcomes));
-    ensure!(
-        outcomes.iter().all(|it| it.result.is_ok()),
-        "a proof failed"
-    );
+    let results = Results::read(root)?;
+    let mut states = Vec::new();
+    for unit in &units {
+        let hash = checkout.hash(&unit.inputs())?;
+        states.push((unit, results.of(unit).state(unit, &hash)));
+    }
+    if !arguments.list {
+        print_status(&states, &results);
+    } else if !arguments.status {
+        states.retain(|(_, state)| arguments.force || *state != State::Current);
+        states
+            .iter()
+            .for_each(|(unit, _)| println!("{}", unit.name));
+    }
     Ok(())
 }
 
-fn select(arguments: &Prove) -> Result<Vec<Proof>> {
-    let paths = arguments
-        .changed
-        .as_deref()
-        .map(changed::paths)
-        .transpose()?;
-    let is_selected = |proof: &Proof| {
-        let is_implied = match &paths {
-            Some(paths) => changed::affects(paths, *proof),
+fn select(arguments: &Prove, root: &Path, checkout: &Checkout) -> Result<Vec<Unit>> {
+    let units = catalog::units();
+    for name in &arguments.proofs {
+        ensure!(
+            units.iter().any(|unit| unit.is_named(name)),
+            "no proof or unit is called {name}; --help lists the proofs, and --status the units"
+        );
+    }
+    let revision = arguments.changed.as_deref();
+    let changed = revision.map(|it| changed::paths(root, it)).transpose()?;
+    let mut selected = Vec::new();
+    for unit in units {
+        let is_implied = match &changed {
+            Some(paths) => checkout.affects(paths, &unit.inputs())?,
             None => arguments.proofs.is_empty(),
         };
-        is_implied || arguments.proofs.contains(proof)
-    };
-    let all = Proof::value_variants().iter().copied();
-    Ok(all.filter(is_selected).collect())
-}
-
-fn run_all(proofs: &[Proof], prove: impl Fn(Proof) -> Result<()>) -> Vec<Outcome> {
-    let run = |&proof: &Proof| {
-        eprintln!("=== {proof}");
-        let start = Instant::now();
-        let result = prove(proof);
-        Outcome {
-            proof,
-            duration: start.elapsed(),
-            result,
+        let is_named = arguments.proofs.iter().any(|name| unit.is_named(name));
+        let has_one_of = |needs: &[Need]| needs.iter().any(|need| unit.needs.contains(need));
+        let is_kept = arguments.needs.is_empty() || has_one_of(&arguments.needs);
+        if (is_implied || is_named) && is_kept && !has_one_of(&arguments.without) {
+            selected.push(unit);
         }
-    };
-    proofs.iter().map(run).collect()
+    }
+    Ok(selected)
 }
 
-fn table(outcomes: &[Outcome]) -> String {
-    let mut table = format!("\n{:<20} {:>7}  RESULT\n", "PROOF", "SECONDS");
-    for outcome in outcomes {
-        let result = match &outcome.result {
-            Ok(()) => "passed".to_owned(),
-            Err(error) => format!("FAILED: {error:#}"),
-        };
-        let (name, seconds) = (outcome.proof.to_string(), outcome.duration.as_secs());
-        table.push_str(&format!("{name:<20} {seconds:>7}  {result}\n"));
+fn print_status(states: &[(&Unit, State)], results: &Results) {
+    println!("{:<34} {:<9} {:>7}  DETAILS", "UNIT", "STATE", "MINUTES");
+    let mut current = 0;
+    let mut seconds_left = 0;
+    for (unit, state) in states {
+        let record = results.of(unit);
+        let seconds = record.expected_seconds(unit);
+        let mark = if record.pass.is_some() { "" } else { "~" };
+        let minutes = format!("{mark}{}", seconds.div_ceil(60));
+        let details = record.details(unit, *state).join("; ");
+        let row = format!(
+            "{:<34} {:<9} {minutes:>7}  {details}",
+            unit.name,
+            state.name()
+        );
+        println!("{}", row.trim_end());
+        if *state == State::Current {
+            current += 1;
+        } else {
+            seconds_left += seconds;
+        }
     }
-    let failed = outcomes.iter().filter(|it| it.result.is_err()).count();
-    format!(
-        "{table}{} passed, {failed} failed\n",
-        outcomes.len() - failed
-    )
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_failure_does_not_stop_other_proofs_and_appears_in_the_table() {
-        let outcomes = run_all(&[Proof::Tier, Proof::Upgrade], |proof| {
-            ensure!(proof != Proof::Tier, "no store");
-            Ok(())
-        });
-        let table = table(&outcomes);
-        let words: Vec<_> = table
-            .split_whitespace()
-            .filter(|word| !word.contains(char::is_numeric))
-            .collect();
-        let expected = "PROOF SECONDS RESULT tier FAILED: no store upgrade passed passed, failed";
-        assert_eq!(words.join(" "), expected);
-        assert!(table.ends_with("1 passed, 1 failed\n"));
-    }
+    println!(
+        "{current} of {} units are current. The others take about {} minutes besides their builds (~ marks an estimate).",
+        states.len(),
+        seconds_left.div_ceil(60)
+    );
 }

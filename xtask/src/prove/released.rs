@@ -1,31 +1,48 @@
 //! The releases, built from their commits for the upgrade proofs and the benchmarks.
 
 use std::path::PathBuf;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 
+use super::execution::output;
 use crate::{execute, programs};
 
 /// Commit of the last release.
 const RELEASED_COMMIT: &str = "7ea6e5f8";
 /// The releases with clusters of several brokers, which must upgrade one broker at a time.
-const UPGRADED_COMMITS: [&str; 2] = ["cef6a7d", RELEASED_COMMIT];
-pub(super) const PROGRAMS_VARIABLE: &str = "HEADWATER_RELEASED";
-pub(super) const CHECKOUT_VARIABLE: &str = "HEADWATER_E2E_EARLIER";
+pub(super) const UPGRADED_COMMITS: [&str; 2] = ["cef6a7d", RELEASED_COMMIT];
+const PROGRAMS_VARIABLE: &str = "HEADWATER_RELEASED";
+const CHECKOUT_VARIABLE: &str = "HEADWATER_E2E_EARLIER";
 
-/// Returns a directory of programs for each release that the upgrade proof starts from.
-pub(super) fn upgraded_programs() -> Result<Vec<PathBuf>> {
-    if std::env::var_os(PROGRAMS_VARIABLE).is_some() {
-        return Ok(vec![programs()?]);
+/// The release that a unit upgrades from.
+#[derive(Clone, Copy)]
+pub(super) enum Release {
+    /// The unoptimised programs of this commit.
+    Programs(&'static str),
+    /// The last release's chart and image.
+    Image,
+}
+
+impl Release {
+    pub(super) fn description(self) -> String {
+        match self {
+            Release::Programs(commit) => format!("{PROGRAMS_VARIABLE}={commit}"),
+            Release::Image => format!("{CHECKOUT_VARIABLE}={RELEASED_COMMIT}"),
+        }
     }
-    let build = |commit: &str| -> Result<PathBuf> {
-        let mut script = Command::new(crate::repository().join(".ci/released"));
-        let output = script.arg(commit).stderr(Stdio::inherit()).output()?;
-        ensure!(output.status.success(), "cannot build {commit}");
-        Ok(String::from_utf8(output.stdout)?.trim_end().into())
-    };
-    UPGRADED_COMMITS.into_iter().map(build).collect()
+
+    /// Returns the variable that tells the tests where the build is.
+    pub(super) fn build(self) -> Result<(&'static str, PathBuf)> {
+        match self {
+            Release::Programs(commit) => {
+                let mut script = Command::new(crate::repository().join(".ci/released"));
+                let directory = output(script.arg(commit))?;
+                Ok((PROGRAMS_VARIABLE, directory.trim_end().into()))
+            }
+            Release::Image => Ok((CHECKOUT_VARIABLE, checkout()?)),
+        }
+    }
 }
 
 /// Returns the directory with the last release's optimised programs.
@@ -40,7 +57,7 @@ pub(crate) fn programs() -> Result<PathBuf> {
 }
 
 /// Returns the release's source tree, in which `cargo xtask image` has run.
-pub(super) fn checkout() -> Result<PathBuf> {
+fn checkout() -> Result<PathBuf> {
     if let Some(directory) = std::env::var_os(CHECKOUT_VARIABLE) {
         return Ok(std::path::absolute(directory)?);
     }

@@ -1,0 +1,72 @@
+//! Finds the files of the repository that Rust code names in string literals.
+
+use std::path::{Component, Path, PathBuf};
+
+use super::Checkout;
+
+/// The code before a literal that names a file for the compiler.
+const INCLUDES: [&str; 4] = ["include!(", "include_str!(", "include_bytes!(", "#[path ="];
+
+pub(super) struct Reference {
+    /// A file or directory that exists.
+    pub(super) path: PathBuf,
+    /// Whether the compiler reads it. Otherwise only a test can, because programs run without the repository.
+    pub(super) is_compiled: bool,
+}
+
+pub(super) fn find(checkout: &Checkout, file: &Path, content: &[u8]) -> Vec<Reference> {
+    if file.extension().is_none_or(|extension| extension != "rs") {
+        return Vec::new();
+    }
+    let directory = file.parent().unwrap_or(file);
+    let bases = [directory, checkout.owner(file), Path::new("")];
+    let content = String::from_utf8_lossy(content);
+    // The text between any two quotes is a candidate, so that a quote in a comment cannot hide a literal.
+    let pieces: Vec<&str> = content.split('"').collect();
+    let mut references = Vec::new();
+    for pair in pieces.windows(2) {
+        let is_compiled = INCLUDES.iter().any(|it| pair[0].trim_end().ends_with(it));
+        let Some(literal) = fixed_part(pair[1]) else {
+            continue;
+        };
+        let paths = bases
+            .iter()
+            .filter_map(|base| normalize(&base.join(literal)));
+        let paths = paths.filter(|path| is_specific(checkout, path) && !file.starts_with(path));
+        references.extend(paths.map(|path| Reference { path, is_compiled }));
+    }
+    references
+}
+
+/// Returns the part of a literal that is a path. Of a format string, that is the directory before
+/// the first placeholder. A leading `{}/` or `/` follows the package's directory.
+fn fixed_part(literal: &str) -> Option<&str> {
+    if literal.contains(char::is_whitespace) || !literal.contains(['/', '.']) {
+        return None;
+    }
+    let literal = literal.trim_start_matches("{}").trim_start_matches('/');
+    match literal.split_once('{') {
+        Some((fixed, _)) => Some(fixed.rsplit_once('/')?.0),
+        None => Some(literal),
+    }
+}
+
+/// A top-level directory does not count, because many texts start with a word such as `broker/`.
+fn is_specific(checkout: &Checkout, path: &Path) -> bool {
+    let is_nested = path.components().count() > 1;
+    checkout.files.contains(path) || (is_nested && checkout.files_under(path).next().is_some())
+}
+
+/// Resolves `.` and `..`. Returns `None` for a path that leaves the repository.
+pub(super) fn normalize(path: &Path) -> Option<PathBuf> {
+    let mut normal = PathBuf::new();
+    for component in path.components() {
+        match component {
+            Component::Normal(name) => normal.push(name),
+            Component::CurDir => {}
+            Component::ParentDir if normal.pop() => {}
+            _ => return None,
+        }
+    }
+    Some(normal)
+}

@@ -1,0 +1,52 @@
+//! The units of the operator.
+
+use super::{e2e, with_programs};
+use crate::prove::need::Need::{Kubernetes, Nodes, Root};
+use crate::prove::released::Release;
+use crate::prove::suite::{Suite, Target};
+use crate::prove::unit::{Features, Unit};
+
+pub(super) fn units() -> Vec<Unit> {
+    let mut library = Suite::new(Features::Shipped, "headwater-operator", Target::Library, 4);
+    let mut suite = e2e("kubernetes", 4);
+    let unit = |name, minutes| {
+        with_programs(name, minutes)
+            .needs(&[Kubernetes])
+            .tools("kubectl helm3 grpcurl kcat versitygw")
+            .builds("xtask image")
+            .reads(&["charts", "examples/kubernetes"])
+    };
+    let mut long = |name, minutes, filters| {
+        let tests = suite.take(filters).threads(1);
+        unit(name, minutes)
+            .needs(&[Nodes, Root])
+            .exhaustive()
+            .tests(tests)
+    };
+    vec![
+        Unit::new("operator-crashes", 5)
+            .exhaustive()
+            .tests(library.take("crashes:: simulation::")),
+        long("kubernetes/upgrade", 7, "long::upgrade::").starts_from(Release::Image),
+        long(
+            "kubernetes/disasters",
+            10,
+            "long::disaster:: long::lineage::",
+        ),
+        long(
+            "kubernetes/nodes",
+            9,
+            "long::lost_node:: long::spread:: long::storage_class::",
+        ),
+        long(
+            "kubernetes/losses",
+            10,
+            "long::lost_secrets:: long::lost_volumes:: long::rejected_edit::",
+        ),
+        long("kubernetes/rest", 12, "long::"),
+        unit("operator/resources", 5)
+            .tests(suite.take("bad_manifests:: clusters:: omissions:: topics::")),
+        unit("operator/security", 6).tests(suite.take("mirror:: security::")),
+        unit("operator/rest", 10).tests(suite.rest()),
+    ]
+}

@@ -1,0 +1,164 @@
+//! Builds one unit, and turns its checks into commands.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use anyhow::{Context as _, Result, bail, ensure};
+use cargo_metadata::Message;
+
+use super::results::Seeds;
+use super::suite::Tests;
+use super::unit::{Check, PROGRAMS, Unit};
+use crate::execute;
+use crate::inputs::Checkout;
+use crate::programs::{self, static_cargo};
+
+/// These locate prerequisites. Any other `HEADWATER_` variable of the caller could shorten a test
+/// or replace a program without changing the hash, so it is removed.
+const INHERITED_VARIABLES: [&str; 7] = [
+    "HEADWATER_COMMIT",
+    "HEADWATER_E2E_API_START",
+    "HEADWATER_E2E_API_STOP",
+    "HEADWATER_E2E_LOAD",
+    "HEADWATER_FLIGHTS",
+    "HEADWATER_KAFKA_CLIENTS",
+    "HEADWATER_VERSITYGW",
+];
+
+struct Execution<'a> {
+    root: &'a Path,
+    checkout: &'a Checkout,
+    programs: PathBuf,
+    /// `PATH`, with the unit's tools.
+    path: OsString,
+}
+
+/// Installs and builds what the unit needs, and returns the commands that decide its result.
+pub(super) fn prepare(
+    root: &Path,
+    checkout: &Checkout,
+    unit: &Unit,
+    seeds: Option<Seeds>,
+) -> Result<Vec<Command>> {
+    let mut programs = checkout.workspace.target_directory.clone();
+    if cfg!(target_os = "linux") {
+        programs.push(programs::target());
+    }
+    let mut execution = Execution {
+        root,
+        checkout,
+        programs: programs.join("release").into(),
+        path: std::env::var_os("PATH").unwrap_or_default(),
+    };
+    if !unit.tools.is_empty() {
+        let mut install = execution.command(&format!(".ci/install {}", unit.tools));
+        execution.path = output(&mut install)?.trim_end().into();
+    }
+    let mut commands = Vec::new();
+    for check in &unit.checks {
+        commands.push(match check {
+            Check::Command(command) => execution.command(command),
+            Check::Tests(tests) => execution.build_tests(tests)?,
+            Check::Simulation(command, _) => {
+                let Seeds { first, count } = seeds.context("a simulation needs seeds")?;
+                execution.command(&format!("{command} --first={first} --seeds={count}"))
+            }
+        });
+    }
+    // `cargo test` may write programs too. These builds come last, so that theirs are tested.
+    for build in &unit.builds {
+        execute(&mut execution.command(build))?;
+    }
+    let release = unit.release.map(|it| it.build()).transpose()?;
+    for command in &mut commands {
+        command.envs(unit.variables.iter().filter_map(|it| it.split_once('=')));
+        command.envs(release.clone());
+    }
+    Ok(commands)
+}
+
+impl Execution<'_> {
+    fn command(&self, line: &str) -> Command {
+        let mut words = line
+            .split(' ')
+            .map(|word| match word.strip_prefix(PROGRAMS) {
+                Some(rest) => format!("{}{rest}", self.programs.display()),
+                None => word.to_owned(),
+            });
+        let mut command = match words.next().unwrap_or_default().as_str() {
+            "cargo" if line.contains(" --release ") => static_cargo(),
+            "cargo" => crate::cargo(),
+            "xtask" => {
+                let mut cargo = crate::cargo();
+                cargo.arg("xtask");
+                cargo
+            }
+            path => Command::new(self.root.join(path)),
+        };
+        command.args(words).current_dir(self.root);
+        self.set_environment(&mut command);
+        command
+    }
+
+    fn set_environment(&self, command: &mut Command) {
+        for (name, _) in std::env::vars_os() {
+            let name = name.to_string_lossy();
+            if name.starts_with("HEADWATER_") && !INHERITED_VARIABLES.contains(&&*name) {
+                command.env_remove(&*name);
+            }
+        }
+        command.env("PATH", &self.path);
+    }
+
+    /// Starts the test program directly. Cargo would run that target of all selected packages, and
+    /// a narrower selection has other features.
+    fn build_tests(&self, tests: &Tests) -> Result<Command> {
+        let manifest = &self.checkout.package(tests.package)?.manifest_path;
+        let messages = output(&mut self.command(&tests.build()))?;
+        let executable = find_executable(&messages, manifest.as_std_path(), tests)?;
+        let directory = manifest.parent().context("a manifest is in a directory")?;
+        let command = || {
+            let mut command = Command::new(&executable);
+            for (name, value) in static_cargo().get_envs() {
+                match value {
+                    Some(value) => command.env(name, value),
+                    None => command.env_remove(name),
+                };
+            }
+            self.set_environment(&mut command);
+            command.env("CARGO_MANIFEST_DIR", directory);
+            command.env("HEADWATER_PROGRAMS", &self.programs);
+            command.args(tests.arguments()).current_dir(directory);
+            command
+        };
+        tests.check_listing(&output(command().arg("--list"))?)?;
+        Ok(command())
+    }
+}
+
+fn find_executable(messages: &str, manifest: &Path, tests: &Tests) -> Result<PathBuf> {
+    for message in Message::parse_stream(messages.as_bytes()) {
+        if let Message::CompilerArtifact(artifact) = message?
+            && artifact.manifest_path == manifest
+            && artifact.profile.test
+            && tests.is(&artifact.target)
+            && let Some(executable) = artifact.executable
+        {
+            return Ok(executable.into());
+        }
+    }
+    bail!("cargo built no {:?} of {}", tests.target, tests.package)
+}
+
+pub(super) fn output(command: &mut Command) -> Result<String> {
+    let program = command.get_program().display().to_string();
+    let output = command.stderr(Stdio::inherit()).output();
+    let output = output.with_context(|| format!("cannot start {program}"))?;
+    ensure!(
+        output.status.success(),
+        "{program} failed: {}",
+        output.status
+    );
+    Ok(String::from_utf8(output.stdout)?)
+}

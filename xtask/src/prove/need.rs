@@ -1,0 +1,44 @@
+//! The prerequisites of a unit that `.ci/install` cannot provide.
+
+use std::env::var_os;
+use std::path::Path;
+use std::process::Command;
+
+use clap::ValueEnum;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum Need {
+    /// Mounts, cgroups or network namespaces.
+    Root,
+    /// HEADWATER_FLIGHTS names the file with all flights of 2013.
+    Flights,
+    /// KUBECONFIG names a disposable cluster.
+    Kubernetes,
+    /// That cluster has local nodes and volumes without node affinity. HEADWATER_E2E_API_STOP and
+    /// HEADWATER_E2E_API_START stop and start its control plane.
+    Nodes,
+}
+
+impl Need {
+    pub(super) fn is_met(self) -> bool {
+        let is_set = |variable| var_os(variable).is_some_and(|value| !value.is_empty());
+        match self {
+            Need::Root => {
+                let id = Command::new("id").arg("-u").output();
+                id.is_ok_and(|id| id.stdout == b"0\n")
+            }
+            Need::Flights => var_os("HEADWATER_FLIGHTS").is_some_and(|it| Path::new(&it).is_file()),
+            Need::Kubernetes => is_set("KUBECONFIG"),
+            Need::Nodes => is_set("HEADWATER_E2E_API_STOP") && is_set("HEADWATER_E2E_API_START"),
+        }
+    }
+
+    pub(super) fn description(self) -> &'static str {
+        match self {
+            Need::Root => "root",
+            Need::Flights => "a file in HEADWATER_FLIGHTS",
+            Need::Kubernetes => "KUBECONFIG",
+            Need::Nodes => "HEADWATER_E2E_API_STOP and HEADWATER_E2E_API_START",
+        }
+    }
+}
