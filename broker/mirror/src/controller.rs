@@ -16,7 +16,6 @@ use crate::acls;
 use crate::ends::{of_topic, source_offsets};
 use crate::error::MirrorError;
 use crate::host::Host;
-use crate::limits::{CHECKPOINT_INTERVAL_MS, SYNC_INTERVAL_MS};
 use crate::source::{Position, Source, SourceError};
 use crate::state::{Duty, Notes, SharedState};
 
@@ -30,6 +29,7 @@ pub(crate) struct Context<'a> {
 
 /// Returns once it has pinned the source, and never afterwards.
 pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
+    let timers = host.timers();
     let source = host.connect(mirror);
     let context = Context {
         host,
@@ -40,7 +40,7 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
     if mirror.source_cluster.is_none() {
         while let Err(error) = pin_source(host, mirror).await {
             record(Duty::Discovery, Err(error));
-            host.sleep(CHECKPOINT_INTERVAL_MS).await;
+            host.sleep(timers.checkpoint_interval_ms).await;
         }
         return;
     }
@@ -49,14 +49,14 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
         loop {
             record(Duty::Discovery, topics::discover(context).await);
             record(Duty::PromotedEnds, check_promoted_ends(context).await);
-            host.sleep(CHECKPOINT_INTERVAL_MS).await;
+            host.sleep(timers.checkpoint_interval_ms).await;
         }
     };
     let synchronize = async {
         loop {
             record(Duty::Acls, copy_acls(context).await);
             // The first topics exist after this time.
-            host.sleep(CHECKPOINT_INTERVAL_MS).await;
+            host.sleep(timers.checkpoint_interval_ms).await;
             let image = host.image();
             let linked = image.linked_topics(&mirror.name);
             let linked: Vec<_> = linked
@@ -66,20 +66,21 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
                 Duty::Settings,
                 topics::copy_settings(context, &linked).await,
             );
-            host.sleep(SYNC_INTERVAL_MS - CHECKPOINT_INTERVAL_MS).await;
+            host.sleep(timers.sync_interval_ms - timers.checkpoint_interval_ms)
+                .await;
         }
     };
     let adopt = async {
         let mut adoptions = Adoptions::default();
         loop {
             record(Duty::Adoption, adoptions.run(context, state).await);
-            host.sleep(CHECKPOINT_INTERVAL_MS).await;
+            host.sleep(timers.checkpoint_interval_ms).await;
         }
     };
     let checkpoint = async {
         let mut checkpoints = Checkpoints::default();
         loop {
-            host.sleep(CHECKPOINT_INTERVAL_MS).await;
+            host.sleep(timers.checkpoint_interval_ms).await;
             record(Duty::Checkpoint, checkpoints.run(context, state).await);
         }
     };

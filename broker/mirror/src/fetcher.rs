@@ -18,7 +18,7 @@ use self::round::Round;
 use crate::host::Host;
 use crate::limits::{
     CONCURRENT_STARTS_MAX, FETCH_BYTES_MAX, METADATA_INTERVAL_MS_MIN, POLL_INTERVAL_MS,
-    RETRY_MS_MIN, SYNC_INTERVAL_MS,
+    RETRY_MS_MIN,
 };
 use crate::links;
 use crate::source::{NodeId, Source, SourceError, SourceMetadata};
@@ -141,6 +141,7 @@ impl Fetcher<'_> {
                         key,
                         links::source_partition(link, key.index),
                         state,
+                        self.host.timers().checkpoint_wait_ms_max,
                     ));
                 }
             }
@@ -257,7 +258,7 @@ impl Fetcher<'_> {
         let interval_ms = if self.is_metadata_stale {
             METADATA_INTERVAL_MS_MIN
         } else {
-            SYNC_INTERVAL_MS
+            self.host.timers().sync_interval_ms
         };
         let is_due = |at_ms: &mut u64| *at_ms + interval_ms <= now.monotonic_ms;
         if !self.keys.is_empty() && self.metadata_at_ms.take_if(is_due).is_some() {

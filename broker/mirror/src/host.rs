@@ -15,6 +15,7 @@ use headwater_record::{Batch, Offset};
 use crate::error::MirrorError;
 use crate::report::{BrokerReport, LeaderState};
 use crate::source::{Memory, Source};
+use crate::timers::Timers;
 
 /// Clocks, metadata, replicas and groups. The broker and the simulator each implement this, without
 /// decisions of their own. Every call ends within a timeout, and may be cancelled.
@@ -23,6 +24,10 @@ pub trait Host: Send + Sync {
     fn now(&self) -> Now;
 
     async fn sleep(&self, duration_ms: u64);
+
+    fn timers(&self) -> Timers {
+        Timers::default()
+    }
 
     /// Runs work that decompresses batches where it cannot delay other tasks, and waits for it. The
     /// work may use [`DECODED_BYTES_MAX`](crate::limits::DECODED_BYTES_MAX) of memory.

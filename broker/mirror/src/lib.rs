@@ -24,6 +24,7 @@ pub mod settings;
 pub mod source;
 mod state;
 mod status;
+mod timers;
 mod verify;
 
 pub use error::MirrorError;
@@ -33,4 +34,5 @@ pub use mirrors::{MirrorMetrics, Mirrors};
 pub use promote::{PromoteRequest, Promotion, promote};
 pub use report::{BrokerReport, LeaderState, PartitionReport, Progress};
 pub use status::{MirrorStatus, PartitionStatus, TopicState, TopicStatus, describe};
+pub use timers::Timers;
 pub use verify::{Verification, verify};

@@ -1,4 +1,4 @@
-//! Bounds and intervals of mirroring.
+//! Bounds and intervals of mirroring. Those that tests shorten are in [`Timers`](crate::Timers).
 
 use headwater_settings::MESSAGE_BYTES_MAX;
 
@@ -24,29 +24,22 @@ pub const POLL_INTERVAL_MS: u64 = 100;
 /// First delay after an error. It doubles up to [`RETRY_MS_MAX`].
 pub const RETRY_MS_MIN: u64 = 250;
 pub const RETRY_MS_MAX: u64 = 8_000;
-/// Errors become findings after this long, which an election or a restart does not take.
-pub const ERROR_GRACE_MS: u64 = 30_000;
 /// A source may lack copied records for this long, because a new leader's high watermark can lag.
 pub const TRUNCATION_GRACE_MS: u64 = 60_000;
 /// Lifetime of the finding about missed records.
 pub const MISSED_FINDING_MS: u64 = 24 * 3_600_000;
 
-/// Interval of checkpoints, and of the search for new topics and partitions.
-pub const CHECKPOINT_INTERVAL_MS: u64 = 5_000;
-/// Interval at which settings, ACLs and the fetchers' view of the source are refreshed.
-pub const SYNC_INTERVAL_MS: u64 = 30_000;
+/// A checkpoint fails after this long if it waits for a partition that is not being copied. It also
+/// bounds the time between two polls of a waiting checkpoint.
+pub const CHECKPOINT_IDLE_MS_MAX: u64 = 5_000;
 /// Least time between two checkpoint times in the metadata, whose changes reach every broker and the bucket.
 pub const CHECKPOINT_RECORD_INTERVAL_MS: u64 = 60_000;
-/// A checkpoint that waits longer for its records is a finding. Kafka's default transaction timeout is a minute.
-pub const CHECKPOINT_WAIT_MS_MAX: u64 = 120_000;
 /// Unchanged offsets are written again after this long, because a group may have been deleted locally.
 pub const OFFSET_REFRESH_MS: u64 = 60_000;
 /// Limit of a checkpoint's offsets in memory: about 250,000 without metadata.
 pub const CHECKPOINT_BYTES_MAX: usize = 16 << 20;
 /// A topic that differs from its source is compared again after this long, or when it changes.
 pub const ADOPTION_RETRY_MS: u64 = 3_600_000;
-/// A planned promotion watches the source's ends for this long.
-pub const QUIET_MS: u64 = 10_000;
 /// A promotion waits this long for the leaders to stop.
 pub const STOP_WAIT_MS_MAX: u64 = 30_000;
 /// `verify` fails if one side returns nothing for this long.

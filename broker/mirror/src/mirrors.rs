@@ -11,7 +11,7 @@ use headwater_core::ids::{Revision, TopicId};
 use headwater_core::metadata::{LinkState, Mirror};
 
 use crate::host::Host;
-use crate::limits::{ERROR_GRACE_MS, MIRROR_POLL_INTERVAL_MS};
+use crate::limits::MIRROR_POLL_INTERVAL_MS;
 use crate::report::{BrokerReport, PartitionReport, total_lag};
 use crate::state::{SharedState, bounded};
 use crate::{controller, fetcher};
@@ -136,11 +136,12 @@ impl Mirrors {
     /// Returns at most one finding per mirror and reason. The quorum's leader reports the failed topics.
     pub fn findings(&self, host: &dyn Host) -> Vec<Finding> {
         let (image, mut findings) = (host.image(), Vec::new());
+        let grace_ms = host.timers().error_grace_ms;
         for mirror in image.mirrors() {
             let mut problems =
                 self.state(mirror)
                     .lock()
-                    .problems(&image, host.now().monotonic_ms, ERROR_GRACE_MS);
+                    .problems(&image, host.now().monotonic_ms, grace_ms);
             for (topic, link) in image.linked_topics(&mirror.name) {
                 if let LinkState::Failed(cause) = &link.state
                     && host.is_quorum_leader()

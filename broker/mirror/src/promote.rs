@@ -15,7 +15,7 @@ use crate::controller::{Context, topics};
 use crate::ends::{Leaders, leaders, of_topic};
 use crate::error::MirrorError;
 use crate::host::Host;
-use crate::limits::{POLL_INTERVAL_MS, QUIET_MS, STOP_WAIT_MS_MAX};
+use crate::limits::{POLL_INTERVAL_MS, STOP_WAIT_MS_MAX};
 use crate::links::{self, Linked};
 use crate::offsets::GroupOffsets;
 use crate::source::SourceError;
@@ -164,7 +164,7 @@ impl Promotion {
         }
         let earlier = Checks::start(context, topics).await?;
         let earlier_offsets = GroupOffsets::read(context.source, mirror, topics, false).await?;
-        host.sleep(QUIET_MS).await;
+        host.sleep(host.timers().quiet_ms).await;
         let image = host.image();
         let topics = &unpromoted(&image, &links::ids(topics));
         let mut checks = Checks::start(context, topics).await?;

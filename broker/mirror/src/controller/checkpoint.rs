@@ -17,8 +17,7 @@ use crate::ends::{Leaders, Offsets, leaders, of_topic, source_offsets};
 use crate::error::MirrorError;
 use crate::host::MirroredOffset;
 use crate::limits::{
-    CHECKPOINT_INTERVAL_MS, CHECKPOINT_RECORD_INTERVAL_MS, CHECKPOINT_WAIT_MS_MAX,
-    OFFSET_REFRESH_MS, POLL_INTERVAL_MS,
+    CHECKPOINT_IDLE_MS_MAX, CHECKPOINT_RECORD_INTERVAL_MS, OFFSET_REFRESH_MS, POLL_INTERVAL_MS,
 };
 use crate::links::{self, Linked};
 use crate::offsets::GroupOffsets;
@@ -156,13 +155,13 @@ async fn wait_for_records(
         let is_approaching = leaders
             .get(key)
             .is_some_and(|it| it.progress.is_copying && it.progress.source_end >= Some(*end));
-        if waited_ms >= CHECKPOINT_INTERVAL_MS && !is_approaching {
+        if waited_ms >= CHECKPOINT_IDLE_MS_MAX && !is_approaching {
             return Err(MirrorError::Local(format!(
                 "they wait for partition {name}/{}, which is not being copied",
                 key.index
             )));
         }
-        if waited_ms >= CHECKPOINT_WAIT_MS_MAX {
+        if waited_ms >= host.timers().checkpoint_wait_ms_max {
             let message = format!(
                 "partition {name}/{} has not reached offset {end} for {} s; the copy lags, or the source has an open transaction",
                 key.index,
@@ -172,7 +171,7 @@ async fn wait_for_records(
                 .lock()
                 .record(Duty::Checkpoint, Err(MirrorError::Local(message)), now_ms);
         }
-        host.sleep(waited_ms.clamp(POLL_INTERVAL_MS, CHECKPOINT_INTERVAL_MS))
+        host.sleep(waited_ms.clamp(POLL_INTERVAL_MS, CHECKPOINT_IDLE_MS_MAX))
             .await;
     }
 }

@@ -13,7 +13,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use crate::convert::{Converted, stable_batches};
 use crate::error::MirrorError;
 use crate::host::Host;
-use crate::limits::{CHECKPOINT_WAIT_MS_MAX, RETRY_MS_MAX, RETRY_MS_MIN, TRUNCATION_GRACE_MS};
+use crate::limits::{RETRY_MS_MAX, RETRY_MS_MIN, TRUNCATION_GRACE_MS};
 use crate::overlap::Overlap;
 use crate::report::LeaderState;
 use crate::source::{Fetched, Memory, SourceError, SourcePartition};
@@ -48,6 +48,8 @@ pub(super) struct PartitionCopy {
     short_since_ms: Option<u64>,
     /// A high watermark of the source that is not reached yet, with the time of its response.
     target: Option<(Offset, Now)>,
+    /// An open transaction that keeps `target` out of reach for this long is an error.
+    target_wait_ms_max: u64,
     retry_at_ms: u64,
     retry_ms: u64,
 }
@@ -67,6 +69,7 @@ impl PartitionCopy {
         key: PartitionKey,
         source: SourcePartition,
         state: PartitionState,
+        target_wait_ms_max: u64,
     ) -> PartitionCopy {
         PartitionCopy {
             key,
@@ -76,6 +79,7 @@ impl PartitionCopy {
             is_marked_in_doubt: false,
             is_in_doubt: false,
             target: None,
+            target_wait_ms_max,
             state,
             failure: None,
             unchecked_count: 0,
@@ -217,7 +221,7 @@ impl PartitionCopy {
         if self.end < fetched.last_stable_offset || !self.appends.is_empty() {
             return;
         }
-        if end < target && since.monotonic_ms + CHECKPOINT_WAIT_MS_MAX <= now.monotonic_ms {
+        if end < target && since.monotonic_ms + self.target_wait_ms_max <= now.monotonic_ms {
             self.state.progress.error = Some(format!(
                 "a transaction at offset {end} of the source is still open; end it"
             ));

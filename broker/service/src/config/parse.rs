@@ -127,6 +127,7 @@ impl Settings {
             first_rebalance_delay: reader.time("groups.first_rebalance_delay")?,
             transaction_timeout_max: reader.time("transactions.timeout_max")?,
             mirror_sources_dir: reader.text("mirror.sources_dir", optional_path)?,
+            mirror_timers: headwater_mirror::Timers::default(),
             validate_batches: reader.number::<i64>("produce.validate_batches")? == 1,
             reclaim_leadership: reader.number::<i64>("replication.reclaim_leadership")? == 1,
             move_bytes_per_second: reader.number("replication.move_bytes_per_second")?,

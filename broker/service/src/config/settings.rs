@@ -55,6 +55,8 @@ pub struct Settings {
     pub transaction_timeout_max: Duration,
     /// Directory with the addresses and credentials of the mirrors' sources. It may be absent.
     pub mirror_sources_dir: Option<PathBuf>,
+    /// Always the defaults, except in tests.
+    pub mirror_timers: headwater_mirror::Timers,
     /// Whether the broker takes back the leadership of partitions for which it is the preferred
     /// leader.
     pub reclaim_leadership: bool,

@@ -13,7 +13,7 @@ use headwater_core::replica::{Append, Rejection};
 use headwater_kafka_client::KafkaSource;
 use headwater_log::{Now, PartitionKey};
 use headwater_mirror::source::{Memory, Source};
-use headwater_mirror::{BrokerReport, Host, LeaderState, LocalRead, MirrorError, group_id};
+use headwater_mirror::{BrokerReport, Host, LeaderState, LocalRead, MirrorError, Timers, group_id};
 use headwater_record::{Batch, Offset};
 use tokio::sync::oneshot;
 use uuid::Uuid;
@@ -66,6 +66,10 @@ impl Host for MirrorHost<'_> {
 
     async fn sleep(&self, duration_ms: u64) {
         tokio::time::sleep(Duration::from_millis(duration_ms)).await;
+    }
+
+    fn timers(&self) -> Timers {
+        self.0.settings.mirror_timers
     }
 
     async fn run_blocking(&self, work: Box<dyn FnOnce() + Send>) {

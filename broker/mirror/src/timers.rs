@@ -1,0 +1,30 @@
+//! The long timers of mirroring.
+
+/// Brokers use the defaults. Tests shorten them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Timers {
+    /// Interval of checkpoints, and of the search for new topics and partitions.
+    pub checkpoint_interval_ms: u64,
+    /// Interval at which settings, ACLs and the fetchers' view of the source are refreshed. At least
+    /// `checkpoint_interval_ms`.
+    pub sync_interval_ms: u64,
+    /// A checkpoint that waits longer for its records is a finding. Kafka's default transaction
+    /// timeout is a minute.
+    pub checkpoint_wait_ms_max: u64,
+    /// Errors become findings after this long, which an election or a restart does not take.
+    pub error_grace_ms: u64,
+    /// A planned promotion watches the source's ends for this long.
+    pub quiet_ms: u64,
+}
+
+impl Default for Timers {
+    fn default() -> Timers {
+        Timers {
+            checkpoint_interval_ms: 5_000,
+            sync_interval_ms: 30_000,
+            checkpoint_wait_ms_max: 120_000,
+            error_grace_ms: 30_000,
+            quiet_ms: 10_000,
+        }
+    }
+}
