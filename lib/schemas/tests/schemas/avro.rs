@@ -1,6 +1,7 @@
 //! Avro schemas and payloads.
 
-use crate::mock::schema_response;
+use headwater_test_support::schema_registry::schema_response;
+
 use crate::{assert_fails, check_corruptions, decode, fetch, parse, root, subject};
 
 const LONG_MAX: &[u8] = b"\xfe\xff\xff\xff\xff\xff\xff\xff\xff\x01";

@@ -1,15 +1,13 @@
 //! Tests of the public API against a mock registry.
 
 mod avro;
-mod mock;
 mod protobuf;
 mod registry;
 
 use std::sync::Arc;
 
 use headwater_schemas::{Error, Registry, Schema, schema_id};
-
-use self::mock::{MockRegistry, framed, schema_response};
+use headwater_test_support::schema_registry::{MockRegistry, framed, schema_response};
 
 fn client(url: &str) -> Result<Registry, Error> {
     drop(rustls::crypto::ring::default_provider().install_default());

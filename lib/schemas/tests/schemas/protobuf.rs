@@ -2,10 +2,10 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use headwater_test_support::schema_registry::schema_response;
 use prost::Message as _;
 use prost_types::FileDescriptorProto;
 
-use crate::mock::schema_response;
 use crate::{assert_fails, check_corruptions, decode, fetch, parse, root, subject};
 
 const ORDER: &str = r#"

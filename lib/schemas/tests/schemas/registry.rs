@@ -2,9 +2,9 @@
 
 use std::net::TcpListener;
 
+use headwater_test_support::schema_registry::{MockRegistry, schema_response};
 use headwater_wait::Wait;
 
-use crate::mock::{MockRegistry, schema_response};
 use crate::{assert_fails, client, fetch, parse, root, subject};
 
 #[tokio::test]

@@ -4,15 +4,15 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
 use std::sync::{Arc, Mutex};
 
-pub(crate) struct MockRegistry {
-    pub(crate) address: String,
+pub struct MockRegistry {
+    pub address: String,
     requests: Arc<Mutex<Vec<String>>>,
 }
 
 impl MockRegistry {
     /// Serves a body for each path, and 404 for other paths. A body that starts with `HTTP/` is the
     /// whole response.
-    pub(crate) fn start(routes: Vec<(String, String)>) -> MockRegistry {
+    pub fn start(routes: Vec<(String, String)>) -> MockRegistry {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = listener.local_addr().unwrap().to_string();
         let requests = Arc::<Mutex<Vec<String>>>::default();
@@ -37,13 +37,13 @@ impl MockRegistry {
     }
 
     /// The request line and headers of each request so far.
-    pub(crate) fn requests(&self) -> Vec<String> {
+    pub fn requests(&self) -> Vec<String> {
         self.requests.lock().unwrap().clone()
     }
 }
 
 /// A response with a schema. Each reference is version 1 of the subject with its name.
-pub(crate) fn schema_response(schema_type: &str, text: &str, references: &[&str]) -> String {
+pub fn schema_response(schema_type: &str, text: &str, references: &[&str]) -> String {
     let references: Vec<_> = references
         .iter()
         .map(|name| serde_json::json!({"name": name, "subject": name, "version": 1}))
@@ -52,6 +52,6 @@ pub(crate) fn schema_response(schema_type: &str, text: &str, references: &[&str]
         .to_string()
 }
 
-pub(crate) fn framed(id: u32, payload: &[u8]) -> Vec<u8> {
+pub fn framed(id: u32, payload: &[u8]) -> Vec<u8> {
     [&[0], &id.to_be_bytes()[..], payload].concat()
 }

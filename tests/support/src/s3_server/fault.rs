@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// The effect of a fault on a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum FaultKind {
+pub enum FaultKind {
     /// 500 InternalError. The operation is not executed.
     InternalError,
     /// 503 SlowDown. The operation is not executed.
@@ -29,7 +29,7 @@ pub(crate) enum FaultKind {
 
 /// A fault and the requests that it applies to.
 #[derive(Clone, Debug)]
-pub(crate) struct Fault {
+pub struct Fault {
     kind: FaultKind,
     operation: Option<&'static str>,
     key_part: String,
@@ -39,7 +39,7 @@ pub(crate) struct Fault {
 
 impl Fault {
     /// Fails every request.
-    pub(crate) fn every(kind: FaultKind) -> Fault {
+    pub fn every(kind: FaultKind) -> Fault {
         Fault {
             kind,
             operation: None,
@@ -50,7 +50,7 @@ impl Fault {
     }
 
     /// Fails every request for an S3 operation.
-    pub(crate) fn every_operation(kind: FaultKind, operation: &'static str) -> Fault {
+    pub fn every_operation(kind: FaultKind, operation: &'static str) -> Fault {
         Fault {
             operation: Some(operation),
             ..Fault::every(kind)
@@ -58,7 +58,7 @@ impl Fault {
     }
 
     /// Fails the next request for an S3 operation, such as `PutObject`.
-    pub(crate) fn once(kind: FaultKind, operation: &'static str) -> Fault {
+    pub fn once(kind: FaultKind, operation: &'static str) -> Fault {
         Fault {
             operation: Some(operation),
             times: 1,
@@ -67,7 +67,7 @@ impl Fault {
     }
 
     /// Restricts the fault to requests whose key or listing prefix contains `part`.
-    pub(crate) fn on_key(self, part: &str) -> Fault {
+    pub fn on_key(self, part: &str) -> Fault {
         Fault {
             key_part: part.to_owned(),
             ..self
@@ -75,7 +75,7 @@ impl Fault {
     }
 
     /// Lets this many matching requests succeed first.
-    pub(crate) fn after(self, requests: u64) -> Fault {
+    pub fn after(self, requests: u64) -> Fault {
         Fault {
             skip: requests,
             ..self
@@ -83,7 +83,7 @@ impl Fault {
     }
 
     /// Fails this many matching requests.
-    pub(crate) fn times(self, requests: u64) -> Fault {
+    pub fn times(self, requests: u64) -> Fault {
         Fault {
             times: requests,
             ..self

@@ -9,12 +9,12 @@ use serde_json::Value;
 const KEYWORDS: [&str; 7] = ["sum", "max", "min", "count", "and", "or", "unless"];
 
 /// Reads a file by its path relative to the repository root.
-pub(crate) fn read(path: &str) -> String {
-    std::fs::read_to_string(format!("{}/../{path}", env!("CARGO_MANIFEST_DIR"))).expect(path)
+pub fn read(path: &str) -> String {
+    std::fs::read_to_string(crate::repository().join(path)).expect(path)
 }
 
 /// Returns the brokers' PodMonitor, without its templated lines.
-pub(crate) fn broker_pod_monitor() -> Value {
+pub fn broker_pod_monitor() -> Value {
     let template = read("charts/headwater/templates/broker-pod-monitor.yaml");
     let fixed: Vec<_> = template
         .lines()
@@ -24,19 +24,19 @@ pub(crate) fn broker_pod_monitor() -> Value {
 }
 
 /// A PromQL expression, and the legend or annotations that show labels of its result.
-pub(crate) struct Query {
-    pub(crate) expr: String,
-    pub(crate) text: String,
+pub struct Query {
+    pub expr: String,
+    pub text: String,
 }
 
 impl Query {
-    pub(crate) fn is_for_operator(&self) -> bool {
+    pub fn is_for_operator(&self) -> bool {
         self.expr.contains("headwater_operator_")
     }
 }
 
 /// All queries of the dashboard and the alerts.
-pub(crate) fn queries() -> Vec<Query> {
+pub fn queries() -> Vec<Query> {
     let mut queries = Vec::new();
     for file in [
         "dashboard.json",
@@ -80,13 +80,13 @@ fn collect(value: &Value, queries: &mut Vec<Query>) {
 type Labels = BTreeMap<String, BTreeSet<String>>;
 
 /// The metrics of one target, as Prometheus stores them.
-pub(crate) struct ScrapedMetrics(BTreeMap<String, Labels>);
+pub struct ScrapedMetrics(BTreeMap<String, Labels>);
 
 impl ScrapedMetrics {
     /// Parses a scrape, and adds the `up` metric and the target's labels as Prometheus does. If a
     /// metric already has a label with the name of a target label, the metric's label gets the
     /// prefix `exported_`.
-    pub(crate) fn new(text: &str, target: &[&str]) -> ScrapedMetrics {
+    pub fn new(text: &str, target: &[&str]) -> ScrapedMetrics {
         let mut metrics = BTreeMap::<String, Labels>::new();
         for line in text
             .lines()
@@ -116,7 +116,7 @@ impl ScrapedMetrics {
     }
 
     /// Fails with the first metric, label or label value of the query that does not exist.
-    pub(crate) fn check(&self, query: &Query) -> Result<(), String> {
+    pub fn check(&self, query: &Query) -> Result<(), String> {
         let (mut metrics, mut groupings) = (Vec::new(), Vec::<Vec<&str>>::new());
         let mut rest = query.expr.as_str();
         while let Some(start) = rest.find(|c: char| c.is_ascii_alphabetic() || c == '[') {

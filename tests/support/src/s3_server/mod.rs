@@ -1,15 +1,13 @@
 //! An in-process S3 server with in-memory objects, conditional writes, multipart uploads,
-//! configurable page sizes and fault injection. Integration tests that need a bucket include it
-//! with `#[path = "…/s3_server/mod.rs"] mod s3_server;`.
-#![allow(dead_code, unused_imports, reason = "each test uses a part of it")]
+//! configurable page sizes and fault injection.
 
 mod bucket;
 mod fault;
 mod request;
 mod response;
 
-pub(crate) use bucket::encoded_crc32c;
-pub(crate) use fault::{Fault, FaultKind};
+pub use bucket::encoded_crc32c;
+pub use fault::{Fault, FaultKind};
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -27,10 +25,10 @@ use request::Request;
 use response::HttpResponse;
 
 /// Name of the only bucket.
-pub(crate) const BUCKET: &str = "tier";
+pub const BUCKET: &str = "tier";
 
 /// A server with one bucket. Stops on drop.
-pub(crate) struct S3Server {
+pub struct S3Server {
     address: SocketAddr,
     access_key: String,
     secret_key: String,
@@ -58,7 +56,7 @@ async fn handle_request(
 }
 
 impl S3Server {
-    pub(crate) async fn start() -> S3Server {
+    pub async fn start() -> S3Server {
         let (access_key, secret_key) = ("good-key".to_owned(), "good-secret".to_owned());
         let keys = SharedCredentials::new(Mutex::new((access_key.clone(), secret_key.clone())));
         let state = Arc::new(Mutex::new(State::default()));
@@ -94,57 +92,57 @@ impl S3Server {
     }
 
     /// Returns the `tier.url` for objects under `prefix`.
-    pub(crate) fn url(&self, prefix: &str) -> String {
+    pub fn url(&self, prefix: &str) -> String {
         format!(
             "s3://{BUCKET}/{prefix}?region=us-east-1&endpoint=http://{}",
             self.address
         )
     }
 
-    pub(crate) fn access_key(&self) -> &str {
+    pub fn access_key(&self) -> &str {
         &self.access_key
     }
 
-    pub(crate) fn secret_key(&self) -> &str {
+    pub fn secret_key(&self) -> &str {
         &self.secret_key
     }
 
     /// Writes the credential files for `tier.credentials_dir`.
-    pub(crate) fn write_credentials(&self, dir: &Path) {
+    pub fn write_credentials(&self, dir: &Path) {
         let (access_key, secret_key) = self.credentials.lock().unwrap().clone();
         std::fs::write(dir.join("access_key_id"), access_key).unwrap();
         std::fs::write(dir.join("secret_access_key"), secret_key).unwrap();
     }
 
     /// Replaces the valid credentials.
-    pub(crate) fn rotate_keys(&self, access_key: &str, secret_key: &str) {
+    pub fn rotate_keys(&self, access_key: &str, secret_key: &str) {
         *self.credentials.lock().unwrap() = (access_key.to_owned(), secret_key.to_owned());
     }
 
     /// Injects a fault. Faults are matched in the order of injection.
-    pub(crate) fn inject(&self, fault: Fault) {
+    pub fn inject(&self, fault: Fault) {
         self.state.lock().unwrap().faults.push(fault);
     }
 
     /// Removes all injected faults.
-    pub(crate) fn clear_faults(&self) {
+    pub fn clear_faults(&self) {
         let mut state = self.state.lock().unwrap();
         state.faults.clear();
         state.peak_slow_requests = 0;
     }
 
     /// Makes the server ignore write conditions, as old servers do.
-    pub(crate) fn ignore_conditions(&self) {
+    pub fn ignore_conditions(&self) {
         self.state.lock().unwrap().ignores_conditions = true;
     }
 
     /// Sets the maximum number of objects per listing page.
-    pub(crate) fn set_page_size(&self, objects: usize) {
+    pub fn set_page_size(&self, objects: usize) {
         self.state.lock().unwrap().page_size = objects;
     }
 
     /// Returns the number of requests so far for an S3 operation, such as `GetObject`.
-    pub(crate) fn request_count(&self, operation: &str) -> u64 {
+    pub fn request_count(&self, operation: &str) -> u64 {
         let state = self.state.lock().unwrap();
         state
             .request_counts
@@ -154,7 +152,7 @@ impl S3Server {
     }
 
     /// Returns a header of the last request for an S3 operation.
-    pub(crate) fn last_header(&self, operation: &str, name: &str) -> Option<String> {
+    pub fn last_header(&self, operation: &str, name: &str) -> Option<String> {
         let state = self.state.lock().unwrap();
         Some(
             state.last_headers[operation]
@@ -166,36 +164,36 @@ impl S3Server {
     }
 
     /// Returns the peak number of concurrently delayed requests since faults were last cleared.
-    pub(crate) fn peak_slow_requests(&self) -> usize {
+    pub fn peak_slow_requests(&self) -> usize {
         self.state.lock().unwrap().peak_slow_requests
     }
 
     /// Returns the key of each request that has hung so far.
-    pub(crate) fn hung_keys(&self) -> Vec<String> {
+    pub fn hung_keys(&self) -> Vec<String> {
         self.state.lock().unwrap().hung_keys.clone()
     }
 
     /// Keys of all objects, sorted.
-    pub(crate) fn keys(&self) -> Vec<String> {
+    pub fn keys(&self) -> Vec<String> {
         self.state.lock().unwrap().objects.keys().cloned().collect()
     }
 
     /// Returns the number of multipart uploads that were neither completed nor aborted.
-    pub(crate) fn pending_upload_count(&self) -> usize {
+    pub fn pending_upload_count(&self) -> usize {
         self.state.lock().unwrap().uploads.len()
     }
 
     /// Deletes an object out of band, to simulate its loss.
-    pub(crate) fn lose_object(&self, key: &str) {
+    pub fn lose_object(&self, key: &str) {
         assert!(self.state.lock().unwrap().objects.remove(key).is_some());
     }
 
-    pub(crate) fn lose_all_objects(&self) {
+    pub fn lose_all_objects(&self) {
         self.state.lock().unwrap().objects.clear();
     }
 
     /// Flips a bit of an object.
-    pub(crate) fn corrupt(&self, key: &str, byte: usize) {
+    pub fn corrupt(&self, key: &str, byte: usize) {
         self.state.lock().unwrap().corrupt(key, byte);
     }
 }

@@ -1,5 +1,4 @@
 //! Packs and unpacks the data directories in `broker/tests/fixtures`.
-#![allow(dead_code, reason = "only the writer of a fixture packs one")]
 
 use std::fs::{self, File};
 use std::io;
@@ -11,7 +10,7 @@ use flate2::write::GzEncoder;
 use tar::{Archive, Builder, HeaderMode};
 
 /// Unpacks a fixture, such as `data-0.1`, or one directory of it, such as `data-0.1-level-9/1`.
-pub(crate) fn unpack(fixtures: &Path, name: &str, to: &Path) {
+pub fn unpack(fixtures: &Path, name: &str, to: &Path) {
     let (archive, directory) = name.split_once('/').unwrap_or((name, ""));
     let file = File::open(fixtures.join(format!("{archive}.tar.gz"))).expect(name);
     let mut is_found = false;
@@ -33,7 +32,7 @@ pub(crate) fn unpack(fixtures: &Path, name: &str, to: &Path) {
 }
 
 /// Writes a new archive. Equal directories result in equal bytes.
-pub(crate) fn pack(from: &Path, archive: &Path) {
+pub fn pack(from: &Path, archive: &Path) {
     let file = File::create_new(archive).unwrap();
     let mut builder = Builder::new(GzEncoder::new(file, Compression::best()));
     builder.mode(HeaderMode::Deterministic);

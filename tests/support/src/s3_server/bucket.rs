@@ -392,7 +392,7 @@ fn parse_range(text: &str, length: usize) -> Option<Range<usize>> {
     (start < end).then_some(start..end)
 }
 
-pub(crate) fn encoded_crc32c(bytes: &[u8]) -> String {
+pub fn encoded_crc32c(bytes: &[u8]) -> String {
     BASE64_STANDARD.encode(crc32c::crc32c(bytes).to_be_bytes())
 }
 
