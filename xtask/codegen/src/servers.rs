@@ -2,7 +2,7 @@
 //! fake broker then implements only the calls that it serves, and still compiles after a new one is
 //! added. tonic's own option for that would change the signatures of streaming methods.
 //!
-//! `broker/tests/api/security/table.rs` makes every call, and so finds one that the broker lacks.
+//! `broker/tests/security/security/table.rs` makes every call, and so finds one that the broker lacks.
 
 use anyhow::{Context, Result};
 

@@ -317,9 +317,36 @@ const TABLE: &[Rule] = &[
             "headwater-client",
             "headwater-crds",
             "headwater-record",
+            "headwater-test-support",
             "headwater-wait",
         ],
         external: AnyBut(WIRE),
+    },
+    // No crate of the product, so that the tests of every crate can use it.
+    Rule {
+        krate: "headwater-test-support",
+        internal: &["headwater-wait"],
+        external: AnyBut(KUBERNETES),
+    },
+    Rule {
+        krate: "headwater-api-tests",
+        internal: &[
+            "headwater-auth",
+            "headwater-broker",
+            "headwater-core",
+            "headwater-log",
+            "headwater-mirror",
+            "headwater-proto",
+            "headwater-record",
+            "headwater-test-support",
+            "headwater-wait",
+        ],
+        external: AnyBut(KUBERNETES),
+    },
+    Rule {
+        krate: "headwater-cli-tests",
+        internal: &["headwater-cli"],
+        external: Only(&[]),
     },
     Rule {
         krate: "headwater-compare",

@@ -1,0 +1,100 @@
+//! A member with a rack for each of Kafka's group protocols, and an offset in an abandoned topic.
+
+use std::fs;
+use std::path::Path;
+
+use headwater_api_tests::classic_groups::join_billing;
+use headwater_broker::runtime::auth::Principal;
+use headwater_core::group::consumer::{Heartbeat, MemberEpoch};
+use headwater_core::group::{Client, MemberId, Request};
+use headwater_core::ids::TopicId;
+use headwater_core::names::TopicName;
+use headwater_wait::Wait;
+use prost::Message;
+
+use crate::Harness;
+use crate::old_data::level_13::describe;
+
+const WAIT: Wait = Wait::seconds(120).every_ms(100);
+/// Outlasts the test, in which no member sends a heartbeat.
+const SESSION_TIMEOUT_MS: u32 = 1_800_000;
+
+/// The part of a stored group record that no API shows.
+#[derive(Message)]
+struct Record {
+    #[prost(message, optional, tag = "7")]
+    topic_offsets: Option<TopicOffsets>,
+}
+
+#[derive(Message)]
+struct TopicOffsets {
+    #[prost(int64, optional, tag = "4")]
+    abandoned_since_ms: Option<i64>,
+}
+
+fn client_in(rack: &str) -> Client {
+    Client {
+        rack: Some(rack.to_owned()),
+        ..Client::default()
+    }
+}
+
+pub(super) async fn write(harness: &mut Harness) {
+    harness.create("orders", 1).await;
+    join_billing(harness, client_in("a"), SESSION_TIMEOUT_MS).await;
+
+    harness.commit_at("shipping", "jobs", 1).await;
+    let member = MemberId::new("first").unwrap();
+    let join = Heartbeat {
+        client: client_in("b"),
+        rebalance_timeout_ms: Some(60_000),
+        topics: Some(vec![TopicName::parse("orders", "default").unwrap()]),
+        owned: Some(Vec::new()),
+        ..Heartbeat::new(member, MemberEpoch::JOIN, SESSION_TIMEOUT_MS)
+    };
+    let broker = harness.broker.facade();
+    let group = broker.group_key("", "shipping").unwrap();
+    broker
+        .group_request(
+            &Principal::local(),
+            &group,
+            Request::Consumer(Box::new(join)),
+        )
+        .await
+        .unwrap();
+}
+
+pub(super) async fn await_abandonment(harness: &Harness) {
+    let groups_topic = harness.broker.image().groups_topic().unwrap();
+    WAIT.until("a topic is abandoned", async || {
+        has_abandoned_topic(harness.dir.path(), groups_topic)
+    })
+    .await;
+}
+
+/// `stored` is the data directory as it was before the broker's start.
+pub(super) async fn verify(harness: &Harness, stored: &Path) {
+    for (name, rack) in [("billing", "a"), ("shipping", "b")] {
+        let members = describe(harness, name).await.members;
+        let racks = Vec::from_iter(members.iter().map(|it| it.client.rack.as_deref()));
+        assert_eq!(racks, [Some(rack)], "{name}");
+    }
+    let groups_topic = harness.broker.image().groups_topic().unwrap();
+    assert!(has_abandoned_topic(stored, groups_topic));
+    let offsets = describe(harness, "shipping").await.offsets;
+    assert!(offsets.iter().map(|(_, it)| it.offset.get()).eq([1]));
+}
+
+fn has_abandoned_topic(data_dir: &Path, groups_topic: TopicId) -> bool {
+    let list = |dir: &Path| fs::read_dir(dir).unwrap().map(|it| it.unwrap().path());
+    let partitions = list(&data_dir.join(format!("topics/{groups_topic}")));
+    let files = partitions.filter(|it| it.is_dir()).flat_map(|it| list(&it));
+    let segments = files.filter(|it| it.extension().is_some_and(|it| it == "log"));
+    segments
+        .flat_map(|it| {
+            headwater_record::batches(fs::read(it).unwrap().into()).map_while(Result::ok)
+        })
+        .flat_map(|batch| batch.records(usize::MAX).unwrap())
+        .filter_map(|it| Record::decode(it.record.value?).unwrap().topic_offsets)
+        .any(|it| it.abandoned_since_ms.is_some())
+}
