@@ -2,7 +2,6 @@
 //! Each test builds the metadata images itself instead of running a quorum.
 
 mod node;
-mod relay;
 
 use headwater_core::ids::{BrokerEpoch, PartitionIdx};
 use headwater_core::metadata::{
@@ -72,8 +71,8 @@ fn acks_all_waits_for_the_follower_and_a_broken_connection_is_reopened() {
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
     nodes.run(leader.append(key(0), Acks::All, 10)).unwrap();
-    leader.relay.disconnect_all();
-    leader.relay.block();
+    leader.proxy.stall();
+    leader.proxy.disconnect_all();
     nodes.run(async {
         let acks_all = leader.append(key(0), Acks::All, 10);
         tokio::pin!(acks_all);
@@ -84,7 +83,7 @@ fn acks_all_waits_for_the_follower_and_a_broken_connection_is_reopened() {
             acks_leader = acks_leader => drop(acks_leader.unwrap()),
         }
         assert_eq!(leader.published(key(0)).high_watermark, Offset::new(1));
-        leader.relay.unblock();
+        leader.proxy.resume();
         acks_all.await.unwrap();
     });
     assert_eq!(follower.log_bytes(key(0)), leader.log_bytes(key(0)));
@@ -98,8 +97,8 @@ fn a_deposed_leaders_divergent_records_are_truncated() {
     for _ in 0..3 {
         nodes.run(deposed.append(key(0), Acks::All, 10)).unwrap();
     }
-    deposed.relay.disconnect_all();
-    deposed.relay.block();
+    deposed.proxy.stall();
+    deposed.proxy.disconnect_all();
     for _ in 0..4 {
         nodes.run(deposed.append(key(0), Acks::Leader, 20)).unwrap();
     }
@@ -182,11 +181,11 @@ fn a_thousand_idle_partitions_cost_no_messages() {
     // loop would never end if every message included every partition.
     let mut transferred_bytes = u64::MAX;
     while 10_000 < transferred_bytes {
-        let before = leader.relay.forwarded_bytes();
+        let before = leader.proxy.forwarded_bytes();
         for _ in 0..10 {
             nodes.run(leader.append(key(0), Acks::All, 1)).unwrap();
         }
-        transferred_bytes = leader.relay.forwarded_bytes() - before;
+        transferred_bytes = leader.proxy.forwarded_bytes() - before;
     }
 }
 

@@ -21,6 +21,7 @@ use headwater_log::{Log, OsDisk, PartitionKey, TopicDisposition, Trash};
 use headwater_proto::framing::call;
 use headwater_proto::internal::v1;
 use headwater_record::Offset;
+use headwater_test_support::Proxy;
 use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
@@ -31,7 +32,6 @@ use uuid::Uuid;
 
 use super::super::service::REPLICATE;
 use super::super::{Followers, Leaders};
-use super::relay::Relay;
 use crate::metadata::Replicas;
 use crate::peer::rpc::ZeroCopyService;
 use crate::peer::{PeerChannel, Peers};
@@ -111,7 +111,7 @@ pub(super) struct Node {
     pub(super) id: BrokerId,
     pub(super) peer: Peer,
     /// The proxy through which other brokers reach this one.
-    pub(super) relay: Relay,
+    pub(super) proxy: Proxy,
     image: Arc<ArcSwap<Image>>,
     registry: Arc<Registry>,
     reconciler: Mutex<(Reconciler, Replicas)>,
@@ -227,8 +227,8 @@ impl Node {
         ));
         let image = Arc::new(ArcSwap::from_pointee(image.clone()));
         let peer = peer(&image.load(), id);
-        let relay = runtime.block_on(serve(id, image.clone(), registry.clone(), clock.clone()));
-        addresses.lock().insert(id, relay.address);
+        let proxy = runtime.block_on(serve(id, image.clone(), registry.clone(), clock.clone()));
+        addresses.lock().insert(id, proxy.address());
         let (connections, addresses) = (peers.clone(), addresses.clone());
         let connect = move |_: &Image, broker: BrokerId| -> Option<PeerChannel> {
             let address = addresses.lock().get(&broker).copied()?;
@@ -254,7 +254,7 @@ impl Node {
         Node {
             id,
             peer,
-            relay,
+            proxy,
             image,
             registry,
             reconciler: Mutex::new(reconciler),
@@ -344,7 +344,7 @@ impl Node {
         requests.try_send(first).unwrap();
         let channel = self
             .peers
-            .channel_to_address(&self.relay.address.to_string())
+            .channel_to_address(&self.proxy.address().to_string())
             .unwrap();
         let body = ReceiverStream::new(body);
         call::<_, _, v1::ReplicateResponse>(
@@ -364,7 +364,7 @@ async fn serve(
     image: Arc<ArcSwap<Image>>,
     registry: Arc<Registry>,
     clock: Clock,
-) -> Relay {
+) -> Proxy {
     let limit = MemoryLimit {
         bytes: 1 << 30,
         source: LimitSource::Setting,
@@ -385,7 +385,7 @@ async fn serve(
         stopped_serving,
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let relay = Relay::start(listener.local_addr().unwrap()).await;
+    let proxy = Proxy::start(listener.local_addr().unwrap());
     let served = tonic::transport::Server::builder()
         .add_service(ZeroCopyService(Arc::new(leaders)))
         .serve_with_incoming(TcpListenerStream::new(listener));
@@ -393,5 +393,5 @@ async fn serve(
         drop(served.await);
         drop(serving);
     });
-    relay
+    proxy
 }
