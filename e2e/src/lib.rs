@@ -3,44 +3,38 @@
 //!
 //! A test that needs more than the Rust toolchain, or more than a few seconds, is `#[ignore]`d with
 //! a reason that names its requirements. `-- --include-ignored` runs it, and a missing tool or
-//! environment variable is then a failure.
+//! environment variable is then a failure. A test program that has only such tests is built only
+//! with the feature `tools`.
 #![allow(clippy::print_stderr, reason = "tests print diagnostics")]
 
 mod apache_kafka;
 mod authenticated_cluster;
 mod broker;
-mod cluster;
 mod compaction;
 mod history;
+pub mod job_history;
 pub mod kubernetes;
 mod load;
-mod port;
 mod postgres;
-mod process;
 mod program;
-mod relay;
 pub mod remedy;
 mod require;
 mod small_disk;
-mod versitygw;
 
 pub use apache_kafka::ApacheKafka;
 pub use authenticated_cluster::AuthenticatedCluster;
-pub use broker::{Broker, BrokerOptions};
-pub use cluster::start_cluster;
+pub use broker::{Broker, endpoints, start_cluster};
 pub use compaction::{QUICK_COMPACTION, segment_files, stored_record_count};
+pub use headwater_test_support::versitygw::{Account, BUCKET, Versitygw};
+pub use headwater_test_support::{BrokerOptions, Process, Proxy, free_port, repository};
 pub use history::{History, read_all};
 pub use load::Load;
-pub use port::free_port;
 pub use postgres::Postgres;
-pub use process::Process;
 pub use program::{
-    Program, all_flights, dist_directory, headwater, headwater_with_home, repository, sample_day,
+    Program, all_flights, dist_directory, headwater, headwater_with_home, sample_day,
 };
-pub use relay::relay;
 pub use require::{Tool, kafka_clients, require, require_root, required_path};
 pub use small_disk::SmallDisk;
-pub use versitygw::{Account, BUCKET, Versitygw};
 
 /// Returns whether tests run at full length. `cargo xtask prove` requests this with
 /// `HEADWATER_EXHAUSTIVE`.

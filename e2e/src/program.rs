@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::LazyLock;
 
-use crate::process::remove_env_vars;
+use headwater_test_support::{remove_env_vars, repository};
 
 /// A program of this repository.
 #[derive(Clone, Copy, Debug)]
@@ -70,7 +70,14 @@ static PROGRAMS_DIR: LazyLock<PathBuf> = LazyLock::new(|| {
     // Select the same packages as the workspace tests or the image build. A different selection
     // changes dependency features and causes a rebuild.
     let build_as: &[&str] = if cfg!(debug_assertions) {
-        &["test", "--no-run", "--workspace"]
+        // An example makes cargo enable the features of dev-dependencies, as it does for tests.
+        &[
+            "build",
+            "--workspace",
+            "--bin=headwater-broker",
+            "--bin=headwater",
+            "--example=orders",
+        ]
     } else {
         &[
             "build",
@@ -131,11 +138,4 @@ pub fn all_flights() -> PathBuf {
         "HEADWATER_FLIGHTS",
         "a file with all flights of 2013, sorted by time, in the format of examples/data/flights-2013-01-01.ndjson",
     )
-}
-
-/// Returns the repository root.
-pub fn repository() -> &'static Path {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .parent()
-        .expect("the crate is inside of the repository")
 }

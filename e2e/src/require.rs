@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::process::Command;
 
+use headwater_test_support::find_in_path;
+
 /// A program from outside this repository.
 #[derive(Clone, Copy, Debug)]
 pub enum Tool {
@@ -114,10 +116,4 @@ pub fn kafka_clients() -> PathBuf {
         directory.display()
     );
     directory
-}
-
-pub(crate) fn find_in_path(program: &str) -> Option<PathBuf> {
-    std::env::split_paths(&std::env::var_os("PATH")?)
-        .map(|directory| directory.join(program))
-        .find(|candidate| candidate.is_file())
 }

@@ -32,6 +32,13 @@ pub(crate) fn on_server_cpu(program: impl AsRef<OsStr>) -> Command {
     pinned(SERVER_CPU, program)
 }
 
+/// The `BrokerOptions::wrapper` that runs a broker on the server core.
+pub(crate) fn server_cpu_wrapper() -> Vec<String> {
+    ["taskset", "--cpu-list", SERVER_CPU]
+        .map(str::to_owned)
+        .into()
+}
+
 /// Returns a command pinned to the load core.
 pub(crate) fn on_load_cpu(program: impl AsRef<OsStr>) -> Command {
     pinned(LOAD_CPU, program)

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::commands::{headwater, helm, run};
 use super::{CommandOutput, Kubernetes, NAMESPACE};
-use crate::program::repository;
+use crate::repository;
 
 const RELEASE: &str = "headwater";
 const HELM_TIMEOUT: &str = "3m";

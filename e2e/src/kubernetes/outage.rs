@@ -2,7 +2,9 @@
 
 use std::process::Command;
 
-use super::commands::run;
+use headwater_wait::Wait;
+
+use super::commands::{kubectl, run};
 use super::settings::env_var;
 
 /// The commands that stop and start the control plane. Restarts it on drop.
@@ -27,10 +29,13 @@ impl ApiOutage {
         }
     }
 
-    /// Stops the API server.
+    /// Stops the API server, and waits until requests fail.
     pub fn begin(&mut self) {
         self.is_active = true;
         shell(&self.stop_command).expect_success();
+        Wait::seconds(120).until_blocking("the API server is down", || {
+            !kubectl(&["get", "--raw=/version", "--request-timeout=2s"]).succeeded()
+        });
     }
 
     /// Starts the API server again.

@@ -9,7 +9,7 @@ use headwater_client::{Acks, Delivery, ProducerConfig, ProducerRecord};
 use headwater_e2e::Broker;
 use rand::Rng as _;
 use rand::rngs::StdRng;
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 
 use crate::checker::{Checker, value};
 use crate::harness::Cluster;
@@ -122,8 +122,7 @@ async fn freeze(
     await_commit(send(0).await).await;
 
     let started = Instant::now();
-    let pid = Pid::from_raw(broker.pid() as i32).expect("it has a process id");
-    kill_process(pid, Signal::STOP).expect("it is alive");
+    broker.pause();
     let other = cluster.brokers.keys().find(|id| **id != victim);
     if let Some(other) = other {
         cluster.wait_for_newer_epochs(*other, led).await;
@@ -132,7 +131,7 @@ async fn freeze(
     tokio::time::sleep(FREEZE_DURATION.saturating_sub(started.elapsed())).await;
     assert_eq!(process_state(broker), "T (stopped)");
     let waiting = send(1).await;
-    kill_process(pid, Signal::CONT).expect("it is alive");
+    broker.resume();
     await_commit(waiting).await;
     if other.is_some() {
         cluster.wait_for_newer_epochs(victim, led).await;

@@ -140,7 +140,7 @@ fn a_lost_quorum_does_not_count_as_a_blocked_upload() {
         let create = ["topic", "create", "later", "--timeout", "11s"];
         assert!(!headwater(&survivor.endpoint(), &create).status.success());
         report(survivor);
-        others.iter_mut().for_each(Broker::restart);
+        others.iter_mut().for_each(|broker| broker.restart());
     });
     WAIT.until_blocking("the upload is committed", || {
         report(survivor);

@@ -2,17 +2,9 @@
 
 use headwater_client::types::TopicConfig;
 use headwater_e2e::{Broker, BrokerOptions, free_port};
-use rustix::process::{Pid, Signal, kill_process};
 
 use crate::harness::{Cluster, WAIT};
 use crate::quorum::{await_voters, set};
-
-fn signal_all(cluster: &Cluster, signal: Signal) {
-    for broker in cluster.brokers.values() {
-        let pid = Pid::from_raw(broker.pid() as i32).unwrap();
-        kill_process(pid, signal).unwrap();
-    }
-}
 
 /// Starts a cluster, removes broker 1 and freezes brokers 2 and 3. Also returns the options of
 /// broker 1.
@@ -20,7 +12,7 @@ async fn cluster_without_broker_1() -> (Cluster, BrokerOptions) {
     let mut old = Cluster::start(3).await;
     await_voters(&old.brokers[&2], &[1, 2, 3]).await;
     let first = old.brokers.remove(&1).unwrap();
-    signal_all(&old, Signal::STOP);
+    old.brokers.values().for_each(|broker| broker.pause());
     (old, first.options().clone())
 }
 
@@ -40,7 +32,7 @@ async fn brokers_of_another_cluster_are_rejected() {
         .unwrap();
     let term = admin.quorum().await.unwrap().term;
 
-    signal_all(&old, Signal::CONT);
+    old.brokers.values().for_each(|broker| broker.resume());
     old.quorum_leader().await;
     WAIT.until("the old brokers are rejected", async || {
         let quorum = admin.quorum().await.unwrap();
@@ -56,7 +48,7 @@ async fn brokers_of_another_cluster_are_rejected() {
 async fn a_wiped_broker_that_forms_a_new_cluster_stops() {
     let (old, options) = cluster_without_broker_1().await;
     let mut wiped = Broker::start_with(options);
-    signal_all(&old, Signal::CONT);
+    old.brokers.values().for_each(|broker| broker.resume());
     assert_eq!(wiped.wait_for_exit().code(), Some(1));
     assert!(wiped.log().contains("headwater broker replace 1"));
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use headwater_client::types::{BrokerState, Partition, TopicConfig};
 use headwater_client::{Client, ClientConfig};
-use headwater_e2e::{Broker, BrokerOptions, start_cluster};
+use headwater_e2e::{Broker, BrokerOptions, endpoints, start_cluster};
 use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 
@@ -76,8 +76,7 @@ impl Cluster {
 
     /// Connects to all brokers, whatever the endpoint of `config` is.
     pub(crate) async fn connect(&self, mut config: ClientConfig) -> Client {
-        let endpoints: Vec<String> = self.brokers.values().map(Broker::endpoint).collect();
-        config.endpoint = endpoints.join(",");
+        config.endpoint = endpoints(self.brokers.values());
         Client::connect(config).await.expect("a broker is ready")
     }
 

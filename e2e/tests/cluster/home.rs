@@ -171,7 +171,7 @@ impl Home {
         let files = users.iter().chain(&["old-secret", "new-secret"]);
         let mut secrets: Vec<String> = files.map(|it| self.read(it).trim().to_owned()).collect();
         secrets.push(key.lines().nth(1).unwrap().to_owned());
-        for log in cluster.brokers.values().map(Broker::log) {
+        for log in cluster.brokers.values().map(|broker| broker.log()) {
             assert_eq!(secrets.iter().find(|it| log.contains(*it)), None);
         }
     }

@@ -7,12 +7,11 @@ use std::time::Duration;
 use headwater_client::types::{BrokerState, TopicConfig};
 use headwater_client::{Client, ClientConfig, Position, ProducerConfig, ProducerRecord};
 use headwater_e2e::{
-    Broker, BrokerOptions, Process, Tool, free_port, headwater, relay, require, start_cluster,
+    Broker, BrokerOptions, Process, Proxy, Tool, free_port, headwater, require, start_cluster,
 };
 use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_client::ConsumerServiceClient;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
-use tokio::sync::watch;
 use tokio::time::timeout;
 
 use crate::harness::WAIT;
@@ -30,9 +29,19 @@ pub(crate) fn kcat(port: u16) -> Command {
     kcat
 }
 
-/// Starts three brokers, of which the third is in `zone-3`, and is reached by its peers through a relay. Also returns
-/// its Kafka port.
-pub(crate) async fn start(is_open: watch::Receiver<bool>) -> (Vec<Broker>, tempfile::TempDir, u16) {
+/// The addresses and the secret of a cluster whose third broker can be isolated.
+pub(crate) struct Network {
+    /// The other brokers reach the third through it.
+    pub(crate) peers: Proxy,
+    /// The third broker's Kafka port.
+    pub(crate) kafka: u16,
+    /// Serves the third broker's advertised address, whose host its peers use too.
+    _clients: Proxy,
+    _secret: tempfile::TempDir,
+}
+
+/// Starts three brokers, of which the third is in `zone-3`.
+pub(crate) async fn start() -> (Vec<Broker>, Network) {
     let with_kafka = |mut options: BrokerOptions, port: u16| {
         let address = format!("127.0.0.1:{port}");
         set(&mut options, "listen.kafka", &address);
@@ -53,13 +62,17 @@ pub(crate) async fn start(is_open: watch::Receiver<bool>) -> (Vec<Broker>, tempf
         "listen.advertised",
         &format!("127.0.0.2:{client}"),
     );
-    relay(internal, listener, is_open).await;
+    let peers = Proxy::start_on(("127.0.0.2", internal), listener);
     brokers.push(Broker::start_with(options));
-    let always = watch::Sender::new(true);
-    relay(client, brokers[2].endpoint(), always.subscribe()).await;
-    tokio::spawn(async move { always.closed().await });
+    let clients = Proxy::start_on(("127.0.0.2", client), brokers[2].endpoint());
     await_voters(&brokers[2], &[1, 2, 3]).await;
-    (brokers, secret, kafka)
+    let network = Network {
+        peers,
+        kafka,
+        _clients: clients,
+        _secret: secret,
+    };
+    (brokers, network)
 }
 
 async fn leaders(client: &Client) -> Vec<i32> {
@@ -76,8 +89,8 @@ async fn leaders(client: &Client) -> Vec<i32> {
 #[ignore = "needs kcat"]
 async fn clients_leave_an_isolated_broker() {
     require(&[Tool::Kcat]);
-    let link = watch::Sender::new(true);
-    let (brokers, _secret, kafka) = start(link.subscribe()).await;
+    let (brokers, network) = start().await;
+    let kafka = network.kafka;
     // Each client knows only the third broker, and has its own connections.
     let client = || Client::connect_lazy(ClientConfig::new(brokers[2].endpoint())).unwrap();
     create_topic(&client()).await;
@@ -114,13 +127,13 @@ async fn clients_leave_an_isolated_broker() {
     };
     timeout(TIMEOUT, round("before")).await.unwrap();
 
-    link.send_replace(false);
+    network.peers.stall();
     let is_ready = || brokers[2].http_get("/readyz").is_some();
     timeout(TIMEOUT, round("during")).await.unwrap();
     WAIT.until("it is unready", async || !is_ready()).await;
     assert!(!leaders(&client()).await.contains(&3));
 
-    link.send_replace(true);
+    network.peers.resume();
     WAIT.until("it is ready again", async || is_ready()).await;
 }
 
@@ -137,10 +150,9 @@ pub(crate) async fn wait_until_third_is_deposed(brokers: &[Broker]) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs three broker processes, and is slow"]
 async fn a_running_broker_whose_proxy_refuses_connections_is_not_fenced_early() {
-    let link = watch::Sender::new(true);
-    let (brokers, _secret, _) = start(link.subscribe()).await;
+    let (brokers, network) = start().await;
     create_topic(&brokers[2].client().await).await;
-    drop(link);
+    drop(network.peers);
     wait_until_third_is_deposed(&brokers).await;
     assert!(
         !brokers
@@ -152,8 +164,7 @@ async fn a_running_broker_whose_proxy_refuses_connections_is_not_fenced_early() 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs three broker processes, and is slow"]
 async fn only_a_confirmed_leader_reports_an_offset_beyond_its_end() {
-    let link = watch::Sender::new(true);
-    let (brokers, _secret, _) = start(link.subscribe()).await;
+    let (brokers, network) = start().await;
     let partition = v1::FetchPartition {
         topic: "t".to_owned(),
         partition: create_topic(&brokers[2].client().await).await as i32,
@@ -176,7 +187,7 @@ async fn only_a_confirmed_leader_reports_an_offset_beyond_its_end() {
         fetch_error().await == "OFFSET_OUT_OF_RANGE"
     })
     .await;
-    link.send_replace(false);
+    network.peers.stall();
     wait_until_third_is_deposed(&brokers).await;
     assert_eq!(fetch_error().await, "PARTITION_OFFLINE");
 }
@@ -185,8 +196,8 @@ async fn only_a_confirmed_leader_reports_an_offset_beyond_its_end() {
 #[ignore = "needs kcat"]
 async fn a_deposed_leader_reports_no_stale_end() {
     require(&[Tool::Kcat]);
-    let link = watch::Sender::new(true);
-    let (brokers, _secret, kafka) = start(link.subscribe()).await;
+    let (mut brokers, network) = start().await;
+    let kafka = network.kafka;
     let client = brokers[0].client().await;
     let partition = create_topic(&client).await as u32;
     let producer = client.producer(ProducerConfig::new()).unwrap();
@@ -199,22 +210,12 @@ async fn a_deposed_leader_reports_no_stale_end() {
     let address = format!("http://{}", brokers[2].endpoint());
     let mut topics = TopicServiceClient::connect(address).await.unwrap();
     produce("stale").await;
-    link.send_replace(false);
+    network.peers.stall();
     wait_until_third_is_deposed(&brokers).await;
     produce("current").await;
-    let signal_others = |name: &str| {
-        let pids = brokers[..2].iter().map(|broker| broker.pid().to_string());
-        assert!(
-            Command::new("kill")
-                .arg(name)
-                .args(pids)
-                .status()
-                .unwrap()
-                .success()
-        );
-    };
     // No client can turn to the new leader.
-    signal_others("-STOP");
+    brokers[0].pause();
+    brokers[1].pause();
 
     let latest = v1::ListOffsetsPartition {
         partition: partition as i32,
@@ -247,7 +248,8 @@ async fn a_deposed_leader_reports_no_stale_end() {
 
     // The broker now cannot tell itself from a lone survivor, which stays readable.
     let logged = brokers[2].log().len();
-    signal_others("-KILL");
+    brokers[0].kill();
+    brokers[1].kill();
     WAIT.until("it has lost the quorum", async || {
         brokers[2].log()[logged..].contains("NoQuorum")
     })

@@ -6,8 +6,6 @@
 #![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
 mod admin;
-#[path = "../../../broker/tests/archive/mod.rs"]
-mod archive;
 mod checker;
 mod compaction;
 mod disaster;

@@ -9,9 +9,7 @@ use headwater_client::{
 };
 use headwater_e2e::{Broker, Process, Tool, require};
 use headwater_wait::observe;
-use rustix::process::{Pid, Signal, kill_process};
 use tempfile::NamedTempFile;
-use tokio::sync::watch;
 use tokio::time::timeout;
 
 use crate::harness::WAIT;
@@ -71,8 +69,7 @@ impl Rounds {
 #[tokio::test(flavor = "multi_thread")]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux for 127.0.0.2")]
 async fn the_sdk_leaves_a_failed_follower_and_returns_to_it() {
-    let link = watch::Sender::new(true);
-    let (mut brokers, _secret, _) = start(link.subscribe()).await;
+    let (mut brokers, network) = start().await;
     let config = ClientConfig::new(brokers[0].endpoint()).rack("zone-3");
     let client = Client::connect(config).await.unwrap();
     create_topic(&client).await;
@@ -86,20 +83,19 @@ async fn the_sdk_leaves_a_failed_follower_and_returns_to_it() {
     rounds.run_until_nearest_serves_all(&brokers).await;
     assert!(brokers[2].metric(FOLLOWER_BYTES) > 0.0);
 
-    link.send_replace(false);
+    network.peers.stall();
     WAIT.until("the leaders serve", async || {
         let before = remote_bytes(&brokers);
         rounds.run().await;
         remote_bytes(&brokers) > before
     })
     .await;
-    link.send_replace(true);
+    network.peers.resume();
     rounds.run_until_nearest_serves_all(&brokers).await;
 
-    let pid = Pid::from_raw(brokers[2].pid() as i32).unwrap();
-    kill_process(pid, Signal::STOP).unwrap();
+    brokers[2].pause();
     rounds.run().await;
-    kill_process(pid, Signal::CONT).unwrap();
+    brokers[2].resume();
     rounds.run_until_nearest_serves_all(&brokers).await;
 
     brokers[2].kill();
@@ -110,8 +106,7 @@ async fn the_sdk_leaves_a_failed_follower_and_returns_to_it() {
 #[ignore = "needs kcat"]
 async fn kcat_reads_from_the_follower_until_it_is_cut_off() {
     require(&[Tool::Kcat]);
-    let link = watch::Sender::new(true);
-    let (brokers, _secret, _) = start(link.subscribe()).await;
+    let (brokers, network) = start().await;
     let client = brokers[0].client().await;
     create_topic(&client).await;
     let producer = client.producer(ProducerConfig::new()).unwrap();
@@ -141,7 +136,7 @@ async fn kcat_reads_from_the_follower_until_it_is_cut_off() {
     round(0, &output).await;
     let follower_bytes = brokers[2].metric(FOLLOWER_BYTES);
     assert!(follower_bytes > 0.0);
-    link.send_replace(false);
+    network.peers.stall();
     wait_until_third_is_deposed(&brokers).await;
     WAIT.until("the follower rejects the running kcat", async || {
         let log = std::fs::read_to_string(log.path()).unwrap();

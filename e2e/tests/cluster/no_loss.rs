@@ -87,19 +87,9 @@ fn one_restored_disk_erases_nothing_on_the_others() {
     run(&brokers[0], "cluster move t 0 --to 3,1,2 --yes --wait");
     produce(&brokers[0], "one", 300, "");
     let snapshot = tempfile::tempdir().unwrap();
-    let signal = |name: &str| {
-        let pid = brokers[2].pid().to_string();
-        assert!(
-            Command::new("kill")
-                .args([name, &pid])
-                .status()
-                .unwrap()
-                .success()
-        );
-    };
-    signal("-STOP");
+    brokers[2].pause();
     copy(brokers[2].data_dir(), snapshot.path());
-    signal("-CONT");
+    brokers[2].resume();
     produce(&brokers[0], "two", 300, "");
     for broker in &mut brokers {
         broker.kill();

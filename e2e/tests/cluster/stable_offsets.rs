@@ -5,7 +5,6 @@ use kafka_protocol::ResponseError;
 use kafka_protocol::messages::offset_fetch_request::OffsetFetchRequestTopic;
 use kafka_protocol::messages::{GroupId, OffsetFetchRequest, TopicName};
 use tokio::net::TcpStream;
-use tokio::sync::watch;
 
 use crate::fixture::WAIT;
 use crate::groups_topic::{commit_both, move_to, names};
@@ -34,8 +33,8 @@ async fn stable_offset(port: u16, group: &str) -> Result<i64, ResponseError> {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs three broker processes, and is slow"]
 async fn an_isolated_coordinator_reports_no_stable_offset_during_its_lease() {
-    let link = watch::Sender::new(true);
-    let (brokers, _secret, port) = isolation::start(link.subscribe()).await;
+    let (brokers, network) = isolation::start().await;
+    let port = network.kafka;
     let [group, _] = names();
     commit_both(&brokers[0]);
     move_to(&brokers[0], "3,1,2");
@@ -45,7 +44,7 @@ async fn an_isolated_coordinator_reports_no_stable_offset_during_its_lease() {
     .await
     .unwrap();
 
-    link.send_replace(false);
+    network.peers.stall();
     let error = stable_offset(port, &group).await.unwrap_err();
     assert!(error.is_retriable(), "{error}");
 }

@@ -1,7 +1,5 @@
 //! Neither a stale ISR nor an accepted loss deletes the best copy of a partition.
 
-use std::process::Command;
-
 use headwater_e2e::Broker;
 use headwater_wait::observe;
 use serde_json::json;
@@ -21,14 +19,7 @@ async fn a_lower_replication_factor_keeps_a_live_replica() {
     run(&brokers[0], "topic create t --partitions 1");
     run(&brokers[0], "cluster move t 0 --to 3,1,2 --yes --wait");
     produce(&brokers[0], "one", RECORDS, "");
-    let pid = brokers[2].pid().to_string();
-    assert!(
-        Command::new("kill")
-            .args(["-STOP", &pid])
-            .status()
-            .unwrap()
-            .success()
-    );
+    brokers[2].pause();
     run(&brokers[0], "topic edit t --replication-factor 1");
     brokers[2].kill();
     wait_until_live(&brokers[0], 2);

@@ -1,48 +1,35 @@
 //! The quorum survives the removal of its leader, and a voter that cannot compact its log stops.
 
+use std::io;
 use std::time::Duration;
 
-use headwater_e2e::{Broker, BrokerOptions, free_port, headwater, relay, start_cluster};
+use headwater_e2e::{Broker, BrokerOptions, Proxy, free_port, headwater, start_cluster};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::watch;
+use tokio::net::TcpStream;
 
 use crate::fixture::{WAIT, run};
 use crate::quorum::{await_voters, set};
 
-/// Delay that the relay adds to each request. It gives the test time to drop the link before a
+/// Delay that the proxy adds to each request. It gives the test time to stall the proxy before a
 /// message arrives.
 const DELAY: Duration = Duration::from_millis(200);
 
-/// Relays from a port on 127.0.0.2 to `target` and delays requests. Drops them while `is_open` is
-/// false.
-async fn slow_relay(port: u16, target: String, is_open: watch::Receiver<bool>) {
-    let listener = TcpListener::bind(("127.0.0.2", port)).await.unwrap();
-    tokio::spawn(async move {
-        while let Ok((mut client, _)) = listener.accept().await {
-            let (target, is_open) = (target.clone(), is_open.clone());
-            tokio::spawn(async move {
-                let mut server = TcpStream::connect(target).await.ok()?;
-                let ((mut requests, mut to_client), (mut responses, mut to_server)) =
-                    (client.split(), server.split());
-                let forward = async {
-                    let mut buffer = vec![0; 1 << 16];
-                    while let Ok(count @ 1..) = requests.read(&mut buffer).await {
-                        tokio::time::sleep(DELAY).await;
-                        if !*is_open.borrow()
-                            || to_server.write_all(&buffer[..count]).await.is_err()
-                        {
-                            break;
-                        }
-                    }
-                };
-                tokio::select! {
-                    () = forward => Some(()),
-                    _ = tokio::io::copy(&mut responses, &mut to_client) => None,
-                }
-            });
+async fn forward_slowly(mut client: TcpStream, port: u16) -> io::Result<()> {
+    let mut server = TcpStream::connect(("127.0.0.1", port)).await?;
+    let (mut requests, mut to_client) = client.split();
+    let (mut responses, mut to_server) = server.split();
+    let forward_requests = async {
+        let mut buffer = vec![0; 1 << 16];
+        while let count @ 1.. = requests.read(&mut buffer).await? {
+            tokio::time::sleep(DELAY).await;
+            to_server.write_all(&buffer[..count]).await?;
         }
-    });
+        Ok(())
+    };
+    tokio::select! {
+        result = forward_requests => result,
+        result = tokio::io::copy(&mut responses, &mut to_client) => result.map(drop),
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -55,9 +42,9 @@ async fn a_leader_is_elected_after_the_last_voter_missed_the_removal_of_the_othe
         .iter()
         .find_map(|it| it.strip_prefix("listen.internal="));
     joining.join = first.map(str::to_owned);
-    let links = [2, 3].map(|id| (id, watch::Sender::new(true)));
-    let always_open = watch::Sender::new(true);
-    for (id, link) in &links {
+    let mut links = Vec::new();
+    let mut client_proxies = Vec::new();
+    for id in [2, 3] {
         let (mut options, port, client) = (joining.clone(), free_port(), free_port());
         let internal = format!("127.0.0.1:{port}");
         set(&mut options, "node_name", &format!("broker-{id}"));
@@ -67,9 +54,10 @@ async fn a_leader_is_elected_after_the_last_voter_missed_the_removal_of_the_othe
             "listen.advertised",
             &format!("127.0.0.2:{client}"),
         );
-        slow_relay(port, internal, link.subscribe()).await;
+        let link = Proxy::start_with(("127.0.0.2", port), move |peer| forward_slowly(peer, port));
+        links.push((id, link));
         let broker = Broker::start_with(options);
-        relay(client, broker.endpoint(), always_open.subscribe()).await;
+        client_proxies.push(Proxy::start_on(("127.0.0.2", client), broker.endpoint()));
         brokers.push(broker);
     }
     await_voters(&brokers[0], &[1, 2, 3]).await;
@@ -83,12 +71,12 @@ async fn a_leader_is_elected_after_the_last_voter_missed_the_removal_of_the_othe
     };
     let find_last = async || links.iter().find(|(id, _)| config_change_count(*id) >= 2);
     let (last, link) = WAIT.every_ms(5).until("one voter remains", find_last).await;
-    link.send_replace(false);
+    link.stall();
     WAIT.until("the leader steps down", async || {
         config_change_count(*last) >= 3
     })
     .await;
-    link.send_replace(true);
+    link.resume();
 
     let voter = &brokers[*last as usize - 1];
     await_voters(voter, &[*last]).await;

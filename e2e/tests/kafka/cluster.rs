@@ -5,7 +5,7 @@ use std::net::TcpStream;
 
 use headwater_client::types::{Group, GroupState, TopicConfig};
 use headwater_client::{Client, ClientConfig, ProducerConfig, ProducerRecord};
-use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
+use headwater_e2e::{Broker, BrokerOptions, endpoints, free_port, start_cluster};
 use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 
@@ -56,8 +56,7 @@ impl Cluster {
                 ..Default::default()
             }
         }));
-        let endpoints: Vec<String> = brokers.iter().map(Broker::endpoint).collect();
-        let client = Client::connect(ClientConfig::new(endpoints.join(","))).await;
+        let client = Client::connect(ClientConfig::new(endpoints(&brokers))).await;
         let cluster = Cluster {
             brokers,
             bootstrap: advertised.join(","),

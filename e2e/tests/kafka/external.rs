@@ -1,10 +1,11 @@
 //! A client that reaches three brokers through one address, as behind a load balancer.
 
+use std::io;
 use std::net::Ipv4Addr;
 
-use headwater_e2e::{AuthenticatedCluster, free_port};
+use headwater_e2e::{AuthenticatedCluster, Proxy, free_port};
 use tokio::io::copy_bidirectional;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 
 use crate::client::KafkaClient;
 use crate::fixture::{PARTITIONS, TOPIC};
@@ -13,9 +14,7 @@ use crate::login::{PASSWORD, USER, allow_write_and_read, sasl, write_and_read};
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the clients that e2e/clients/kafka/install installs"]
 async fn java_writes_and_reads_through_one_address_before_and_after_a_broker_is_killed() {
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, free_port())).await;
-    let listener = listener.unwrap();
-    let address = listener.local_addr().unwrap().to_string();
+    let address = format!("127.0.0.1:{}", free_port());
     let ports = [(); 3].map(|()| free_port());
     let mut cluster = AuthenticatedCluster::start(ports.map(|port| {
         vec![
@@ -24,7 +23,12 @@ async fn java_writes_and_reads_through_one_address_before_and_after_a_broker_is_
             "groups.first_rebalance_delay=0s".to_owned(),
         ]
     }));
-    tokio::spawn(balance(listener, ports));
+    let mut preferred = ports;
+    let _load_balancer = Proxy::start_with(&address, move |client| {
+        let connection = balance(client, preferred);
+        preferred.rotate_left(1);
+        connection
+    });
     cluster.administer(&format!("topic create {TOPIC} --partitions {PARTITIONS}"));
     allow_write_and_read(&cluster, USER);
     cluster.create_user(USER, PASSWORD, "");
@@ -45,15 +49,12 @@ async fn java_writes_and_reads_through_one_address_before_and_after_a_broker_is_
     write_and_read(&client, &address, &login, 1).await;
 }
 
-/// Passes each connection to the next broker that accepts it.
-async fn balance(listener: TcpListener, ports: [u16; 3]) {
-    for port in ports.into_iter().cycle() {
-        let (mut client, _) = listener.accept().await.unwrap();
-        for port in [port].into_iter().chain(ports) {
-            if let Ok(mut broker) = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await {
-                tokio::spawn(async move { copy_bidirectional(&mut client, &mut broker).await });
-                break;
-            }
+/// Passes a connection to the first of the ports that accepts it.
+async fn balance(mut client: TcpStream, ports: [u16; 3]) -> io::Result<()> {
+    for port in ports {
+        if let Ok(mut broker) = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).await {
+            return copy_bidirectional(&mut client, &mut broker).await.map(drop);
         }
     }
+    Ok(())
 }

@@ -7,7 +7,7 @@ use headwater_wait::observe;
 use crate::client::{ClientProcess, ConsumedRecord, KafkaClient};
 use crate::cluster::{Cluster, GROUP, WAIT};
 use crate::fixture::{PARTITIONS, TOPIC};
-use crate::proxy::{Fault, Proxy};
+use crate::proxy::{Fault, KafkaProxy};
 
 /// Records per partition in each round.
 const RECORDS_PER_ROUND: u64 = 10;
@@ -44,17 +44,17 @@ pub(crate) async fn a_member_retries_an_offset_fetch_at_the_new_coordinator(clie
     let cluster = Cluster::start_on(ports, advertised).await;
     let mut proxies = Vec::new();
     for (port, broker_port) in advertised.into_iter().zip(ports) {
-        proxies.push(Proxy::start(port, broker_port, Fault::HoldOffsetFetch).await);
+        proxies.push(KafkaProxy::start(port, broker_port, Fault::HoldOffsetFetch));
     }
     let mut member = Member::start(&cluster, client).await;
     let coordinator = WAIT.until("the member requests its offsets", async || {
-        proxies.iter().position(Proxy::is_triggered)
+        proxies.iter().position(KafkaProxy::is_triggered)
     });
     let id = (coordinator.await + 1).to_string();
     let drain = ["broker", "drain", &id, "--yes", "--wait"];
     let drained = headwater(&cluster.brokers[0].endpoint(), &drain);
     assert!(drained.status.success(), "{drained:?}");
-    proxies.iter().for_each(Proxy::disarm);
+    proxies.iter().for_each(KafkaProxy::disarm);
     member.catch_up(&cluster, RECORDS_PER_ROUND).await;
 }
 

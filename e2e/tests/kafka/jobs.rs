@@ -1,20 +1,19 @@
 //! Workers of both protocols share a queue while they and the brokers are killed, and 1% of the jobs
 //! always fail. Every job is accepted or is a dead letter, and none is delivered after its confirmed
-//! accept. [`history`] defines both.
+//! accept. [`headwater_e2e::job_history`] defines both.
 #![allow(clippy::print_stderr, reason = "the tests print their totals")]
 
-mod history;
 mod workers;
 
 use std::ops::Range;
 
 use headwater_client::{Client, ProducerConfig, ProducerRecord};
+use headwater_e2e::job_history::{History, always_fails};
 use headwater_e2e::{read_all, seed};
 use headwater_wait::{Wait, observe};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 
-use self::history::{History, always_fails};
 use self::workers::{TEAM_SIZE, Workers};
 use crate::cluster::{Cluster, GROUP};
 use crate::fixture::TOPIC;

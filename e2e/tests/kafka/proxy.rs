@@ -1,12 +1,12 @@
-//! A proxy in front of a broker, which injects one fault.
+//! A proxy in front of a broker, which injects one fault into Kafka's protocol.
 
 use std::io;
 use std::net::Ipv4Addr;
 
+use headwater_e2e::Proxy;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpStream;
 use tokio::sync::watch;
-use tokio::task::JoinSet;
 
 /// API keys, which follow a request's length prefix.
 const PRODUCE: &[u8] = &[0, 0];
@@ -16,7 +16,7 @@ const OFFSET_FETCH: &[u8] = &[0, 9];
 pub(crate) enum Fault {
     /// Closes the connection after the broker has responded to the first `Produce` request.
     DropProduceResponse,
-    /// Delays the first `OffsetFetch` request until [`Proxy::disarm`].
+    /// Delays the first `OffsetFetch` request until [`KafkaProxy::disarm`].
     HoldOffsetFetch,
 }
 
@@ -28,30 +28,19 @@ enum State {
 }
 
 /// Stops when dropped.
-pub(crate) struct Proxy {
+pub(crate) struct KafkaProxy {
     state: watch::Sender<State>,
-    _accepting: JoinSet<()>,
+    _proxy: Proxy,
 }
 
-impl Proxy {
-    pub(crate) async fn start(port: u16, broker_port: u16, fault: Fault) -> Proxy {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port))
-            .await
-            .unwrap();
+impl KafkaProxy {
+    pub(crate) fn start(port: u16, broker_port: u16, fault: Fault) -> KafkaProxy {
         let state = watch::Sender::new(State::Armed(fault));
-        let mut accepting = JoinSet::new();
         let shared = state.clone();
-        accepting.spawn(async move {
-            let mut connections = JoinSet::new();
-            loop {
-                let (client, _) = listener.accept().await.unwrap();
-                let broker = TcpStream::connect((Ipv4Addr::LOCALHOST, broker_port)).await;
-                connections.spawn(forward(client, broker.unwrap(), shared.clone()));
-            }
-        });
-        Proxy {
+        let handler = move |client| forward(client, broker_port, shared.clone());
+        KafkaProxy {
             state,
-            _accepting: accepting,
+            _proxy: Proxy::start_with((Ipv4Addr::LOCALHOST, port), handler),
         }
     }
 
@@ -67,9 +56,10 @@ impl Proxy {
 /// Forwards one request at a time, until either side closes the connection.
 async fn forward(
     mut client: TcpStream,
-    mut broker: TcpStream,
+    broker_port: u16,
     state: watch::Sender<State>,
 ) -> io::Result<()> {
+    let mut broker = TcpStream::connect((Ipv4Addr::LOCALHOST, broker_port)).await?;
     let trigger = |fault| {
         state.send_if_modified(|state| {
             let is_armed = *state == State::Armed(fault);

@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 
 use crate::client::{ConsumedRecord, Delivery, KafkaClient, TIMEOUT};
 use crate::fixture::{self, Fixture, PARTITIONS, TOPIC, sorted};
-use crate::proxy::{Fault, Proxy};
+use crate::proxy::{Fault, KafkaProxy};
 pub(crate) use crate::share_groups::a_share_group_delivers_a_released_record_again;
 
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
@@ -255,7 +255,7 @@ pub(crate) async fn a_lost_response_causes_no_duplicate(client: &KafkaClient) {
         format!("listen.kafka_advertised=127.0.0.1:{port}"),
     ];
     let fixture = Fixture::single_broker(port, settings).await;
-    let proxy = Proxy::start(port, broker_port, Fault::DropProduceResponse).await;
+    let proxy = KafkaProxy::start(port, broker_port, Fault::DropProduceResponse);
     let mut records = client.records(0..10);
     // A client that sets timestamps itself may set new ones on a retry.
     records

@@ -1,13 +1,12 @@
 //! Three brokers that are killed and cut off from the network.
 
 use headwater_client::types::BrokerState;
-use headwater_e2e::{Broker, BrokerOptions, free_port, relay, seed, start_cluster};
+use headwater_e2e::{Broker, BrokerOptions, Proxy, free_port, seed, start_cluster};
 use headwater_wait::{Wait, observe};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
-use tokio::sync::watch;
 
 const WAIT: Wait = Wait::seconds(120).every_ms(200);
 const BROKERS: usize = 3;
@@ -31,17 +30,18 @@ const CYCLE: [Fault; 4] = [
     Fault::CutFromAll,
 ];
 
-/// Whether the relays in front of a broker forward bytes.
-struct Links {
-    peers: watch::Sender<bool>,
-    clients: watch::Sender<bool>,
+/// The proxies in front of a broker's listeners.
+struct Proxies {
+    internal: Proxy,
+    grpc: Proxy,
+    kafka: Proxy,
 }
 
 pub(crate) struct FaultyCluster {
     /// In the order of their ids.
     pub(crate) brokers: Vec<Broker>,
     pub(crate) bootstrap: String,
-    links: [Links; BROKERS],
+    proxies: Vec<Proxies>,
     /// A topic whose replicas must be in sync after each fault.
     watched_topic: &'static str,
     fault_count: usize,
@@ -51,18 +51,15 @@ pub(crate) struct FaultyCluster {
 }
 
 impl FaultyCluster {
-    /// Starts the brokers, each behind relays, and creates the topics.
+    /// Starts the brokers, each behind proxies, and creates the topics.
     pub(crate) fn start(topics: &[&'static str], partitions: u32) -> FaultyCluster {
         let runtime = Runtime::new().unwrap();
-        let links = [(); BROKERS].map(|()| Links {
-            peers: watch::Sender::new(true),
-            clients: watch::Sender::new(true),
-        });
+        let mut proxies = Vec::new();
         let (mut brokers, secret) = start_cluster([BrokerOptions::default()]);
         let first_address = brokers[0].setting("listen.internal").to_owned();
         let mut bootstrap = Vec::new();
         brokers[0].stop();
-        for (index, links) in links.iter().enumerate() {
+        for index in 0..BROKERS {
             let mut options = brokers[0].options().clone();
             options.settings.retain(|it| it.starts_with("internal."));
             let internal = match index {
@@ -79,27 +76,28 @@ impl FaultyCluster {
                 format!("listen.kafka_advertised=127.0.0.2:{kafka}"),
                 "listen.kafka_brokers=all".to_owned(),
             ]);
-            let start_relay = |port, target, link: &watch::Sender<bool>| {
-                runtime.block_on(relay(port, target, link.subscribe()));
-            };
-            let internal_port = internal.rsplit_once(':').unwrap().1.parse().unwrap();
-            start_relay(internal_port, internal, &links.peers);
-            start_relay(kafka, format!("127.0.0.1:{kafka}"), &links.clients);
+            let internal_port: u16 = internal.rsplit_once(':').unwrap().1.parse().unwrap();
+            let internal_proxy = Proxy::start_on(("127.0.0.2", internal_port), internal);
+            let kafka_proxy = Proxy::start_on(("127.0.0.2", kafka), ("127.0.0.1", kafka));
             if index == 0 {
                 *brokers[0].options_mut() = options;
                 brokers[0].restart();
             } else {
-                // An isolated broker returns to this address, so it must not bypass the relay.
+                // An isolated broker returns to this address, so it must not bypass the proxy.
                 options.join = Some(first_address.replace("127.0.0.1", "127.0.0.2"));
                 brokers.push(Broker::start_with(options));
             }
-            start_relay(grpc, brokers[index].endpoint(), &links.clients);
+            proxies.push(Proxies {
+                internal: internal_proxy,
+                grpc: Proxy::start_on(("127.0.0.2", grpc), brokers[index].endpoint()),
+                kafka: kafka_proxy,
+            });
             bootstrap.push(format!("127.0.0.2:{kafka}"));
         }
         let cluster = FaultyCluster {
             brokers,
             bootstrap: bootstrap.join(","),
-            links,
+            proxies,
             watched_topic: topics[0],
             fault_count: 0,
             rng: StdRng::seed_from_u64(seed()),
@@ -142,12 +140,18 @@ impl FaultyCluster {
                 self.brokers[victim].restart();
             }
             Fault::CutFromPeers | Fault::CutFromAll => {
-                let Links { peers, clients } = &self.links[victim];
-                peers.send_replace(false);
-                clients.send_replace(matches!(fault, Fault::CutFromPeers));
+                let Proxies {
+                    internal,
+                    grpc,
+                    kafka,
+                } = &self.proxies[victim];
+                let mut cut = vec![internal];
+                if matches!(fault, Fault::CutFromAll) {
+                    cut.extend([grpc, kafka]);
+                }
+                cut.iter().for_each(|proxy| proxy.stall());
                 self.wait_until_fenced(victim);
-                peers.send_replace(true);
-                clients.send_replace(true);
+                cut.iter().for_each(|proxy| proxy.resume());
             }
         }
         self.wait_until_healthy();

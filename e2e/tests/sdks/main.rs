@@ -12,9 +12,8 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use headwater_client::{Client, ClientConfig, Credentials};
-use headwater_e2e::{AuthenticatedCluster, Broker};
+use headwater_e2e::{AuthenticatedCluster, endpoints};
 use headwater_wait::{Wait, observe};
-use rustix::process::{Pid, Signal, kill_process};
 
 use self::driver::Sdk;
 use self::workload::Workload;
@@ -57,8 +56,7 @@ impl Site {
 
     fn endpoints(&self) -> String {
         let count = if self.rack.is_some() { 2 } else { 3 };
-        let endpoints = self.cluster.brokers[..count].iter().map(Broker::endpoint);
-        endpoints.collect::<Vec<_>>().join(",")
+        endpoints(&self.cluster.brokers[..count])
     }
 
     async fn client(&self) -> Client {
@@ -66,11 +64,6 @@ impl Site {
             .ca_file(self.cluster.path("tls/ca.crt"))
             .credentials(Credentials::password("checker", "password"));
         Client::connect(config).await.unwrap()
-    }
-
-    fn signal(&self, broker: usize, signal: Signal) {
-        let pid = Pid::from_raw(self.cluster.brokers[broker].pid() as i32).unwrap();
-        kill_process(pid, signal).unwrap();
     }
 
     /// Waits until the cluster can lose another broker.
@@ -147,9 +140,9 @@ async fn no_sdk_loses_duplicates_or_skips_a_record() {
         site.wait_until_in_sync().await;
     }
     for broker in 0..3 {
-        site.signal(broker, Signal::STOP);
+        site.cluster.brokers[broker].pause();
         wait_for_progress(&workloads, 3, "beside a frozen broker").await;
-        site.signal(broker, Signal::CONT);
+        site.cluster.brokers[broker].resume();
         site.wait_until_in_sync().await;
     }
     let admin = site.client().await.admin();

@@ -4,8 +4,8 @@
 use std::path::Path;
 
 use headwater_e2e::{Broker, BrokerOptions};
+use headwater_test_support::emulators::{Azurite, FakeGcs};
 
-use crate::emulators::{Azurite, FakeGcs};
 use crate::flights::year_of_flights;
 use crate::harness::{Credentials, TieredBroker, lock_shared};
 use crate::round_trip::assert_round_trip;

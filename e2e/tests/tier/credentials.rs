@@ -1,11 +1,11 @@
 //! Credential sources, wrong credentials, and rotation while a broker runs.
 
 use headwater_e2e::{Account, Versitygw};
+use headwater_test_support::emulators::{Azurite, FakeGcs, serve};
+use headwater_test_support::s3_server::S3Server;
 use headwater_wait::{Wait, observe};
 
-use crate::emulators::{Azurite, FakeGcs, serve};
 use crate::harness::{Credentials, SEGMENT_BYTES_MIN, TieredBroker, lock_shared};
-use crate::s3_server::S3Server;
 
 /// Records that fill several segments.
 fn lines(from: usize) -> String {

@@ -4,10 +4,8 @@
 #![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
 mod clouds;
-mod contract;
 mod credentials;
 mod damage;
-mod emulators;
 mod flights;
 mod full_disk;
 mod harness;
@@ -17,6 +15,4 @@ mod outage;
 mod recovery_point;
 mod restore;
 mod round_trip;
-#[path = "../../../broker/tests/s3_server/mod.rs"]
-mod s3_server;
 mod throughput;

@@ -1,7 +1,6 @@
 //! Records and their deletions reach the tier within the recovery point, or a finding says so.
 
 use std::path::Path;
-use std::process::Command;
 use std::time::Duration;
 
 use headwater_e2e::{Broker, BrokerOptions, Versitygw, headwater};
@@ -129,12 +128,6 @@ async fn a_store_that_hangs_is_reported_as_a_missed_recovery_point() {
         &bucket_settings(&server.url("hangs"), &credentials),
         RECOVERY_POINT,
     );
-    let signal = |name: &str| {
-        let status = Command::new("kill")
-            .args([name, &server.pid().to_string()])
-            .status();
-        assert!(status.unwrap().success());
-    };
     let await_health = |words: &str, is_present: bool| {
         WAIT.until_blocking(&format!("the report has `{words}`: {is_present}"), || {
             let output = headwater(&broker.endpoint(), &["cluster", "health", "-o", "json"]);
@@ -144,7 +137,7 @@ async fn a_store_that_hangs_is_reported_as_a_missed_recovery_point() {
         })
     };
     broker.run("topic create t --partitions 1");
-    signal("-STOP");
+    server.pause();
     produce(&broker, 0);
     broker.run("topic create late");
     broker.run("group reset readers --topic t --to 1 --yes");
@@ -156,7 +149,7 @@ async fn a_store_that_hangs_is_reported_as_a_missed_recovery_point() {
     ] {
         await_health(words, true);
     }
-    signal("-CONT");
+    server.resume();
     await_health("RECOVERY_POINT_MISSED", false);
     assert_eq!(status(&broker, 0)["tier_end_offset"], 2);
 }

@@ -4,10 +4,10 @@ use std::path::Path;
 use std::time::Instant;
 
 use headwater_e2e::{Account, Versitygw, sample_day};
+use headwater_test_support::s3_server::S3Server;
 
 use crate::flights::{timestamp_ms, year_of_flights};
 use crate::harness::{Credentials, SEGMENT_BYTES_MIN, TieredBroker, lock_shared};
-use crate::s3_server::S3Server;
 
 const MIB: u64 = 1 << 20;
 

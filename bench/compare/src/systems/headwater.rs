@@ -13,7 +13,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use super::{BROKERS, BulkLoad, Cluster, DurabilityClass, LoadReport, PacedLoad, Records, System};
-use crate::process::{LOAD_TIMEOUT, SERVER_CPU, on_load_cpu, output};
+use crate::process::{LOAD_TIMEOUT, on_load_cpu, output, server_cpu_wrapper};
 
 /// A running broker, optionally with the rest of its cluster.
 pub(crate) struct Headwater {
@@ -25,8 +25,8 @@ pub(crate) struct Headwater {
 impl Headwater {
     /// Starts a broker on the server core.
     pub(crate) fn start(options: BrokerOptions) -> Headwater {
-        let cpus = Some(SERVER_CPU.to_owned());
-        Headwater::start_on_any_cpu(BrokerOptions { cpus, ..options })
+        let wrapper = server_cpu_wrapper();
+        Headwater::start_on_any_cpu(BrokerOptions { wrapper, ..options })
     }
 
     pub(crate) fn start_on_any_cpu(options: BrokerOptions) -> Headwater {
@@ -124,7 +124,7 @@ impl Headwater {
 
 impl System for Headwater {
     fn pids(&self) -> Vec<u32> {
-        self.brokers().map(Broker::pid).collect()
+        self.brokers().map(|broker| broker.pid()).collect()
     }
 
     fn as_cluster(&self) -> Option<&dyn Cluster> {

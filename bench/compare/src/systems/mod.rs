@@ -10,7 +10,7 @@ use anyhow::Result;
 use headwater_e2e::BrokerOptions;
 use serde::Deserialize;
 
-use crate::process::SERVER_CPU;
+use crate::process::server_cpu_wrapper;
 use crate::tools::Tools;
 
 pub(crate) use headwater::{Headwater, block_on_with_timeout, with_kafka_listener};
@@ -91,7 +91,7 @@ impl SystemKind {
         Ok(match self {
             SystemKind::Headwater | SystemKind::Previous => Box::new(match class {
                 DurabilityClass::Replicated => Headwater::start_cluster(&BrokerOptions {
-                    cpus: Some(SERVER_CPU.to_owned()),
+                    wrapper: server_cpu_wrapper(),
                     ..self.broker_options(tools)
                 }),
                 _ => Headwater::start(with_kafka_listener(self.broker_options(tools))),

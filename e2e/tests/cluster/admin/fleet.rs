@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use headwater_client::types::{BrokerState, Metadata, PartitionMetadata, TopicMetadata};
 use headwater_client::{Client, ClientConfig};
-use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
+use headwater_e2e::{Broker, BrokerOptions, endpoints, free_port, start_cluster};
 use headwater_wait::Wait;
 use tempfile::TempDir;
 
@@ -82,9 +82,9 @@ impl Fleet {
 
     /// A client that knows every broker.
     pub(crate) async fn client(&self) -> Client {
-        let endpoints: Vec<String> = self.brokers.values().map(Broker::endpoint).collect();
         let backoff = Duration::from_millis(20);
-        let config = ClientConfig::new(endpoints.join(",")).backoff(backoff, backoff * 5);
+        let config =
+            ClientConfig::new(endpoints(self.brokers.values())).backoff(backoff, backoff * 5);
         Client::connect(config).await.unwrap()
     }
 

@@ -3,10 +3,9 @@
 use std::fs;
 
 use headwater_e2e::{Broker, BrokerOptions, QUICK_COMPACTION, headwater, repository};
+use headwater_test_support::archive;
 use headwater_wait::{Wait, observe};
 use serde_json::Value;
-
-use crate::archive;
 
 /// The records of the topic `kept` in the fixture.
 const OLD_RECORDS: usize = 40;

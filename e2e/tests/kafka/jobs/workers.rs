@@ -6,10 +6,10 @@ use std::process::Command;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::JoinHandle;
 
-use headwater_e2e::{Broker, Process, kafka_clients, repository};
+use headwater_e2e::job_history::History;
+use headwater_e2e::{Process, kafka_clients, repository};
 use rustix::process::Signal;
 
-use super::history::History;
 use crate::cluster::{Cluster, GROUP};
 use crate::fixture::TOPIC;
 
@@ -48,7 +48,7 @@ impl Workers {
     }
 
     pub(super) fn start_team(&mut self, cluster: &Cluster) {
-        let mut endpoints: Vec<_> = cluster.brokers.iter().map(Broker::endpoint).collect();
+        let mut endpoints: Vec<_> = cluster.brokers.iter().map(|it| it.endpoint()).collect();
         let team = (0..TEAM_SIZE).map(|index| {
             self.started += 1;
             let mut command;

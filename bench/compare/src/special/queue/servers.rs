@@ -7,7 +7,7 @@ use super::{BATCH_JOBS, JOB_BYTES, PARTITIONS, PRODUCER_BATCH_BYTES, VERIFIED, W
 use crate::bench::Bench;
 use crate::java_client::JavaClient;
 use crate::metrics::{Metric, Sample};
-use crate::process::{SERVER_CPU, usage};
+use crate::process::{server_cpu_wrapper, usage};
 use crate::progress::log_progress;
 use crate::rounds::Outcome;
 use crate::systems::{
@@ -62,7 +62,7 @@ impl Servers {
     pub(super) fn start(bench: &Bench, brokers: usize, jobs: u64) -> Result<Servers> {
         log_progress("starting the servers");
         let options = BrokerOptions {
-            cpus: Some(SERVER_CPU.to_owned()),
+            wrapper: server_cpu_wrapper(),
             ..BrokerOptions::default()
         };
         let mut servers = Servers {

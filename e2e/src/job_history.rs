@@ -1,4 +1,4 @@
-//! The events of all workers, and the checks on them.
+//! The events of a queue's workers, and the checks on them.
 //!
 //! All workers write `WORKER EVENT JOB...` to one pipe, each line in one atomic write. So the line
 //! numbers are a total order that respects real time, and a kill loses no line.
@@ -40,42 +40,42 @@ struct Worker {
 }
 
 #[derive(Default)]
-pub(super) struct History {
+pub struct History {
     line: u64,
     jobs: Vec<Job>,
     workers: BTreeMap<String, Worker>,
     violations: Vec<String>,
     /// The jobs for which an accept was sent.
-    pub(super) processed: usize,
-    pub(super) deliveries: usize,
+    pub processed: usize,
+    pub deliveries: usize,
     /// Deliveries that were received after `confirmed`, but may have been requested before it.
-    pub(super) concurrent_deliveries: usize,
+    pub concurrent_deliveries: usize,
 }
 
 /// Each job is in one of the first four counts, or is a violation.
 #[derive(Debug, Default, PartialEq)]
-pub(super) struct Totals {
-    pub(super) confirmed: usize,
-    pub(super) in_doubt: usize,
-    pub(super) failed: usize,
+pub struct Totals {
+    pub confirmed: usize,
+    pub in_doubt: usize,
+    pub failed: usize,
     /// Dead letters of jobs that would succeed, but lost all their deliveries to faults.
-    pub(super) exhausted: usize,
-    pub(super) repeated_dead_letters: usize,
+    pub exhausted: usize,
+    pub repeated_dead_letters: usize,
 }
 
-pub(super) fn always_fails(job: usize) -> bool {
+pub fn always_fails(job: usize) -> bool {
     job % 100 == 99
 }
 
 impl History {
-    pub(super) fn new(jobs: usize) -> History {
+    pub fn new(jobs: usize) -> History {
         History {
             jobs: vec![Job::default(); jobs],
             ..History::default()
         }
     }
 
-    pub(super) fn record(&mut self, line: &str) {
+    pub fn record(&mut self, line: &str) {
         self.line += 1;
         let mut words = line.split_whitespace();
         let (name, event) = words.next().zip(words.next()).expect(line);
@@ -120,12 +120,12 @@ impl History {
         }
     }
 
-    pub(super) fn record_dead_letter(&mut self, job: usize) {
+    pub fn record_dead_letter(&mut self, job: usize) {
         self.jobs[job].dead_letters += 1;
     }
 
     /// Counts the confirmed accepts of the workers whose names start with `prefix`.
-    pub(super) fn confirmed_by(&self, prefix: &str) -> usize {
+    pub fn confirmed_by(&self, prefix: &str) -> usize {
         let workers = self
             .workers
             .iter()
@@ -134,7 +134,7 @@ impl History {
     }
 
     /// The queue must have no backlog, because only then has an accept in doubt taken effect.
-    pub(super) fn check(&self) -> Result<Totals, Vec<String>> {
+    pub fn check(&self) -> Result<Totals, Vec<String>> {
         let (mut totals, mut violations) = (Totals::default(), self.violations.clone());
         for (id, job) in self.jobs.iter().enumerate() {
             totals.repeated_dead_letters += job.dead_letters.saturating_sub(1);

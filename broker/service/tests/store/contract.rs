@@ -4,12 +4,10 @@ use std::cell::Cell;
 use std::path::Path;
 use std::time::Duration;
 
-use headwater_broker::tier::store::{self, StoreMetrics, StoreOptions};
-use headwater_e2e::Versitygw;
+use headwater_broker_service::tier::store::{self, StoreMetrics, StoreOptions};
+use headwater_test_support::emulators::{Azurite, FakeGcs};
+use headwater_test_support::versitygw::Versitygw;
 use headwater_tier::store::suite;
-
-use crate::emulators::{Azurite, FakeGcs};
-use crate::harness::{Credentials, lock_shared};
 
 /// The multipart part size that brokers use.
 const PART_BYTES: usize = 5 << 20;
@@ -17,10 +15,13 @@ const PART_BYTES: usize = 5 << 20;
 /// Runs the suite. Each of its tests gets its own prefix.
 async fn run_contract_suite(
     url: impl Fn(&str) -> String,
-    credentials: &Credentials,
+    credential_files: &[(&str, &str)],
     part_bytes: usize,
 ) {
-    let _guard = lock_shared().await;
+    let credentials = tempfile::tempdir().unwrap();
+    for (name, content) in credential_files {
+        std::fs::write(credentials.path().join(name), content).unwrap();
+    }
     let options = StoreOptions {
         part_bytes,
         retry_delay_min: Duration::from_millis(1),
@@ -29,7 +30,8 @@ async fn run_contract_suite(
     let created = Cell::new(0);
     suite::run(async || {
         created.set(created.get() + 1);
-        let (url, dir) = (url(&format!("run/{}", created.get())), credentials.path());
+        let url = url(&format!("run/{}", created.get()));
+        let dir = credentials.path();
         let metrics = StoreMetrics::default();
         store::open(&url, Some(dir), Path::new("."), &options, &metrics).unwrap()
     })
@@ -40,7 +42,11 @@ async fn run_contract_suite(
 #[ignore = "needs versitygw"]
 async fn versitygw_passes_the_contract_suite() {
     let server = Versitygw::start();
-    let credentials = Credentials::new(server.root_account());
+    let account = server.root_account();
+    let credentials = [
+        ("access_key_id", account.access_key_id.as_str()),
+        ("secret_access_key", account.secret_access_key.as_str()),
+    ];
     run_contract_suite(|prefix| server.url(prefix), &credentials, PART_BYTES).await;
 }
 
@@ -48,7 +54,7 @@ async fn versitygw_passes_the_contract_suite() {
 #[ignore = "needs azurite"]
 async fn azurite_passes_the_contract_suite() {
     let server = Azurite::start();
-    let credentials = Credentials::from_files(&[("account_key", server.account_key())]);
+    let credentials = [("account_key", server.account_key())];
     run_contract_suite(|prefix| server.url(prefix), &credentials, PART_BYTES).await;
 }
 
@@ -58,6 +64,6 @@ async fn azurite_passes_the_contract_suite() {
 #[ignore = "needs fake-gcs-server"]
 async fn fake_gcs_server_passes_the_contract_suite() {
     let server = FakeGcs::start();
-    let credentials = Credentials::from_files(&[("credential.json", server.credential())]);
+    let credentials = [("credential.json", server.credential())];
     run_contract_suite(|prefix| server.url(prefix), &credentials, 16 << 20).await;
 }

@@ -1,0 +1,3 @@
+//! The clients of object stores against servers that we did not write.
+
+mod contract;
