@@ -3,6 +3,3 @@
 
 pub mod admin_http;
 pub(crate) mod external;
-
-#[doc(hidden)]
-pub use headwater_broker_grpc::{MemberChange, members_response};

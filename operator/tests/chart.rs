@@ -1,9 +1,7 @@
 //! The chart's monitoring and the routing examples match what the operator exposes and creates.
 
-#[path = "../../broker/tests/chart/mod.rs"]
-mod chart;
-
 use headwater_operator::metrics::{Metrics, ReconcileLabels, RequestLabels};
+use headwater_test_support::chart;
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
 use serde::Deserialize as _;

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_broker::protocol::{MemberChange, members_response};
+use headwater_broker_grpc::{MemberChange, members_response};
 use headwater_core::ids::{BrokerId, IncarnationId, StorageId, TopicId};
 use headwater_core::metadata::{
     AdminState, AlterIsr, Broker, Command, CreateGroupsTopic, CreateTopic, FEATURE_LEVEL, Image,
