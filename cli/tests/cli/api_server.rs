@@ -8,11 +8,10 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
+use headwater_test_support::cli::{Run, program, run_to_completion};
 use serde_json::Value;
 use tungstenite::protocol::Role;
 use tungstenite::{Message, WebSocket};
-
-use crate::support::{Run, program, run_to_completion};
 
 /// A callback that returns the object at a request path. `None` gives a 404 response, as for an
 /// unknown kind. A JSON string is sent as plain text.

@@ -3,6 +3,7 @@
 //!
 //! Subcommands and flags of `headwater` are also checked in prose and in commands that are not run.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -142,7 +143,7 @@ fn the_commands_for_three_brokers_succeed() {
 
 #[test]
 fn the_commands_for_two_clusters_succeed() {
-    for page in TWO_CLUSTERS {
+    let execute = |page: &str| {
         let pair = Pair::start();
         pair.sh.out(&format!("echo '{STRIMZI}' > strimzi.yaml"));
         for command in commands(page).iter().filter(|it| it.runs()) {
@@ -151,11 +152,18 @@ fn the_commands_for_two_clusters_succeed() {
         }
         let resumed = pair.sh.out("headwater consume orders -g billing --max 1");
         assert_eq!(resumed, "40\n", "{page}");
-    }
+    };
+    // Each page mostly waits for its promotion, so the pages run side by side.
+    std::thread::scope(|scope| {
+        for page in TWO_CLUSTERS {
+            scope.spawn(|| execute(page));
+        }
+    });
 }
 
 #[test]
 fn every_subcommand_and_flag_in_the_documents_exists() {
+    let mut checked = BTreeSet::new();
     for page in pages("") {
         let (text, blocks) = (read(&page), commands(&page));
         let inline = text
@@ -163,6 +171,9 @@ fn every_subcommand_and_flag_in_the_documents_exists() {
             .flat_map(|line| line.split('`').skip(1).step_by(2));
         let all = inline.chain(blocks.iter().map(|command| command.text.as_str()));
         for arguments in all.filter_map(headwater_arguments) {
+            if !checked.insert(arguments.to_owned()) {
+                continue;
+            }
             // Appending `--help` validates the command without running it, because the parser
             // rejects unknown arguments before it reaches `--help`.
             let words: Vec<_> = arguments.split_whitespace().chain(["--help"]).collect();

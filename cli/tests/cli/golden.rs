@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use crate::support::run;
+use headwater_test_support::cli::run;
 
 /// Nothing listens on port 1.
 const UNREACHABLE: &str = "127.0.0.1:1";
@@ -24,7 +24,6 @@ fn check(name: &str, got: &str) {
 }
 
 #[test]
-#[cfg(feature = "embedded")]
 fn help_texts_match_the_golden_files() {
     let commands = [
         "",

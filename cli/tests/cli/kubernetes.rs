@@ -8,12 +8,10 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use headwater_test_support::cli::{Broker, program, run_to_completion};
 use serde_json::{Value, json};
 
 use crate::api_server::{MockApiServer, spawn_server};
-#[cfg(feature = "embedded")]
-use crate::broker::Broker;
-use crate::support::{program, run_to_completion};
 
 pub(crate) fn list(items: &[Value]) -> Option<Value> {
     Some(json!({"apiVersion": "v1", "kind": "List", "metadata": {}, "items": items}))
@@ -460,7 +458,6 @@ fn forbidden_tunnel_is_reported_immediately() {
     assert!(run.stdout.contains("HTTP status 403"), "{}", run.stdout);
 }
 
-#[cfg(feature = "embedded")]
 #[test]
 fn imported_context_opens_its_own_tunnel() {
     let broker = Broker::start();

@@ -6,11 +6,11 @@ use std::io::{BufRead as _, BufReader, Write as _, read_to_string};
 use std::os::unix::fs::PermissionsExt as _;
 
 use flate2::read::GzDecoder;
+use headwater_test_support::cli::{Broker, Run, run_to_completion};
 use serde_json::{Value, json};
 
 use crate::api_server::{MockApiServer, spawn_server};
 use crate::kubernetes::{SHOP, cluster, demo_objects, list, pod, resource};
-use crate::support::{Run, run_to_completion};
 
 /// Serves a Cluster with credentials in many places. Each credential contains the word `hush`, so
 /// that a leak is easy to detect.
@@ -221,10 +221,9 @@ fn a_bundle_needs_a_cluster_and_replaces_no_file() {
     assert_eq!(fs::read_to_string(&path).unwrap(), "mine");
 }
 
-#[cfg(feature = "embedded")]
 #[test]
 fn metadata_comes_from_any_responsive_broker() {
-    let broker = crate::broker::Broker::start();
+    let broker = Broker::start();
     let api = MockApiServer::start(leaky_objects);
     api.set_backend("demo-1:7650", broker.endpoint.parse().unwrap());
     let (_, files) = report(&api, &["--log-lines", "0"]);

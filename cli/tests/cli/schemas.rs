@@ -1,14 +1,9 @@
 //! `consume --schemas-url` against a mock registry.
 
-#[path = "../../../lib/schemas/tests/schemas/mock.rs"]
-mod mock;
-
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-
-use self::mock::{MockRegistry, framed, schema_response};
-use crate::broker::Broker;
-use crate::support::{program, run, run_to_completion};
+use headwater_test_support::cli::{Broker, program, run, run_to_completion};
+use headwater_test_support::schema_registry::{MockRegistry, framed, schema_response};
 
 fn start_registry() -> MockRegistry {
     let avro = r#"{"type":"record","name":"Key","fields":[{"name":"id","type":"long"}]}"#;

@@ -4,10 +4,10 @@
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Stdio};
 
+use headwater_test_support::cli::Broker;
 use serde_json::Value;
 
 use crate::api_server::{MockApiServer, spawn_server};
-use crate::broker::Broker;
 use crate::kubernetes::{demo_objects, list, pod};
 
 fn three_pods(path: &str) -> Option<Value> {

@@ -1,4 +1,4 @@
-//! The worker of a queue. `cli/tests/cli/queue_worker.rs` runs it against a real broker.
+//! The worker of a queue. `tests/cli/tests/commands/queue_worker.rs` runs it against a real broker.
 
 use std::time::Duration;
 

@@ -5,10 +5,9 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use headwater_test_support::cli::{AuthenticatedBroker, Run, SECRET, run_to_completion};
+use headwater_test_support::free_port;
 use serde_json::{Value, json};
-
-use crate::authenticated_broker::{AuthenticatedBroker, SECRET};
-use crate::support::{Run, run_to_completion};
 
 const ALICE: &str = "--user alice --password-file alice.pw";
 const CAROL: &str = "--client-cert clients/carol.crt --client-key clients/carol.key";
@@ -38,7 +37,7 @@ fn doctor_names_the_step_that_fails() {
         "user create alice --role produce --topic orders",
     );
     broker.run("tls client carol --dir foreign").exits(0);
-    let unused = format!("--endpoint 127.0.0.1:{}", crate::port::free_port());
+    let unused = format!("--endpoint 127.0.0.1:{}", free_port());
     let by_name = format!("--endpoint localhost:{} --ca-file tls/ca.crt", broker.port);
     let internal = format!("--endpoint 127.0.0.1:{} {ALICE}", broker.internal_port);
     let foreign = CAROL.replace("clients/", "foreign/");
@@ -439,7 +438,7 @@ fn storage_quotas_and_claim_mappings_are_set_and_shown() {
         json(broker.run("user describe namespace:shop -o json"))["quotas"],
         json!({"storage": 1 << 30})
     );
-    let url = format!("http://127.0.0.1:{}", crate::port::free_port());
+    let url = format!("http://127.0.0.1:{}", free_port());
     broker
         .run(&format!(
             "security add-issuer corp --url {url} --audience a --audience b --name-claim email"

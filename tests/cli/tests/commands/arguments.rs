@@ -1,9 +1,7 @@
 //! No argument is ignored or reinterpreted silently, and printed values are valid arguments.
 
+use headwater_test_support::cli::{Broker, Shell};
 use serde_json::Value;
-
-use crate::broker::Broker;
-use crate::shell::Shell;
 
 #[test]
 fn printed_values_can_be_typed_back() {

@@ -1,9 +1,7 @@
 //! `migrate check`, with a broker's Kafka listener as the source.
 
+use headwater_test_support::cli::{Broker, Run, run};
 use serde_json::{Value, json};
-
-use crate::broker::Broker;
-use crate::support::{Run, run};
 
 fn check(properties: &str, flags: &[&str]) -> Run {
     let file = tempfile::NamedTempFile::new().unwrap();

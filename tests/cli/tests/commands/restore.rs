@@ -1,7 +1,7 @@
 //! Argument checks of `headwater restore` and `tier release`, and their behaviour with an empty
 //! bucket.
 
-use crate::support::run;
+use headwater_test_support::cli::run;
 
 #[test]
 fn adopt_needs_confirmation_and_cluster_must_be_a_uuid() {

@@ -3,8 +3,7 @@
 use std::io::{BufRead as _, BufReader};
 use std::process::Stdio;
 
-use crate::broker::Broker;
-use crate::support::{program, run};
+use headwater_test_support::cli::{Broker, program, run};
 
 const KEY_VALUE: &str = "template={key}={value}";
 

@@ -4,10 +4,8 @@ use std::io::{Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::process::Command;
 
-use crate::broker::Broker;
-use crate::cluster::{Cluster, choose_ports};
-use crate::port::free_port;
-use crate::support::{run, run_with_input};
+use headwater_test_support::cli::{Broker, Cluster, choose_ports, run, run_with_input};
+use headwater_test_support::free_port;
 
 /// Sends ApiVersions v0 and expects its correlation id back.
 fn assert_serves_kafka(address: &str) {

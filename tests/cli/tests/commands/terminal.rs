@@ -5,10 +5,8 @@ use std::io::{Read as _, Write as _};
 use std::os::fd::FromRawFd as _;
 use std::ptr::null_mut;
 
+use headwater_test_support::cli::{Broker, program};
 use headwater_wait::Wait;
-
-use crate::broker::Broker;
-use crate::support::program;
 
 /// Returns the user's end and the program's end.
 #[expect(unsafe_code, reason = "the standard library cannot open a terminal")]

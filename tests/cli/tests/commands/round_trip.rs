@@ -4,13 +4,12 @@ use std::io::{BufRead, BufReader, Read};
 use std::net::TcpListener;
 use std::process::Stdio;
 
-use crate::broker::{Broker, interrupt, quickstart};
-use crate::port::free_port;
-use crate::support::{program, run, run_to_completion};
+use headwater_test_support::cli::{Broker, interrupt, program, quickstart, run, run_to_completion};
+use headwater_test_support::free_port;
 
 const SAMPLE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
-    "/../examples/data/flights-2013-01-01.ndjson"
+    "/../../examples/data/flights-2013-01-01.ndjson"
 );
 
 fn sorted(text: &str) -> Vec<&str> {

@@ -3,8 +3,7 @@
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 
-use crate::broker::Broker;
-use crate::support::program;
+use headwater_test_support::cli::{Broker, program};
 
 fn create_topic(broker: &Broker, partitions: &str) {
     broker

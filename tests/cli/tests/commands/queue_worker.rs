@@ -3,8 +3,8 @@
 use headwater_client::{Client, ClientConfig, Error, Job};
 use headwater_proto::v1::PullRequest;
 use headwater_proto::v1::queue_service_client::QueueServiceClient;
+use headwater_test_support::cli::Broker;
 
-use crate::broker::Broker;
 use crate::queues::queue;
 
 fn client(broker: &Broker) -> Client {

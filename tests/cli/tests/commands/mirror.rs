@@ -1,71 +1,11 @@
 //! Mirrors between two brokers, read-only topics, and `quickstart --mirror`.
 
-use std::fs;
-
+use headwater_test_support::cli::{
+    Broker, Pair, Shell, add_source, program_path, quickstart, run_to_completion,
+};
+use headwater_test_support::free_port;
 use headwater_wait::{Wait, observe};
 use serde_json::{Value, json};
-
-use crate::broker::{Broker, quickstart};
-use crate::port::free_port;
-use crate::shell::Shell;
-use crate::support::run_to_completion;
-
-/// Two brokers that have each other's source file. Both have a context of that name too.
-pub(crate) struct Pair {
-    primary: Broker,
-    _standby: Broker,
-    /// Connects to the standby by default.
-    pub(crate) sh: Shell,
-}
-
-impl Pair {
-    /// The primary has 100 records in `orders`, of which the group `billing` has read 40.
-    pub(crate) fn start() -> Pair {
-        let (primary, standby) = (Broker::start(), Broker::start());
-        let sh = Shell::new(&standby.endpoint);
-        for (name, broker, other) in [
-            ("primary", &primary, &standby),
-            ("standby", &standby, &primary),
-        ] {
-            broker
-                .run(&["topic", "delete", "flights", "--yes"])
-                .exits(0);
-            sh.out(&format!(
-                "headwater context add {name} --endpoint {}",
-                broker.endpoint
-            ));
-            add_source(other, name, broker.kafka_endpoint());
-        }
-        add_source(&standby, "kafka", primary.kafka_endpoint());
-        sh.out(&format!(
-            "echo bootstrap.servers={} > kafka.properties",
-            primary.kafka_endpoint()
-        ));
-        sh.write_numbers(100);
-        for command in [
-            "topic create orders -p 2",
-            "produce orders -p 1 --file numbers",
-            "group reset billing --topic orders -p 1 --to 40 --yes",
-        ] {
-            sh.out(&format!("headwater {command} --context primary"));
-        }
-        Pair {
-            primary,
-            _standby: standby,
-            sh,
-        }
-    }
-}
-
-fn add_source(broker: &Broker, name: &str, address: &str) {
-    let dir = broker.dir().join("sources");
-    fs::create_dir_all(&dir).unwrap();
-    fs::write(
-        dir.join(format!("{name}.properties")),
-        format!("bootstrap.servers={address}\n"),
-    )
-    .unwrap();
-}
 
 #[track_caller]
 fn document(sh: &Shell, command: &str) -> Value {
@@ -247,7 +187,8 @@ fn the_quickstart_mirrors_a_cluster_and_resumes_on_a_second_run() {
         .exits(0);
     let copy = Broker::start_in(dir, &["--mirror", source.kafka_endpoint()]);
     assert!(copy.startup_output.contains("See your topics"));
-    let (sh, program) = (Shell::new(&copy.endpoint), env!("CARGO_BIN_EXE_headwater"));
+    let sh = Shell::new(&copy.endpoint);
+    let program = program_path().to_str().unwrap();
     for suggested in copy
         .startup_output
         .lines()

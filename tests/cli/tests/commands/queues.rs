@@ -3,12 +3,9 @@
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Stdio};
 
+use headwater_test_support::cli::{Broker, Shell, interrupt, program};
 use headwater_wait::{Wait, observe};
 use serde_json::{Value, json};
-
-use crate::broker::{Broker, interrupt};
-use crate::shell::Shell;
-use crate::support::program;
 
 /// A broker with the queue `jobs`, whose one partition has the numbers below `count`.
 pub(crate) fn queue(count: u32, flags: &str) -> (Broker, Shell) {

@@ -8,11 +8,10 @@ use headwater_proto::v1::cluster_service_server::{ClusterService, ClusterService
 use headwater_proto::v1::tier_service_server::{TierService, TierServiceServer};
 use headwater_proto::v1::topic_service_server::{TopicService, TopicServiceServer};
 use headwater_proto::v1::verify_tier_response::Event;
+use headwater_test_support::cli::{Run, run};
 use tokio::net::TcpListener;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::{Request, Response, Status};
-
-use crate::support::{Run, run};
 
 /// A fake broker with one topic, `default/orders`, that is tiered by default.
 struct FakeBroker {
@@ -302,7 +301,6 @@ fn no_confirmation_is_needed_without_a_tier() {
 }
 
 #[test]
-#[cfg(feature = "embedded")]
 fn check_needs_no_cluster_and_reports_by_its_exit_code() {
     let passed = run(&["tier", "check", "memory:"]).exits(0);
     assert_eq!(

@@ -3,8 +3,7 @@
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
-use crate::broker::Broker;
-use crate::support::program;
+use headwater_test_support::cli::{Broker, program};
 
 #[test]
 fn group_reads_each_record_once_and_can_be_reset() {

@@ -4,8 +4,7 @@ use headwater_client::{
     Client, ClientConfig, CommitOutcome, Position, ProducerRecord, TransactionConfig,
     TransactionalProducer,
 };
-
-use crate::broker::Broker;
+use headwater_test_support::cli::Broker;
 
 async fn start(broker: &Broker) -> (Client, TransactionalProducer) {
     let client = Client::connect(ClientConfig::new(&broker.endpoint))

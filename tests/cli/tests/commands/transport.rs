@@ -1,8 +1,7 @@
 //! A topic's replication transport, which the API keeps beside its other settings.
 
+use headwater_test_support::cli::Broker;
 use serde_json::{Value, json};
-
-use crate::broker::Broker;
 
 #[test]
 fn the_replication_transport_is_set_shown_and_reset() {
