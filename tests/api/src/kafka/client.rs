@@ -25,7 +25,10 @@ pub fn topic_name(name: &str) -> TopicName {
 impl Client {
     pub async fn connect(harness: &Harness) -> Client {
         let address = harness.broker.kafka_address().unwrap();
-        Client::new(TcpStream::connect(address).await.unwrap())
+        let stream = TcpStream::connect(address).await.unwrap();
+        // Otherwise a request's body waits for the delayed acknowledgement of its length.
+        stream.set_nodelay(true).unwrap();
+        Client::new(stream)
     }
 }
 
