@@ -1,10 +1,9 @@
 //! `ClusterService`.
 
 use std::collections::BTreeSet;
-use std::pin::Pin;
 use std::sync::Arc;
 
-use futures::Stream;
+use headwater_boxed::boxed;
 use headwater_broker_service::facade::{Broker, nearest_follower};
 use headwater_broker_service::peer::fan_out::report_timeout;
 use headwater_broker_service::runtime::auth::{Action, Principal, Resource};
@@ -16,11 +15,12 @@ use headwater_core::placement::Operation;
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_server::ClusterService;
+use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status};
 
 use super::{Service, convert};
 
-#[tonic::async_trait]
+#[boxed]
 impl ClusterService for Service {
     async fn get_cluster(
         &self,
@@ -95,13 +95,12 @@ impl ClusterService for Service {
         }))
     }
 
-    type WatchMetadataStream =
-        Pin<Box<dyn Stream<Item = Result<v1::WatchMetadataResponse, Status>> + Send>>;
+    type WatchMetadataStream = BoxStream<v1::WatchMetadataResponse>;
 
     async fn watch_metadata(
         &self,
         request: Request<v1::WatchMetadataRequest>,
-    ) -> Result<Response<Self::WatchMetadataStream>, Status> {
+    ) -> Result<Response<BoxStream<v1::WatchMetadataResponse>>, Status> {
         let principal = self.principal(&request);
         let topics = request.into_inner().topics;
         check_topics(&topics)?;
@@ -135,8 +134,8 @@ impl ClusterService for Service {
         request: Request<v1::GetHealthRequest>,
     ) -> Result<Response<v1::GetHealthResponse>, Status> {
         let (principal, timeout) = (self.principal(&request), report_timeout(&request));
-        let health = self.broker.reports().health(&principal, timeout);
-        Ok(Response::new(health.await?))
+        let health = self.broker.reports().health(&principal, timeout).await?;
+        Ok(Response::new(health))
     }
 
     async fn get_overview(
@@ -256,8 +255,12 @@ impl ClusterService for Service {
     ) -> Result<Response<v1::GetQuorumResponse>, Status> {
         self.authorize_cluster(&request)?;
         let (principal, timeout) = (self.principal(&request), report_timeout(&request));
-        let status = self.broker.reports().quorum_status(&principal, timeout);
-        Ok(Response::new(status.await))
+        let status = self
+            .broker
+            .reports()
+            .quorum_status(&principal, timeout)
+            .await;
+        Ok(Response::new(status))
     }
 }
 

@@ -1,10 +1,9 @@
 //! `ConsumerService`.
 
-use std::pin::Pin;
 use std::time::Duration;
 
-use futures::Stream;
 use futures::stream::Empty;
+use headwater_boxed::boxed;
 use headwater_broker_service::facade::{FetchEntry, FetchRequest, FetchedPartition};
 use headwater_broker_service::peer::forward::WAIT_ONLY_HEADER;
 use headwater_broker_service::runtime::auth::{Action, Principal};
@@ -15,13 +14,14 @@ use headwater_broker_service::storage::partition::read::Isolation;
 use headwater_core::security::QuotaKind;
 use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_server::ConsumerService;
+use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::fetched::{PartitionName, isolation, partition_data, read_format};
 use super::transport::{self, ConnectionInfo};
 use super::{Service, convert, poll, subscribe};
 
-#[tonic::async_trait]
+#[boxed]
 impl ConsumerService for Service {
     async fn fetch(
         &self,
@@ -111,20 +111,20 @@ impl ConsumerService for Service {
         .await
     }
 
-    type SubscribeStream =
-        Pin<Box<dyn Stream<Item = Result<v1::SubscribeResponse, Status>> + Send>>;
+    type SubscribeStream = BoxStream<v1::SubscribeResponse>;
 
     async fn subscribe(
         &self,
         request: Request<v1::SubscribeRequest>,
-    ) -> Result<Response<Self::SubscribeStream>, Status> {
+    ) -> Result<Response<BoxStream<v1::SubscribeResponse>>, Status> {
         let principal = self.principal(&request);
         let reader = ConnectionInfo::of(&request).close_handle;
         let request = request.into_inner();
         let held = HeldMemory::default();
         let broker = self.broker.clone();
         let stream = subscribe::start(broker, principal, reader, held.clone(), request).await?;
-        let mut response: Response<Self::SubscribeStream> = Response::new(Box::pin(stream));
+        let mut response: Response<BoxStream<v1::SubscribeResponse>> =
+            Response::new(Box::pin(stream));
         response.extensions_mut().insert(held);
         Ok(response)
     }
@@ -135,7 +135,7 @@ impl ConsumerService for Service {
     async fn consume(
         &self,
         _: Request<Streaming<v1::ConsumeRequest>>,
-    ) -> Result<Response<Self::ConsumeStream>, Status> {
+    ) -> Result<Response<Empty<Result<v1::ConsumeResponse, Status>>>, Status> {
         Err(Status::unimplemented(
             "Consume is served by a separate route",
         ))

@@ -1,5 +1,6 @@
 //! `GroupService`.
 
+use headwater_boxed::boxed;
 use headwater_broker_service::facade::{GroupView, OffsetReset, PartitionView, ResetTo};
 use headwater_broker_service::runtime::auth::{Action, Principal, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
@@ -14,7 +15,7 @@ use tonic::{Request, Response, Status};
 
 use super::{Service, convert, offsets, status};
 
-#[tonic::async_trait]
+#[boxed]
 impl GroupService for Service {
     async fn list_groups(
         &self,

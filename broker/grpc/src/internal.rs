@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use futures::TryStreamExt as _;
 use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_broker_service::config::{KEYS, Key, Layers, Machine, RawConfig, Settings};
 use headwater_broker_service::facade::Broker;
 use headwater_broker_service::metadata::MetadataHandle;
@@ -311,7 +312,7 @@ struct InternalService {
     peers: Arc<Peers>,
 }
 
-#[tonic::async_trait]
+#[boxed]
 impl BrokerService for InternalService {
     async fn get_broker(
         &self,

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use headwater_boxed::boxed;
 use headwater_broker_service::runtime::auth::Principal;
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_core::ids::{BrokerId, PartitionIdx};
@@ -19,7 +20,7 @@ use super::operate::parse_broker_id;
 /// Maximum length of `Member.last_copy_topics`.
 const LAST_COPY_TOPICS_MAX: usize = 8;
 
-#[tonic::async_trait]
+#[boxed]
 impl MemberService for Service {
     async fn get_members(
         &self,

@@ -1,5 +1,6 @@
 //! `MirrorService`. Any broker serves every call.
 
+use headwater_boxed::boxed;
 use headwater_broker_service::facade::PromoteRequest;
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::MIRROR_REQUEST_BYTES_MAX;
@@ -15,7 +16,7 @@ pub(super) fn server(service: Service) -> MirrorServiceServer<Service> {
     MirrorServiceServer::new(service).max_decoding_message_size(MIRROR_REQUEST_BYTES_MAX)
 }
 
-#[tonic::async_trait]
+#[boxed]
 impl MirrorService for Service {
     async fn create_mirror(
         &self,

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures::stream::Empty;
+use headwater_boxed::boxed;
 use headwater_broker_service::facade::{
     CompleteRequest, ProduceRequest, ProduceResult, RecordsRequest,
 };
@@ -20,7 +21,7 @@ use super::request_memory::MessageHandle;
 use super::transaction::produced_in;
 use super::{Service, convert, status, transport};
 
-#[tonic::async_trait]
+#[boxed]
 impl ProducerService for Service {
     async fn produce_records(
         &self,
@@ -129,7 +130,7 @@ impl ProducerService for Service {
     async fn produce_stream(
         &self,
         _: Request<Streaming<v1::ProduceStreamRequest>>,
-    ) -> Result<Response<Self::ProduceStreamStream>, Status> {
+    ) -> Result<Response<Empty<Result<v1::ProduceStreamResponse, Status>>>, Status> {
         Err(Status::unimplemented(
             "ProduceStream is served by a separate route",
         ))

@@ -8,6 +8,7 @@ pub(super) mod receive;
 
 use futures::StreamExt as _;
 use futures::stream::{self, Empty};
+use headwater_boxed::boxed;
 use headwater_broker_service::facade::{QueuePlan, RedriveRequest};
 use headwater_broker_service::runtime::auth::Principal;
 use headwater_broker_service::runtime::error::BrokerError;
@@ -33,7 +34,7 @@ pub(super) fn server(service: Service) -> ZeroCopyRoutes<QueueServiceServer<Serv
     }
 }
 
-#[tonic::async_trait]
+#[boxed]
 impl QueueService for Service {
     async fn declare_queue(
         &self,

@@ -1,5 +1,6 @@
 //! `ResourceService`.
 
+use headwater_boxed::boxed;
 use headwater_broker_service::facade::ManagedResources;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::resource_service_server::ResourceService;
@@ -7,7 +8,7 @@ use tonic::{Request, Response, Status};
 
 use super::Service;
 
-#[tonic::async_trait]
+#[boxed]
 impl ResourceService for Service {
     async fn report_resources(
         &self,

@@ -5,6 +5,7 @@ mod options;
 
 use std::collections::BTreeSet;
 
+use headwater_boxed::boxed;
 use headwater_broker_service::peer::fan_out::report_timeout;
 use headwater_broker_service::runtime::auth::{Action, Principal, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
@@ -16,7 +17,7 @@ use tonic::{Request, Response, Status};
 
 use super::Service;
 
-#[tonic::async_trait]
+#[boxed]
 impl SecurityService for Service {
     async fn get_identity(
         &self,

@@ -1,10 +1,9 @@
 //! `TierService`.
 
 use std::collections::HashMap;
-use std::pin::Pin;
 use std::time::Duration;
 
-use futures::Stream;
+use headwater_boxed::boxed;
 use headwater_broker_service::facade::{VerifyEvent, VerifySummary};
 use headwater_broker_service::peer::fan_out::report_timeout;
 use headwater_broker_service::runtime::auth::{Principal, Resource};
@@ -16,6 +15,7 @@ use headwater_tier::{ProblemKind, VerifyDepth};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
+use tonic::codegen::BoxStream;
 use tonic::{Request, Response, Status};
 
 use super::Service;
@@ -27,7 +27,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 /// full.
 const EVENT_QUEUE_MAX: usize = 64;
 
-#[tonic::async_trait]
+#[boxed]
 impl TierService for Service {
     async fn get_tier_status(
         &self,
@@ -49,13 +49,12 @@ impl TierService for Service {
         Ok(Response::new(status))
     }
 
-    type VerifyTierStream =
-        Pin<Box<dyn Stream<Item = Result<v1::VerifyTierResponse, Status>> + Send>>;
+    type VerifyTierStream = BoxStream<v1::VerifyTierResponse>;
 
     async fn verify_tier(
         &self,
         request: Request<v1::VerifyTierRequest>,
-    ) -> Result<Response<Self::VerifyTierStream>, Status> {
+    ) -> Result<Response<BoxStream<v1::VerifyTierResponse>>, Status> {
         let principal = self.principal(&request);
         let v1::VerifyTierRequest { topics, checksums } = request.into_inner();
         self.broker.tier()?;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use futures::{StreamExt as _, stream};
+use headwater_boxed::boxed;
 use headwater_broker_service::facade::{Broker, TopicChange, TopicPlan};
 use headwater_broker_service::peer::fan_out::report_timeout;
 use headwater_broker_service::runtime::auth::{Action, Principal, Resource};
@@ -19,7 +20,7 @@ use tonic::{Request, Response, Status};
 
 use super::{Service, convert, status};
 
-#[tonic::async_trait]
+#[boxed]
 impl TopicService for Service {
     async fn create_topic(
         &self,
@@ -109,7 +110,7 @@ impl TopicService for Service {
                 change.actions(),
                 &change.name,
                 request.validate_only,
-                edit,
+                &edit,
             )
             .await?;
         let (topic, extended_config) = to_response(&self.broker, &principal, &topic);

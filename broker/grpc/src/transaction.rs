@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_boxed::boxed;
 use headwater_broker_service::facade::{Broker, TransactionOffsets};
 use headwater_broker_service::runtime::auth::{Action, Principal};
 use headwater_broker_service::runtime::error::BrokerError;
@@ -125,7 +126,7 @@ impl Service {
     }
 }
 
-#[tonic::async_trait]
+#[boxed]
 impl TransactionService for Service {
     async fn init_transactions(
         &self,
@@ -231,7 +232,7 @@ impl TransactionService for Service {
                 && (request.namespace.is_empty() || it.id.namespace() == request.namespace)
                 && (request.includes_idle || !matches!(it.phase, Phase::Idle { .. }))
         };
-        let listed = self.broker.list_transactions(&principal, matches).await?;
+        let listed = self.broker.list_transactions(&principal, &matches).await?;
         let last = listed
             .get(page_size - 1)
             .filter(|_| listed.len() > page_size);

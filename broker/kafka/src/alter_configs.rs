@@ -184,7 +184,7 @@ async fn alter_topic(
         [Action::AlterConfigs; 2],
         name.as_str(),
         validate_only,
-        edit,
+        &edit,
     );
     match edited.await {
         // Kafka validates the settings before it looks up the topic, so an invalid setting takes

@@ -145,7 +145,7 @@ pub(super) async fn list(
     };
     let listed = match caller
         .broker
-        .list_transactions(&caller.principal, matches)
+        .list_transactions(&caller.principal, &matches)
         .await
     {
         Ok(listed) => listed,

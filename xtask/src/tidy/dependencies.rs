@@ -51,6 +51,11 @@ const TABLE: &[Rule] = &[
         external: Only(&["base64", "ring", "serde_json", "subtle", "thiserror"]),
     },
     Rule {
+        krate: "headwater-boxed",
+        internal: &[],
+        external: Only(&["proc-macro2", "quote", "syn"]),
+    },
+    Rule {
         krate: "headwater-schemas",
         internal: &[],
         // No Avro library: apache-avro would add 16 crates, four of them as second versions.
@@ -208,6 +213,7 @@ const TABLE: &[Rule] = &[
         krate: "headwater-broker-service",
         internal: &[
             "headwater-auth",
+            "headwater-boxed",
             "headwater-core",
             "headwater-kafka-client",
             "headwater-log",
@@ -226,6 +232,7 @@ const TABLE: &[Rule] = &[
         krate: "headwater-broker-grpc",
         internal: &[
             "headwater-auth",
+            "headwater-boxed",
             "headwater-broker-service",
             "headwater-core",
             "headwater-log",

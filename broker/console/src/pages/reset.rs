@@ -233,7 +233,7 @@ pub(crate) async fn apply(call: &Call) -> Reply {
     let partitions = Some(offsets.keys().copied().collect());
     let resets = call
         .broker()
-        .reset_each_offset(&call.principal, &group, partitions, target, false)
+        .reset_each_offset(&call.principal, &group, partitions, &target, false)
         .await?;
     if resets.iter().all(|it| it.to.is_ok()) {
         return redirect(&link(

@@ -100,7 +100,7 @@ impl Worker {
         let fetched = tokio::select! {
             biased;
             error = broker.wait_for_session_end(principal) => return Err(error.into()),
-            fetched = Box::pin(broker.fetch_queue(principal, request)) => fetched?,
+            fetched = broker.fetch_queue(principal, request) => fetched?,
         };
         // A draining broker does not wait, so a worker's loop would spin.
         if fetched.partitions.is_empty() && *broker.draining().borrow() {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::ids::{BrokerId, Revision, TopicId};
 use headwater_core::metadata::{
     Command, CreateTopic, DeleteTopic, EffectiveConfig, Image, Rejected, Topic, TopicConfig,
@@ -67,42 +67,41 @@ impl TopicChange {
 
 impl Broker {
     /// Creates a topic. Its partitions are writable when this returns.
-    pub fn create_topic<'a>(
-        &'a self,
-        principal: &'a Principal,
+    #[boxed]
+    pub async fn create_topic(
+        &self,
+        principal: &Principal,
         plan: TopicPlan,
         validate_only: bool,
-    ) -> BoxFuture<'a, Result<Topic, BrokerError>> {
-        Box::pin(async move {
-            let name = self.topic_name("topic.name", &plan.name)?;
-            self.authorize(principal, Action::Create, Resource::Topic(&name))?;
-            // The topic would take a Kafka name that belongs to a tenant.
-            let owned = name.colliding_name(self.default_namespace());
-            if let Some(owned) = owned.filter(|it| {
-                self.tenants().contains(it.namespace()) && self.image().topic(&name).is_none()
-            }) {
-                self.authorize(principal, Action::Create, Resource::Topic(&owned))?;
+    ) -> Result<Topic, BrokerError> {
+        let name = self.topic_name("topic.name", &plan.name)?;
+        self.authorize(principal, Action::Create, Resource::Topic(&name))?;
+        // The topic would take a Kafka name that belongs to a tenant.
+        let owned = name.colliding_name(self.default_namespace());
+        if let Some(owned) = owned.filter(|it| {
+            self.tenants().contains(it.namespace()) && self.image().topic(&name).is_none()
+        }) {
+            self.authorize(principal, Action::Create, Resource::Topic(&owned))?;
+        }
+        let partitions = plan.partitions.unwrap_or_else(|| self.default_partitions());
+        let create = |image: &Image| {
+            // Skip the partition limit if the topic exists, so that the client gets "already
+            // exists" even from a broker that is at its limit.
+            if image.topic(&name).is_none() {
+                self.check_partition_limit(partitions as usize)?;
             }
-            let partitions = plan.partitions.unwrap_or_else(|| self.default_partitions());
-            let create = |image: &Image| {
-                // Skip the partition limit if the topic exists, so that the client gets "already
-                // exists" even from a broker that is at its limit.
-                if image.topic(&name).is_none() {
-                    self.check_partition_limit(partitions as usize)?;
-                }
-                Ok(Command::CreateTopic(CreateTopic {
-                    id: TopicId(Uuid::new_v4()),
-                    name: name.clone(),
-                    default_namespace: self.settings.default_namespace.clone(),
-                    partition_count: partitions,
-                    replication_factor: plan.replication_factor,
-                    assignments: plan.assignments.clone(),
-                    config: plan.config.clone(),
-                    create_time_ms: self.clock.now().wall_ms,
-                }))
-            };
-            self.change_topic(validate_only, create).await
-        })
+            Ok(Command::CreateTopic(CreateTopic {
+                id: TopicId(Uuid::new_v4()),
+                name: name.clone(),
+                default_namespace: self.settings.default_namespace.clone(),
+                partition_count: partitions,
+                replication_factor: plan.replication_factor,
+                assignments: plan.assignments.clone(),
+                config: plan.config.clone(),
+                create_time_ms: self.clock.now().wall_ms,
+            }))
+        };
+        self.change_topic(validate_only, &create).await
     }
 
     /// Returns the partition count for a new topic that specifies none.
@@ -115,6 +114,7 @@ impl Broker {
 
     /// Updates a topic's settings, replication factor or partition count. Without an expected
     /// revision, all concurrent updates apply.
+    #[boxed]
     pub async fn update_topic(
         &self,
         principal: &Principal,
@@ -127,20 +127,21 @@ impl Broker {
             change.actions(),
             &change.name,
             validate_only,
-            edit,
+            &edit,
         )
         .await
     }
 
     /// Like `update_topic`, for an update that depends on the current topic. `edit` runs again
     /// after each conflicting update.
+    #[boxed]
     pub async fn edit_topic(
         &self,
         principal: &Principal,
         actions: [Action; 2],
         name: &str,
         validate_only: bool,
-        edit: impl Fn(&Topic) -> Result<TopicChange, BrokerError>,
+        edit: &(dyn Fn(&Topic) -> Result<TopicChange, BrokerError> + Sync),
     ) -> Result<Topic, BrokerError> {
         let update = |image: &Image| {
             let topic = self.topic(image, principal, actions[0], name)?;
@@ -149,7 +150,7 @@ impl Broker {
             }
             self.update_command(topic, &edit(topic)?)
         };
-        self.change_topic(validate_only, update).await
+        self.change_topic(validate_only, &update).await
     }
 
     fn update_command(&self, topic: &Topic, change: &TopicChange) -> Result<Command, BrokerError> {
@@ -189,6 +190,7 @@ impl Broker {
     }
 
     /// Grows a topic to `count` partitions, which must be more than it has. `assignments` names the replicas of the new ones.
+    #[boxed]
     pub async fn add_partitions(
         &self,
         principal: &Principal,
@@ -226,7 +228,7 @@ impl Broker {
                 config: topic.config.clone(),
             }))
         };
-        self.change_topic(validate_only, update).await
+        self.change_topic(validate_only, &update).await
     }
 
     /// Checks that other brokers can read all tiered records of a topic that is about to get new
@@ -272,7 +274,7 @@ impl Broker {
     async fn change_topic(
         &self,
         validate_only: bool,
-        build: impl Fn(&Image) -> Result<Command, BrokerError>,
+        build: &(dyn Fn(&Image) -> Result<Command, BrokerError> + Sync),
     ) -> Result<Topic, BrokerError> {
         let (image_before, command) = self.submit(validate_only, build).await?;
         let id = match &command {
@@ -299,7 +301,7 @@ impl Broker {
     async fn submit(
         &self,
         validate_only: bool,
-        build: impl Fn(&Image) -> Result<Command, BrokerError>,
+        build: &(dyn Fn(&Image) -> Result<Command, BrokerError> + Sync),
     ) -> Result<(Arc<Image>, Command), BrokerError> {
         let deadline = Instant::now() + CONFLICT_RETRY_TIMEOUT;
         let mut is_image_current = false;
@@ -347,6 +349,7 @@ impl Broker {
 
     /// Deletes a topic. Its records are unreadable when this returns; its files are removed soon
     /// after.
+    #[boxed]
     pub async fn delete_topic(
         &self,
         principal: &Principal,
@@ -364,7 +367,7 @@ impl Broker {
                 tiered: self.tier.is_some() || has_objects,
             }))
         };
-        self.submit(false, delete).await.map(drop)
+        self.submit(false, &delete).await.map(drop)
     }
 
     pub fn get_topic(&self, principal: &Principal, name: &str) -> Result<Topic, BrokerError> {
@@ -411,41 +414,39 @@ impl Broker {
     }
 
     /// Advances the log start offset to `before`, or to the high watermark if it is `None`.
-    pub fn delete_records<'a>(
-        &'a self,
-        principal: &'a Principal,
-        topic: &'a str,
+    #[boxed]
+    pub async fn delete_records(
+        &self,
+        principal: &Principal,
+        topic: &str,
         partition: i32,
         before: Option<Offset>,
-    ) -> BoxFuture<'a, Result<Offset, BrokerError>> {
-        Box::pin(async move {
-            let partition =
-                match self.authorized_route(principal, Action::Delete, topic, partition)? {
-                    Route::Local(partition) => partition,
-                    Route::Remote(remote) => {
-                        return self.forwarding().delete_records(&remote, before).await;
-                    }
-                };
-            let is_damaged = || Some(partition.handle.published()?.view.is_damaged());
-            let was_damaged = is_damaged();
-            match partition.handle.delete_records(before).await {
-                Ok(Outcome::StartMoved(start)) => {
-                    if (was_damaged, is_damaged()) == (Some(true), Some(false)) {
-                        let subject = format!("{}/{}", partition.topic, partition.partition);
-                        self.findings.remove(FindingReason::DataLoss, &subject);
-                    }
-                    Ok(start)
-                }
-                Ok(Outcome::Appended { .. } | Outcome::Marked { .. }) => {
-                    unreachable!("delete-records appends nothing")
-                }
-                Err(rejection) => Err(BrokerError::Rejected {
-                    topic: partition.topic.to_string(),
-                    partition: partition.partition,
-                    rejection,
-                }),
+    ) -> Result<Offset, BrokerError> {
+        let partition = match self.authorized_route(principal, Action::Delete, topic, partition)? {
+            Route::Local(partition) => partition,
+            Route::Remote(remote) => {
+                return self.forwarding().delete_records(&remote, before).await;
             }
-        })
+        };
+        let is_damaged = || Some(partition.handle.published()?.view.is_damaged());
+        let was_damaged = is_damaged();
+        match partition.handle.delete_records(before).await {
+            Ok(Outcome::StartMoved(start)) => {
+                if (was_damaged, is_damaged()) == (Some(true), Some(false)) {
+                    let subject = format!("{}/{}", partition.topic, partition.partition);
+                    self.findings.remove(FindingReason::DataLoss, &subject);
+                }
+                Ok(start)
+            }
+            Ok(Outcome::Appended { .. } | Outcome::Marked { .. }) => {
+                unreachable!("delete-records appends nothing")
+            }
+            Err(rejection) => Err(BrokerError::Rejected {
+                topic: partition.topic.to_string(),
+                partition: partition.partition,
+                rejection,
+            }),
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Reports and ends the pause of cleanup that follows a restore or a recovery.
 
+use headwater_boxed::boxed;
 use headwater_core::limits::CLEANUP_PAUSE_MS;
 use headwater_core::metadata::Command;
 
@@ -11,6 +12,7 @@ use crate::runtime::findings::{Finding, FindingReason};
 
 impl Broker {
     /// Returns whether cleanup was paused. With `validate_only`, nothing is changed.
+    #[boxed]
     pub async fn resume_cleanup(
         &self,
         principal: &Principal,

@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use headwater_boxed::boxed;
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::quorum::Status;
 use tokio::sync::watch;
@@ -37,6 +38,7 @@ impl Broker {
     }
 
     /// Waits until the image has every change committed before this call, if there is a quorum.
+    #[boxed]
     pub async fn catch_up(&self) {
         self.metadata.catch_up().await;
     }

@@ -15,6 +15,7 @@ use std::time::Duration;
 use bytes::Bytes;
 pub(super) use decode::DecodePermits;
 use futures::future::join_all;
+use headwater_boxed::boxed;
 use headwater_core::metadata::{RepairAction, ReplicaHealth};
 use headwater_log::LogError;
 use headwater_record::Offset;
@@ -177,6 +178,7 @@ impl Broker {
 
     /// Reads for the broker itself, without waiting for records. A batch above the entry's limit is
     /// still decoded up to the size of an ordinary response.
+    #[boxed]
     pub(super) async fn read_partition(
         &self,
         tenant: &Tenant,
@@ -192,7 +194,7 @@ impl Broker {
             reader: CloseHandle::default(),
             upcoming: Vec::new(),
         };
-        let (mut fetched, memory) = Box::pin(self.read_partitions(tenant, request)).await;
+        let (mut fetched, memory) = self.read_partitions(tenant, request).await;
         (fetched.pop().expect("each entry has a result"), memory)
     }
 
@@ -214,7 +216,7 @@ impl Broker {
             .flatten()
             .map(|entry| &entry.partition);
         if routes.any(|route| matches!(route, Route::Remote(_))) {
-            Box::pin(self.fetch_from_leaders(request, &reserve)).await
+            self.fetch_from_leaders(request, &reserve).await
         } else {
             self.fetch_local(request.into_local(), &reserve).await
         }

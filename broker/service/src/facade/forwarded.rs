@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use headwater_boxed::boxed;
 use headwater_core::group::queue::{RecentEpochs, recent_epochs};
 use headwater_core::group::{Rejection, Response};
 use headwater_core::ids::PartitionIdx;
@@ -16,7 +17,7 @@ use crate::runtime::memory::Reservation;
 use crate::storage::partition::read::PartitionRef;
 use crate::storage::partition::reply::ReplyRoute;
 
-#[tonic::async_trait]
+#[boxed]
 impl ForwardHandler for Broker {
     async fn reserve(&self, bytes: usize) -> Reservation {
         self.memory.forwarded.take(bytes).await

@@ -11,7 +11,7 @@ mod start;
 mod view;
 
 pub use classic::ClassicJoin;
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::coordinator;
 use headwater_core::group::{self, GroupSummary, Lookup, MemberId, Request, Response, queue};
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
@@ -60,6 +60,7 @@ impl Broker {
     }
 
     /// Authorises a request and sends it to the group's coordinator.
+    #[boxed]
     pub async fn group_request(
         &self,
         principal: &Principal,
@@ -104,6 +105,7 @@ impl Broker {
     }
 
     /// Creates the groups topic if it is missing and another broker could become a coordinator.
+    #[boxed]
     pub async fn place_coordinators(&self) -> Result<(), BrokerError> {
         let image = self.image();
         if image.groups_topic().is_some() || image.brokers().nth(1).is_none() {
@@ -168,41 +170,40 @@ impl Broker {
     /// Lists up to `max` groups visible to the principal whose keys sort after `after`. Covers all
     /// brokers for a proxied client. For a client that connects to each broker directly, covers
     /// only the groups that this broker coordinates.
-    pub fn list_groups<'a>(
-        &'a self,
-        principal: &'a Principal,
-        namespace: Option<&'a str>,
-        after: Option<&'a GroupKey>,
+    #[boxed]
+    pub async fn list_groups(
+        &self,
+        principal: &Principal,
+        namespace: Option<&str>,
+        after: Option<&GroupKey>,
         max: usize,
-    ) -> BoxFuture<'a, Result<Vec<GroupSummary>, BrokerError>> {
-        Box::pin(async move {
-            if !self
-                .image()
-                .security()
-                .may_describe_any(&principal.identity(), ResourceKind::Group)
-            {
-                return Ok(Vec::new());
+    ) -> Result<Vec<GroupSummary>, BrokerError> {
+        if !self
+            .image()
+            .security()
+            .may_describe_any(&principal.identity(), ResourceKind::Group)
+        {
+            return Ok(Vec::new());
+        }
+        let (mut visible, mut after) = (Vec::new(), after.cloned());
+        loop {
+            // Small pages would take many rounds to pass the groups of other tenants.
+            let wanted = max.max(LIST_PAGE_SIZE_MAX);
+            let groups = self
+                .all_groups(principal, namespace, after.as_ref(), wanted)
+                .await?;
+            let is_last = groups.len() < wanted;
+            after = groups.last().map(|group| group.key.clone());
+            visible.extend(
+                groups
+                    .into_iter()
+                    .filter(|group| self.is_listed(principal, group)),
+            );
+            if is_last || visible.len() >= max {
+                visible.truncate(max);
+                return Ok(visible);
             }
-            let (mut visible, mut after) = (Vec::new(), after.cloned());
-            loop {
-                // Small pages would take many rounds to pass the groups of other tenants.
-                let wanted = max.max(LIST_PAGE_SIZE_MAX);
-                let groups = self
-                    .all_groups(principal, namespace, after.as_ref(), wanted)
-                    .await?;
-                let is_last = groups.len() < wanted;
-                after = groups.last().map(|group| group.key.clone());
-                visible.extend(
-                    groups
-                        .into_iter()
-                        .filter(|group| self.is_listed(principal, group)),
-                );
-                if is_last || visible.len() >= max {
-                    visible.truncate(max);
-                    return Ok(visible);
-                }
-            }
-        })
+        }
     }
 
     pub(super) fn is_listed(&self, principal: &Principal, group: &GroupSummary) -> bool {

@@ -1,6 +1,7 @@
 //! Lists of groups and of their sampled lag, which tolerate unavailable coordinators.
 
 use futures::future::join_all;
+use headwater_boxed::boxed;
 use headwater_core::group::{GroupSummary, Response};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
@@ -32,6 +33,7 @@ pub struct SampledLags {
 
 impl Broker {
     /// Lists up to `max` visible groups per coordinator, whose keys contain `filter`.
+    #[boxed]
     pub async fn list_reachable_groups(
         &self,
         principal: &Principal,
@@ -91,6 +93,7 @@ impl Broker {
     }
 
     /// Returns the selected lags of all brokers, as far as the principal may see group and topic.
+    #[boxed]
     pub async fn sampled_lags(
         &self,
         principal: &Principal,

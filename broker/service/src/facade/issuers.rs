@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_auth::PublicKey;
+use headwater_boxed::boxed;
 use headwater_core::health::security_findings;
 use headwater_core::security::{Issuer, IssuerKind, SecurityChange};
 use parking_lot::Mutex;
@@ -28,6 +29,7 @@ struct Attempt {
 
 impl Broker {
     /// Fetches the keys that are missing or old. The quorum's leader does so for the cluster.
+    #[boxed]
     pub async fn refresh_due_keys(&self) {
         let image = self.image();
         let issuers = || image.security().issuers();

@@ -1,6 +1,7 @@
 //! Finds the last records of a partition whose offsets do not count its records.
 
 use bytes::Bytes;
+use headwater_boxed::boxed;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{CleanupPolicy, TRANSACTIONS_LEVEL};
 use headwater_log::{LogError, PartitionKey, ReadSlice};
@@ -89,7 +90,7 @@ impl Broker {
     }
 }
 
-#[tonic::async_trait]
+#[boxed]
 impl RecordEnds for Broker {
     async fn record_end(&self, key: PartitionKey) -> Option<Offset> {
         let image = self.image();

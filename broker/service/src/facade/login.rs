@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use futures::future::{BoxFuture, OptionFuture};
+use futures::future::OptionFuture;
 use headwater_auth::scram::{Challenge, ClientFirst};
 use headwater_auth::{AuthError, Mechanism, Token, Verifier};
+use headwater_boxed::boxed;
 use headwater_core::security::{Identity, LoginError, PrincipalName, Proof};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -51,60 +52,57 @@ impl Default for PasswordPermits {
 
 impl Broker {
     /// Checks a credential and audits the result. A wrong one never yields the anonymous identity.
-    pub fn authenticate<'a>(
-        &'a self,
-        client: &'a ClientInfo,
-        credential: Credential<'a>,
-    ) -> BoxFuture<'a, Result<Identity, BrokerError>> {
-        Box::pin(async move {
-            let earliest_rejection = Instant::now() + LOGIN_FAILURE_DELAY;
-            let (method, user) = match &credential {
-                Credential::Connection if client.status.certificate().is_some() => {
-                    ("certificate", "")
-                }
-                Credential::Connection | Credential::Malformed(_) => ("none", ""),
-                Credential::Password { user, .. } => ("password", *user),
-                Credential::Scram {
-                    mechanism,
-                    challenge,
-                    ..
-                } => (mechanism.name(), challenge.user()),
-                Credential::Token { .. } => ("token", ""),
-            };
-            let claimed = claimed_identity(client, &credential);
-            let verified = self.verify_credential(client, credential).await;
-            let (image, now_ms) = (self.image(), self.now().wall_ms);
-            let security = image.security();
-            let verified = verified.and_then(|it| self.check_identity(&it).map(|()| it));
-            let event = |principal: String| {
-                AuditEvent::new(AuditKind::Login, principal, client, method.to_owned())
-            };
-            let mut identity = match verified {
-                Ok(identity) if identity.is_anonymous() => return Ok(identity),
-                Ok(identity) => identity,
-                Err(error) => {
-                    // An unknown name may be a password that was typed into the wrong field.
-                    let user = PrincipalName::parse(user)
-                        .ok()
-                        .filter(|it| security.account(it).is_some());
-                    self.audit(security, || AuditEvent {
-                        allowed: false,
-                        resource: claimed,
-                        reason: error.to_string(),
-                        ..event(user.map(|it| it.to_string()).unwrap_or_default())
-                    });
-                    self.metrics.security.failed_logins.inc();
-                    sleep_until(earliest_rejection).await;
-                    return Err(error.into());
-                }
-            };
-            self.audit(security, || event(identity.name.to_string()));
-            let session_max = self.settings.security.session_max;
-            let end_ms = session_max.map(|it| now_ms.saturating_add(it.as_millis() as i64));
-            identity.expire_time_ms = end_ms.into_iter().chain(identity.expire_time_ms).min();
-            client.status.log_in();
-            Ok(identity)
-        })
+    #[boxed]
+    pub async fn authenticate(
+        &self,
+        client: &ClientInfo,
+        credential: Credential<'_>,
+    ) -> Result<Identity, BrokerError> {
+        let earliest_rejection = Instant::now() + LOGIN_FAILURE_DELAY;
+        let (method, user) = match &credential {
+            Credential::Connection if client.status.certificate().is_some() => ("certificate", ""),
+            Credential::Connection | Credential::Malformed(_) => ("none", ""),
+            Credential::Password { user, .. } => ("password", *user),
+            Credential::Scram {
+                mechanism,
+                challenge,
+                ..
+            } => (mechanism.name(), challenge.user()),
+            Credential::Token { .. } => ("token", ""),
+        };
+        let claimed = claimed_identity(client, &credential);
+        let verified = self.verify_credential(client, credential).await;
+        let (image, now_ms) = (self.image(), self.now().wall_ms);
+        let security = image.security();
+        let verified = verified.and_then(|it| self.check_identity(&it).map(|()| it));
+        let event = |principal: String| {
+            AuditEvent::new(AuditKind::Login, principal, client, method.to_owned())
+        };
+        let mut identity = match verified {
+            Ok(identity) if identity.is_anonymous() => return Ok(identity),
+            Ok(identity) => identity,
+            Err(error) => {
+                // An unknown name may be a password that was typed into the wrong field.
+                let user = PrincipalName::parse(user)
+                    .ok()
+                    .filter(|it| security.account(it).is_some());
+                self.audit(security, || AuditEvent {
+                    allowed: false,
+                    resource: claimed,
+                    reason: error.to_string(),
+                    ..event(user.map(|it| it.to_string()).unwrap_or_default())
+                });
+                self.metrics.security.failed_logins.inc();
+                sleep_until(earliest_rejection).await;
+                return Err(error.into());
+            }
+        };
+        self.audit(security, || event(identity.name.to_string()));
+        let session_max = self.settings.security.session_max;
+        let end_ms = session_max.map(|it| now_ms.saturating_add(it.as_millis() as i64));
+        identity.expire_time_ms = end_ms.into_iter().chain(identity.expire_time_ms).min();
+        client.status.log_in();
+        Ok(identity)
     }
 
     /// Whether an observer of the network cannot have read the connection.

@@ -5,6 +5,7 @@ mod responses;
 mod unconfigured;
 
 use futures::future::{BoxFuture, join_all};
+use headwater_boxed::boxed;
 use headwater_core::limits::{MIRROR_PATTERNS_MAX, MIRROR_TEXT_BYTES_MAX};
 use headwater_core::metadata::{Applied, Command, MirrorChange, MirrorConfig, Rejected};
 use headwater_core::security::Owner;
@@ -37,6 +38,7 @@ impl Default for MirrorPermits {
 
 impl Broker {
     /// The source's file need not exist yet, because a mounted Secret arrives late.
+    #[boxed]
     pub async fn create_mirror(
         &self,
         principal: &Principal,
@@ -59,6 +61,7 @@ impl Broker {
         .await
     }
 
+    #[boxed]
     pub async fn update_mirror(
         &self,
         principal: &Principal,
@@ -75,6 +78,7 @@ impl Broker {
             .await
     }
 
+    #[boxed]
     pub async fn delete_mirror(
         &self,
         principal: &Principal,
@@ -86,23 +90,23 @@ impl Broker {
             .await
     }
 
-    pub fn get_mirror<'a>(
-        &'a self,
-        principal: &'a Principal,
-        name: &'a str,
-    ) -> BoxFuture<'a, Result<v1::Mirror, BrokerError>> {
-        Box::pin(async move {
-            self.authorize(principal, Action::Describe, Resource::Cluster)?;
-            if self.image().mirror(name).is_err() {
-                self.metadata.confirm_image_shared().await;
-            }
-            Ok(responses::mirror(
-                headwater_mirror::describe(&MirrorHost(self), name).await?,
-            ))
-        })
+    #[boxed]
+    pub async fn get_mirror(
+        &self,
+        principal: &Principal,
+        name: &str,
+    ) -> Result<v1::Mirror, BrokerError> {
+        self.authorize(principal, Action::Describe, Resource::Cluster)?;
+        if self.image().mirror(name).is_err() {
+            self.metadata.confirm_image_shared().await;
+        }
+        Ok(responses::mirror(
+            headwater_mirror::describe(&MirrorHost(self), name).await?,
+        ))
     }
 
     /// Returns all mirrors in name order.
+    #[boxed]
     pub async fn list_mirrors(
         &self,
         principal: &Principal,
@@ -126,6 +130,7 @@ impl Broker {
     }
 
     /// Without patterns of topics, this applies to the whole mirror.
+    #[boxed]
     pub async fn set_mirror_paused(
         &self,
         principal: &Principal,
@@ -146,6 +151,7 @@ impl Broker {
     }
 
     /// Compares one partition with its source, however long that takes.
+    #[boxed]
     pub async fn verify_mirror(
         &self,
         principal: &Principal,
@@ -172,6 +178,7 @@ impl Broker {
         Ok(responses::verification(verification.await?))
     }
 
+    #[boxed]
     pub async fn promote_mirror(
         &self,
         principal: &Principal,
@@ -206,6 +213,7 @@ impl Broker {
     }
 
     /// Leaders on other brokers apply the change when their metadata has it.
+    #[boxed]
     pub async fn set_topic_read_only(
         &self,
         principal: &Principal,

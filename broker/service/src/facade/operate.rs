@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{Command, Image};
 use headwater_core::placement::{Operation, Plan};
@@ -15,55 +15,55 @@ use crate::runtime::error::BrokerError;
 impl Broker {
     /// Starts an operation, which then continues in the background, and returns its plan. With
     /// `validate_only`, nothing is changed.
-    pub fn start_operation<'a>(
-        &'a self,
-        principal: &'a Principal,
+    #[boxed]
+    pub async fn start_operation(
+        &self,
+        principal: &Principal,
         operation: Operation,
         validate_only: bool,
-    ) -> BoxFuture<'a, Result<Plan, BrokerError>> {
-        Box::pin(async move {
-            self.authorize(principal, Action::Alter, Resource::Cluster)?;
-            if !validate_only {
-                // A plan omits changes that are already in effect, so it must not be based on a stale
-                // image.
-                self.metadata.catch_up().await;
+    ) -> Result<Plan, BrokerError> {
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
+        if !validate_only {
+            // A plan omits changes that are already in effect, so it must not be based on a stale
+            // image.
+            self.metadata.catch_up().await;
+        }
+        let image = self.image();
+        // If the tier is stored on a broker's own disk, it was lost together with the broker being
+        // replaced, so a replacement does not require a shared tier.
+        let requires_shared_tier = !matches!(operation, Operation::Replace { .. });
+        let description = format!("{operation:?}");
+        let unclean = operation.unclean_partitions(&image);
+        let copies = self.live_copies(&image, &unclean).await?;
+        // A rebalance of a large cluster takes seconds to plan.
+        let (planned, image) = blocking(move || (operation.plan(&image, &copies), image)).await;
+        let planned = planned?;
+        let copied = planned.plan.moves.iter().filter(|replica_move| {
+            requires_shared_tier
+                && replica_move
+                    .after
+                    .replicas
+                    .iter()
+                    .any(|id| !replica_move.before.replicas.contains(id))
+        });
+        let topics: BTreeSet<TopicId> = copied
+            .map(|replica_move| TopicId(replica_move.partition.topic))
+            .collect();
+        for topic in topics.into_iter().filter_map(|id| image.topic_by_id(id)) {
+            self.check_tier_is_shared("replicas", topic)?;
+        }
+        if !validate_only {
+            for command in planned.commands {
+                self.metadata.propose(command).await?;
             }
-            let image = self.image();
-            // If the tier is stored on a broker's own disk, it was lost together with the broker being
-            // replaced, so a replacement does not require a shared tier.
-            let requires_shared_tier = !matches!(operation, Operation::Replace { .. });
-            let description = format!("{operation:?}");
-            let unclean = operation.unclean_partitions(&image);
-            let copies = self.live_copies(&image, &unclean).await?;
-            // A rebalance of a large cluster takes seconds to plan.
-            let (planned, image) = blocking(move || (operation.plan(&image, &copies), image)).await;
-            let planned = planned?;
-            let copied = planned.plan.moves.iter().filter(|replica_move| {
-                requires_shared_tier
-                    && replica_move
-                        .after
-                        .replicas
-                        .iter()
-                        .any(|id| !replica_move.before.replicas.contains(id))
-            });
-            let topics: BTreeSet<TopicId> = copied
-                .map(|replica_move| TopicId(replica_move.partition.topic))
-                .collect();
-            for topic in topics.into_iter().filter_map(|id| image.topic_by_id(id)) {
-                self.check_tier_is_shared("replicas", topic)?;
-            }
-            if !validate_only {
-                for command in planned.commands {
-                    self.metadata.propose(command).await?;
-                }
-                self.audit_change(principal, &description);
-            }
-            Ok(planned.plan)
-        })
+            self.audit_change(principal, &description);
+        }
+        Ok(planned.plan)
     }
 
     /// Raises the feature level, and returns the image from before. With `validate_only`, nothing is
     /// changed, and brokers that lack the level are no error.
+    #[boxed]
     pub async fn upgrade_cluster(
         &self,
         principal: &Principal,
@@ -84,6 +84,7 @@ impl Broker {
 
     /// Proposes a command about a broker, first raising the feature level if the command requires
     /// it.
+    #[boxed]
     pub async fn propose_broker_command(
         &self,
         principal: &Principal,

@@ -1,6 +1,7 @@
 //! Resolves positions to offsets.
 
-use futures::future::{BoxFuture, join_all};
+use futures::future::join_all;
+use headwater_boxed::boxed;
 use headwater_core::metadata::Partition;
 use headwater_log::PartitionKey;
 use tokio::time::{Instant, sleep};
@@ -13,20 +14,20 @@ use crate::storage::partition::read::{PartitionRef, Position, ResolvedPosition};
 
 impl Broker {
     /// Resolves positions without blocking the runtime's threads.
-    pub fn resolve(
+    #[boxed]
+    pub async fn resolve(
         &self,
         queries: Vec<Result<(Route, Position), BrokerError>>,
-    ) -> BoxFuture<'_, Vec<Result<ResolvedPosition, BrokerError>>> {
-        Box::pin(async move {
-            join_all(queries.into_iter().map(|query| async {
-                let (partition, position) = query?;
-                self.resolve_at(&partition, position).await
-            }))
-            .await
-        })
+    ) -> Vec<Result<ResolvedPosition, BrokerError>> {
+        join_all(queries.into_iter().map(|query| async {
+            let (partition, position) = query?;
+            self.resolve_at(&partition, position).await
+        }))
+        .await
     }
 
     /// Resolves a position on the partition's leader.
+    #[boxed]
     pub async fn resolve_at(
         &self,
         partition: &Route,
@@ -63,6 +64,7 @@ impl Broker {
 
     /// Fails if a successor may have records beyond this leader's end. A reader that stops at that
     /// end would take old values for current ones.
+    #[boxed]
     pub async fn confirm_end(&self, partition: &PartitionRef) -> Result<(), BrokerError> {
         let deadline = Instant::now() + CATCH_UP_TIMEOUT;
         while !partition.is_follower_read() && self.may_be_deposed(partition.handle.key) {

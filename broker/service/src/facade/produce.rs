@@ -6,6 +6,7 @@ mod turns;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
+use headwater_boxed::boxed;
 use headwater_core::ids::{ProducerId, TopicId};
 use headwater_core::metadata::{KAFKA_LEVEL, Topic};
 use headwater_core::names::ProducerName;
@@ -303,6 +304,7 @@ impl Broker {
     }
 
     /// Returns a producer id and epoch: a new id, or the next epoch of a named producer.
+    #[boxed]
     pub async fn init_producer(
         &self,
         principal: &Principal,

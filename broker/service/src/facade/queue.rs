@@ -53,7 +53,7 @@ impl Broker {
             }
         };
         let principal = Principal::local();
-        let call = Box::pin(self.group_request(&principal, group, group::Request::Queue(request)));
+        let call = self.group_request(&principal, group, group::Request::Queue(request));
         tokio::select! {
             biased;
             response = call => response,

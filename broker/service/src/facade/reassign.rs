@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use headwater_boxed::boxed;
 use headwater_core::ids::TopicId;
 use headwater_core::limits::MOVES_PER_COMMAND_MAX;
 use headwater_core::metadata::{
@@ -19,6 +20,7 @@ const ATTEMPTS_MAX: usize = 5;
 
 impl Broker {
     /// Starts or cancels reassignments, see [`Command::ReassignPartitions`]. Returns a result for each, in order.
+    #[boxed]
     pub async fn reassign_partitions(
         &self,
         principal: &Principal,
@@ -83,6 +85,7 @@ impl Broker {
 
     /// Runs leader elections. Returns the outcome of each, in order; `None` for a partition that no
     /// longer exists.
+    #[boxed]
     pub async fn elect_leaders(
         &self,
         principal: &Principal,

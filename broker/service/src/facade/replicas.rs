@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use headwater_boxed::boxed;
 use headwater_core::group::LogEnds;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::Image;
@@ -72,6 +73,7 @@ impl Broker {
 
     /// Returns the producers known to the local replica, or `None` if this broker has no open
     /// replica of the partition.
+    #[boxed]
     pub async fn active_producers(&self, key: PartitionKey) -> Option<Vec<ActiveProducer>> {
         let handle = self
             .registry
@@ -81,7 +83,7 @@ impl Broker {
     }
 }
 
-#[tonic::async_trait]
+#[boxed]
 impl LocalReplicas for Broker {
     fn log_dir(&self) -> LogDir {
         Broker::log_dir(self)

@@ -1,6 +1,6 @@
 //! Changes users, rules, quotas, issuers and the login switch.
 
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::ids::Revision;
 use headwater_core::metadata::{Applied, Command};
 use headwater_core::security::{ChangeSecurity, Owner, PrincipalChange, SecurityChange};
@@ -18,31 +18,30 @@ impl Broker {
     }
 
     /// Applies changes atomically. Returns whether anything changed.
-    pub fn change_security<'a>(
-        &'a self,
-        principal: &'a Principal,
+    #[boxed]
+    pub async fn change_security(
+        &self,
+        principal: &Principal,
         changes: Vec<SecurityChange>,
-    ) -> BoxFuture<'a, Result<bool, BrokerError>> {
-        Box::pin(async move {
-            let mut command = self.security_command(principal, changes)?;
-            let is_removal = |it: &SecurityChange| {
-                matches!(
-                    it,
-                    SecurityChange::Principal(
-                        _,
-                        PrincipalChange::RemoveRule(_) | PrincipalChange::Delete
-                    )
+    ) -> Result<bool, BrokerError> {
+        let mut command = self.security_command(principal, changes)?;
+        let is_removal = |it: &SecurityChange| {
+            matches!(
+                it,
+                SecurityChange::Principal(
+                    _,
+                    PrincipalChange::RemoveRule(_) | PrincipalChange::Delete
                 )
-            };
-            if command.changes.iter().any(is_removal) {
-                self.catch_up().await;
-                command.changes = self
-                    .image()
-                    .security()
-                    .in_each_spelling(command.changes, self.default_namespace());
-            }
-            self.submit_security(principal, command).await
-        })
+            )
+        };
+        if command.changes.iter().any(is_removal) {
+            self.catch_up().await;
+            command.changes = self
+                .image()
+                .security()
+                .in_each_spelling(command.changes, self.default_namespace());
+        }
+        self.submit_security(principal, command).await
     }
 
     /// Like `change_security`, but changes nothing.
@@ -56,6 +55,7 @@ impl Broker {
     }
 
     /// Makes `changes` all that a Kubernetes resource owns. Returns whether anything changed.
+    #[boxed]
     pub async fn declare_security(
         &self,
         principal: &Principal,

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
+use headwater_boxed::boxed;
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::metadata::Topic;
 use headwater_core::security::QuotaKind;
@@ -30,6 +31,7 @@ impl Broker {
     }
 
     /// Runs forever. Without a quota, it only waits for one.
+    #[boxed]
     pub async fn enforce_storage_quotas(self: Arc<Broker>) {
         let mut changes = self.watch_security();
         loop {

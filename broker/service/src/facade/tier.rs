@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use headwater_boxed::boxed;
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::replica::TierView;
 use headwater_record::Offset;
@@ -57,6 +58,7 @@ impl Broker {
 
     /// Returns the tier status of the partitions that this broker leads in `topics`, or in all
     /// topics if it is empty.
+    #[boxed]
     pub async fn tier_status(
         &self,
         principal: &Principal,

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use headwater_boxed::boxed;
 use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::metadata::Topic;
 use headwater_log::PartitionKey;
@@ -53,6 +54,7 @@ impl TopicRates {
 }
 
 impl Broker {
+    #[boxed]
     pub async fn topic_rates(&self) -> TopicRates {
         let mut rates = self.remote_brokers().led_rates().await;
         rates.insert(self.id(), self.shared.topic_growth.rates());

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use headwater_boxed::boxed;
 use headwater_proto::internal::v1::ZoneTraffic;
 use parking_lot::Mutex;
 
@@ -32,6 +33,7 @@ pub(super) struct TrafficHistory(Mutex<VecDeque<TrafficSample>>);
 
 impl Broker {
     /// Takes a sample at the end of each interval, forever.
+    #[boxed]
     pub async fn sample_traffic(self: Arc<Broker>) {
         let mut before = self.metrics.traffic_totals();
         let mut zones_before = self.metrics.cross_zone.totals();

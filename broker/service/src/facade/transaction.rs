@@ -1,6 +1,7 @@
 //! Transactions: authorises requests and routes them to the coordinator of their transactional id.
 
-use futures::future::{BoxFuture, try_join_all};
+use futures::future::try_join_all;
+use headwater_boxed::boxed;
 use headwater_core::group::{
     self, CommitInTransaction, CommittedOffset, Rejection, TransactionMember, VerifiedTransaction,
 };
@@ -56,30 +57,30 @@ impl Broker {
     }
 
     /// Fences earlier instances of the producer, aborts their transaction and returns the new identity.
-    pub fn init_transactions<'a>(
-        &'a self,
-        principal: &'a Principal,
-        id: &'a TransactionalId,
+    #[boxed]
+    pub async fn init_transactions(
+        &self,
+        principal: &Principal,
+        id: &TransactionalId,
         timeout_ms: u32,
         current: Option<Producer>,
-    ) -> BoxFuture<'a, Result<Producer, BrokerError>> {
-        Box::pin(async move {
-            self.authorize(principal, Action::Write, Resource::Transaction(id))?;
-            self.prepare_route(transaction::look_up(&self.image(), id)?)
-                .await?;
-            let request = Request::Init {
-                id: id.clone(),
-                timeout_ms,
-                current,
-                fresh_id: self.metadata.allocate_producer_id().await?.0,
-            };
-            self.transaction_request(principal, id, request)
-                .await
-                .map(producer_of)
-        })
+    ) -> Result<Producer, BrokerError> {
+        self.authorize(principal, Action::Write, Resource::Transaction(id))?;
+        self.prepare_route(transaction::look_up(&self.image(), id)?)
+            .await?;
+        let request = Request::Init {
+            id: id.clone(),
+            timeout_ms,
+            current,
+            fresh_id: self.metadata.allocate_producer_id().await?.0,
+        };
+        self.transaction_request(principal, id, request)
+            .await
+            .map(producer_of)
     }
 
     /// Adds authorised participants to the producer's transaction, or verifies that it has them.
+    #[boxed]
     pub async fn add_to_transaction(
         &self,
         principal: &Principal,
@@ -112,6 +113,7 @@ impl Broker {
     }
 
     /// Stores pending offsets. Returns a result for each, in order.
+    #[boxed]
     pub async fn commit_in_transaction(
         &self,
         principal: &Principal,
@@ -146,6 +148,7 @@ impl Broker {
     }
 
     /// Ends the producer's transaction, and returns its identity for the next one.
+    #[boxed]
     pub async fn end_transaction(
         &self,
         principal: &Principal,
@@ -170,6 +173,7 @@ impl Broker {
     }
 
     /// Aborts the open transaction of an id, as its timeout would.
+    #[boxed]
     pub async fn abort_transaction(
         &self,
         principal: &Principal,
@@ -182,6 +186,7 @@ impl Broker {
         Ok(())
     }
 
+    #[boxed]
     pub async fn describe_transaction(
         &self,
         principal: &Principal,
@@ -202,6 +207,7 @@ impl Broker {
 
     /// Returns the id's open transaction, if it has added a group whose current coordinator has
     /// received no offsets from it. The caller has authorised the id.
+    #[boxed]
     pub async fn transaction_awaiting_offsets(
         &self,
         principal: &Principal,
@@ -240,10 +246,11 @@ impl Broker {
 
     /// Lists the ids that are visible to the principal and match `filter`, in order. For a client that
     /// connects to each broker directly, covers only those that this broker coordinates.
+    #[boxed]
     pub async fn list_transactions(
         &self,
         principal: &Principal,
-        filter: impl Fn(&Description) -> bool,
+        filter: &(dyn Fn(&Description) -> bool + Sync),
     ) -> Result<Vec<Description>, BrokerError> {
         let may_describe = self
             .image()

@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use headwater_boxed::boxed;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::metadata::Topic;
 use headwater_log::PartitionKey;
@@ -65,6 +66,7 @@ struct Verifier<'a> {
 impl Broker {
     /// Checks the objects of `topics`, or of all topics if it is empty. Stops early if the receiver
     /// of `events` is dropped.
+    #[boxed]
     pub async fn verify_tier(
         &self,
         principal: &Principal,

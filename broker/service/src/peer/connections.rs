@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 
+use headwater_boxed::boxed;
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::Image;
 use headwater_core::peer::{AddressBook, TrafficClass};
@@ -110,6 +111,7 @@ impl Peers {
 
     /// Queries the process at `address` for its cluster id and, if it has registered, its broker
     /// id.
+    #[boxed]
     pub async fn query_identity(&self, address: &str) -> Option<(ClusterId, Option<BrokerId>)> {
         let mut client = BrokerServiceClient::new(self.channel_to_address(address)?);
         let response = timeout(

@@ -3,6 +3,7 @@
 
 use std::collections::HashSet;
 
+use headwater_boxed::boxed;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::finding_service_client::FindingServiceClient;
 use headwater_proto::internal::v1::finding_service_server::FindingService;
@@ -14,7 +15,7 @@ use crate::runtime::limits::REPORT_TIMEOUT;
 
 pub struct FindingServer(pub Findings);
 
-#[tonic::async_trait]
+#[boxed]
 impl FindingService for FindingServer {
     async fn resolve_lost_objects(
         &self,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use headwater_boxed::boxed;
 use headwater_core::ids::TopicId;
 use headwater_mirror::BrokerReport;
 use headwater_proto::internal::v1;
@@ -22,7 +23,7 @@ pub trait LocalMirrors: Send + Sync {
 
 pub struct MirrorReportServer(pub Arc<dyn LocalMirrors>);
 
-#[tonic::async_trait]
+#[boxed]
 impl MirrorReportService for MirrorReportServer {
     async fn get_mirror_report(
         &self,

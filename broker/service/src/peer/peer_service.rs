@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use headwater_boxed::boxed;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Command, EncodedCommand};
 use headwater_core::reason::Reason;
@@ -34,7 +35,7 @@ impl PeerServer {
     }
 }
 
-#[tonic::async_trait]
+#[boxed]
 impl PeerService for PeerServer {
     async fn get_topic_defaults(
         &self,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use headwater_boxed::boxed;
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{Command, EncodedCommand, WireError};
 use headwater_core::reason::Reason;
@@ -75,7 +76,7 @@ impl QuorumServer {
     }
 }
 
-#[tonic::async_trait]
+#[boxed]
 impl QuorumService for QuorumServer {
     async fn join(
         &self,

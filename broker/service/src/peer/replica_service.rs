@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use futures::future::join_all;
+use headwater_boxed::boxed;
 use headwater_core::group::LogEnds;
 use headwater_core::ids::{BrokerId, TopicId};
 use headwater_core::metadata::LogEnd;
@@ -68,7 +69,7 @@ pub trait LocalReplicas: Send + Sync {
 
 pub struct ReplicaServer(pub Arc<dyn LocalReplicas>);
 
-#[tonic::async_trait]
+#[boxed]
 impl ReplicaService for ReplicaServer {
     async fn describe_log_dir(
         &self,
@@ -178,7 +179,8 @@ impl ReplicaService for ReplicaServer {
 impl RemoteBrokers<'_> {
     /// Describes every broker's data directory, sorted by id; `None` for a broker that does not
     /// respond.
-    pub async fn all_log_dirs(self, local: LogDir) -> Vec<(BrokerId, Option<LogDir>)> {
+    #[boxed]
+    pub async fn all_log_dirs(&self, local: LogDir) -> Vec<(BrokerId, Option<LogDir>)> {
         let call = |channel, request| async move {
             let client = ReplicaServiceClient::new(channel);
             let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
@@ -338,8 +340,9 @@ impl RemoteBrokers<'_> {
     }
 
     /// Returns the producers known to another broker's replica, or `None` if the request fails.
+    #[boxed]
     pub async fn remote_producers(
-        self,
+        &self,
         broker: BrokerId,
         key: PartitionKey,
     ) -> Option<Vec<ActiveProducer>> {

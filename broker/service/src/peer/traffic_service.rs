@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use headwater_boxed::boxed;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::traffic_service_server::TrafficService;
 use tonic::{Request, Response, Status};
@@ -13,7 +14,7 @@ pub trait LocalTraffic: Send + Sync {
 
 pub struct TrafficServer(pub Arc<dyn LocalTraffic>);
 
-#[tonic::async_trait]
+#[boxed]
 impl TrafficService for TrafficServer {
     async fn get_zone_traffic(
         &self,

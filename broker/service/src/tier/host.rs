@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::compaction::{CompactionBudget, CompactionPermit};
 use headwater_core::ids::{Peer, TopicId};
 use headwater_core::metadata::{Command, CommitTierHeads, EffectiveConfig, Image, TierHeadResults};
@@ -90,7 +90,7 @@ pub fn drive(parts: HostParts, mut stop: watch::Receiver<bool>) -> BoxFuture<'st
     })
 }
 
-#[async_trait]
+#[boxed]
 impl Host for BrokerHost {
     fn now(&self) -> Now {
         self.parts.clock.now()

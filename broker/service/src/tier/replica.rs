@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use async_trait::async_trait;
+use headwater_boxed::boxed;
 use headwater_core::replica::TierView;
 use headwater_log::AbortedTransactions;
 use headwater_log::{LogError, LogView, PartitionKey, ReadSlice, SegmentContext};
@@ -14,7 +14,7 @@ use headwater_tier::{SegmentSource, UploadJob};
 
 use crate::storage::partition::handle::PartitionHandle;
 
-#[async_trait]
+#[boxed]
 impl LocalReplica for PartitionHandle {
     fn key(&self) -> PartitionKey {
         self.key
@@ -56,7 +56,7 @@ struct LocalSegment {
     end: Offset,
 }
 
-#[async_trait]
+#[boxed]
 impl SegmentSource for LocalSegment {
     async fn context(&mut self) -> Result<SegmentContext, LogError> {
         let context = self.handle.segment_context(self.base, self.end).await;

@@ -1,9 +1,9 @@
 //! Cold reads: fetches records from the tier when their local copy is deleted or damaged.
 
 use std::collections::VecDeque;
-use std::pin::pin;
 
 use futures::future::poll_immediate;
+use headwater_boxed::boxed;
 use headwater_log::LogError;
 use headwater_tier::limits::CHUNK_BYTES;
 use tokio::time::Instant;
@@ -94,7 +94,7 @@ impl Broker {
                 window_read_bytes = None;
             }
             let totals = {
-                let mut reading = pin!(self.read_cold_one(read, read_bytes.min(space)));
+                let mut reading = self.read_cold_one(read, read_bytes.min(space));
                 let cached = poll_immediate(&mut reading).await;
                 if let Some(totals) = cached {
                     totals
@@ -138,6 +138,7 @@ impl Broker {
             .is_some_and(|(entry, from)| self.is_in_tier(&entry.partition, *from))
     }
 
+    #[boxed]
     async fn read_cold_one(&self, read: &mut PartitionRead, bytes_max: usize) -> ReadTotals {
         let Some((entry, from)) = &read.entry else {
             return ReadTotals::default();

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::{join_all, select_all};
+use headwater_boxed::boxed;
 use headwater_core::ids::BrokerId;
 use headwater_record::Offset;
 use tokio::time::Instant;
@@ -26,6 +27,7 @@ impl Broker {
     /// Fetches from all leaders without waiting. If that yields too few bytes, long-polls the
     /// leaders until the first of them responds, then fetches from all of them again. If one broker
     /// leads all partitions, sends it a single long poll instead, while memory is plentiful.
+    #[boxed]
     pub(super) async fn fetch_from_leaders(
         &self,
         request: FetchRequest,
@@ -148,6 +150,7 @@ impl Broker {
     }
 
     /// Waits until another broker has records or an error for `entry`. Holds no memory.
+    #[boxed]
     pub async fn wait_for_remote_records(&self, leader: BrokerId, entry: &FetchEntry) {
         let params = FetchParams {
             bytes_min: 1,

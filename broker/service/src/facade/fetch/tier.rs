@@ -1,6 +1,7 @@
 //! Reads, and lookups of timestamps and leader epochs in the tier.
 
 use futures::FutureExt as _;
+use headwater_boxed::boxed;
 use headwater_core::epoch_history::EpochHistory;
 use headwater_log::{PartitionKey, ReadSlice};
 use headwater_record::{Batch, LeaderEpoch, Offset};
@@ -92,6 +93,7 @@ impl Broker {
 
     /// Finds the first record with a timestamp of at least `timestamp_ms` among those only in the
     /// tier (at or after the log start, before the local start).
+    #[boxed]
     pub(in crate::facade) async fn find_time_in_tier(
         &self,
         partition: &PartitionRef,
@@ -131,6 +133,7 @@ impl Broker {
     }
 
     /// Returns the epochs that a reader from the epoch `requested` needs to detect a truncation.
+    #[boxed]
     pub async fn epoch_history(
         &self,
         partition: &PartitionRef,

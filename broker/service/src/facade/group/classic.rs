@@ -4,6 +4,7 @@
 //! from the [`Reason`](headwater_core::reason::Reason), or from the [`Rejection`] variant where one
 //! reason covers several codes.
 
+use headwater_boxed::boxed;
 use headwater_core::group::classic::{
     Caller, JoinRequest, JoinResponse, LeavingMember, Request as ClassicRequest,
     Response as ClassicResponse, SyncRequest, SyncResponse,
@@ -31,6 +32,7 @@ impl Broker {
     /// Joins a member to the group, and completes once all other members have joined too. That can
     /// take as long as the slowest member's rebalance timeout. If the future is dropped, the group
     /// stops waiting for this member.
+    #[boxed]
     pub async fn join_classic(
         &self,
         principal: &Principal,
@@ -49,6 +51,7 @@ impl Broker {
 
     /// Returns a member's assignment once the group leader has sent the assignments of all members.
     /// Drop the future to cancel.
+    #[boxed]
     pub async fn sync_classic(
         &self,
         principal: &Principal,
@@ -68,6 +71,7 @@ impl Broker {
     }
 
     /// Processes a member's heartbeat. It is rejected if the member must rejoin.
+    #[boxed]
     pub async fn heartbeat_classic(
         &self,
         principal: &Principal,
@@ -81,6 +85,7 @@ impl Broker {
     }
 
     /// Removes members from the group. Returns a result for each, in order.
+    #[boxed]
     pub async fn leave_classic(
         &self,
         principal: &Principal,
@@ -95,6 +100,7 @@ impl Broker {
     }
 
     /// Commits a member's offsets. Returns a result for each, in order.
+    #[boxed]
     pub async fn commit_classic(
         &self,
         principal: &Principal,

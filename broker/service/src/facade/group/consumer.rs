@@ -1,5 +1,6 @@
 //! Members that use Kafka's consumer group protocol.
 
+use headwater_boxed::boxed;
 use headwater_core::group::consumer::{Heartbeat, HeartbeatResponse};
 use headwater_core::group::{MemberId, Request, Response};
 use headwater_core::names::GroupKey;
@@ -11,6 +12,7 @@ use crate::runtime::error::BrokerError;
 impl Broker {
     /// Processes a member's heartbeat. The assignment omits the topics that are hidden from the
     /// principal, which a pattern can match.
+    #[boxed]
     pub async fn consumer_heartbeat(
         &self,
         principal: &Principal,
@@ -35,6 +37,7 @@ impl Broker {
 
     /// Adds the assignment to the response of a member with a pattern. Its epoch does not change with
     /// the rules, but the visible part of it does.
+    #[boxed]
     pub async fn repeat_assignment(
         &self,
         principal: &Principal,

@@ -1,6 +1,6 @@
 //! Describes and deletes groups, and reads, sets and deletes their committed offsets.
 
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::group::{
     CommitCondition, CommittedOffset, GroupDescription, Progress, Rejection, Request, Response,
 };
@@ -22,40 +22,40 @@ impl Broker {
     }
 
     /// Returns the coordinator's description of a group.
-    pub fn describe_group<'a>(
-        &'a self,
-        principal: &'a Principal,
-        group: &'a GroupKey,
-    ) -> BoxFuture<'a, Result<GroupDescription, BrokerError>> {
-        Box::pin(async move {
-            match self
-                .group_request(principal, group, Request::Describe)
-                .await?
-            {
-                Response::Group(mut group) => {
-                    group
-                        .offsets
-                        .retain(|(key, _)| !self.is_hidden(principal, *key));
-                    group
-                        .queue
-                        .retain(|(key, _)| !self.is_hidden(principal, *key));
-                    for member in &mut group.members {
-                        for partitions in [
-                            &mut member.assigned,
-                            &mut member.revoking,
-                            &mut member.incoming,
-                        ] {
-                            partitions.retain(|key| !self.is_hidden(principal, *key));
-                        }
+    #[boxed]
+    pub async fn describe_group(
+        &self,
+        principal: &Principal,
+        group: &GroupKey,
+    ) -> Result<GroupDescription, BrokerError> {
+        match self
+            .group_request(principal, group, Request::Describe)
+            .await?
+        {
+            Response::Group(mut group) => {
+                group
+                    .offsets
+                    .retain(|(key, _)| !self.is_hidden(principal, *key));
+                group
+                    .queue
+                    .retain(|(key, _)| !self.is_hidden(principal, *key));
+                for member in &mut group.members {
+                    for partitions in [
+                        &mut member.assigned,
+                        &mut member.revoking,
+                        &mut member.incoming,
+                    ] {
+                        partitions.retain(|key| !self.is_hidden(principal, *key));
                     }
-                    Ok(*group)
                 }
-                other => unreachable!("unexpected response to a describe request: {other:?}"),
+                Ok(*group)
             }
-        })
+            other => unreachable!("unexpected response to a describe request: {other:?}"),
+        }
     }
 
     /// Deletes an empty group and its offsets.
+    #[boxed]
     pub async fn delete_group(
         &self,
         principal: &Principal,
@@ -72,6 +72,7 @@ impl Broker {
 
     /// Returns the group's progress in each of `partitions`, in order, or in all partitions that
     /// have an offset. An unknown group has no offsets.
+    #[boxed]
     pub async fn group_offsets(
         &self,
         principal: &Principal,
@@ -94,6 +95,7 @@ impl Broker {
 
     /// Sets the offsets of an empty group, creating the group if necessary. Returns a result for
     /// each, in order.
+    #[boxed]
     pub async fn set_group_offsets(
         &self,
         principal: &Principal,
@@ -113,6 +115,7 @@ impl Broker {
 
     /// Deletes offsets in topics to which no member subscribes. Returns a result for each, in
     /// order.
+    #[boxed]
     pub async fn delete_group_offsets(
         &self,
         principal: &Principal,

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::join_all;
+use headwater_boxed::boxed;
 use headwater_core::group::poll::{PollCall, PollCursor, PollStep, Start};
 use headwater_core::group::{Join, Rejection, Request};
 use headwater_core::ids::TopicId;
@@ -69,6 +70,7 @@ struct Poller<'a> {
 }
 
 impl Broker {
+    #[boxed]
     pub async fn poll(
         &self,
         principal: &Principal,

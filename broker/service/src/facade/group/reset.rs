@@ -1,6 +1,6 @@
 //! Resets a group's offsets.
 
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::group::{CommittedOffset, Rejection};
 use headwater_core::ids::TopicId;
 use headwater_core::names::GroupKey;
@@ -34,27 +34,27 @@ pub struct OffsetReset {
 impl Broker {
     /// Resets the offsets of an empty group in `partitions`, or in all partitions that have an
     /// offset. A dry run only returns the planned changes.
-    pub fn reset_offsets<'a>(
-        &'a self,
-        principal: &'a Principal,
-        group: &'a GroupKey,
+    #[boxed]
+    pub async fn reset_offsets(
+        &self,
+        principal: &Principal,
+        group: &GroupKey,
         partitions: Option<Vec<PartitionKey>>,
         to: ResetTo,
         dry_run: bool,
-    ) -> BoxFuture<'a, Result<Vec<OffsetReset>, BrokerError>> {
-        Box::pin(async move {
-            self.reset_each_offset(principal, group, partitions, |_| to, dry_run)
-                .await
-        })
+    ) -> Result<Vec<OffsetReset>, BrokerError> {
+        self.reset_each_offset(principal, group, partitions, &|_| to, dry_run)
+            .await
     }
 
     /// Like [`Broker::reset_offsets`], with a target for each partition.
+    #[boxed]
     pub async fn reset_each_offset(
         &self,
         principal: &Principal,
         group: &GroupKey,
         partitions: Option<Vec<PartitionKey>>,
-        target: impl Fn(PartitionKey) -> ResetTo,
+        target: &(dyn Fn(PartitionKey) -> ResetTo + Sync),
         dry_run: bool,
     ) -> Result<Vec<OffsetReset>, BrokerError> {
         self.authorize(principal, Action::Read, Resource::Group(group))?;

@@ -1,5 +1,6 @@
 //! Changes of a group's settings.
 
+use headwater_boxed::boxed;
 use headwater_core::metadata::{AlterGroupSettings, Applied, Command, Image};
 
 use crate::facade::Broker;
@@ -8,6 +9,7 @@ use crate::runtime::error::BrokerError;
 
 impl Broker {
     /// Members adopt the settings with their next heartbeat. With `validate_only`, nothing is changed.
+    #[boxed]
     pub async fn alter_group_settings(
         &self,
         principal: &Principal,

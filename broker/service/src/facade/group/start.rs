@@ -1,5 +1,6 @@
 //! Determines where a member starts reading its assigned partitions.
 
+use headwater_boxed::boxed;
 use headwater_core::group::{Caller, CommitCondition, CommittedOffset, Progress, Request};
 use headwater_core::ids::TopicId;
 use headwater_core::names::GroupKey;
@@ -41,6 +42,7 @@ impl Broker {
     /// A partition without a committed offset starts at `start`, and the resolved offset is
     /// committed immediately. Without that commit, a member that takes over the partition would
     /// resolve `start` again, possibly to a later offset, and skip the records in between.
+    #[boxed]
     pub async fn start_positions(
         &self,
         principal: &Principal,

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures::future::BoxFuture;
 use futures::{StreamExt as _, stream};
+use headwater_boxed::boxed;
 use headwater_core::group::queue::PartitionStatus;
 use headwater_core::group::{CommittedOffset, GroupDescription, GroupKind, MemberId};
 use headwater_core::ids::TopicId;
@@ -60,76 +60,68 @@ pub struct Lag {
 
 impl Broker {
     /// Describes a group, with its assignment and lag in each partition.
-    pub fn group_view<'a>(
-        &'a self,
-        principal: &'a Principal,
-        key: &'a GroupKey,
-    ) -> BoxFuture<'a, Result<GroupView, BrokerError>> {
-        Box::pin(async move {
-            let group = self.describe_group(principal, key).await?;
-            let mut by_partition: BTreeMap<
-                PartitionKey,
-                (Option<MemberId>, Option<CommittedOffset>),
-            > = BTreeMap::new();
-            for (partition, committed) in &group.offsets {
-                by_partition.entry(*partition).or_default().1 = Some(committed.clone());
+    #[boxed]
+    pub async fn group_view(
+        &self,
+        principal: &Principal,
+        key: &GroupKey,
+    ) -> Result<GroupView, BrokerError> {
+        let group = self.describe_group(principal, key).await?;
+        let mut by_partition: BTreeMap<PartitionKey, (Option<MemberId>, Option<CommittedOffset>)> =
+            BTreeMap::new();
+        for (partition, committed) in &group.offsets {
+            by_partition.entry(*partition).or_default().1 = Some(committed.clone());
+        }
+        let is_queue = group.summary.kind == GroupKind::Queue;
+        let (image, mut statuses) = (self.image(), Statuses::from_iter(group.queue.clone()));
+        if is_queue {
+            let call = |request| self.call_queue(key, request);
+            let topics = queue_topics(call).await?;
+            for (partition, status) in
+                unstarted_partitions(&image, key, &topics, &statuses, call).await?
+            {
+                by_partition.entry(partition).or_default();
+                statuses.insert(partition, status);
             }
-            let is_queue = group.summary.kind == GroupKind::Queue;
-            let (image, mut statuses) = (self.image(), Statuses::from_iter(group.queue.clone()));
-            if is_queue {
-                let call = |request| self.call_queue(key, request);
-                let topics = queue_topics(call).await?;
-                for (partition, status) in
-                    unstarted_partitions(&image, key, &topics, &statuses, call).await?
-                {
-                    by_partition.entry(partition).or_default();
-                    statuses.insert(partition, status);
-                }
+        }
+        for member in group.members.iter().filter(|_| !is_queue) {
+            for partition in member.assigned.iter().chain(&member.revoking) {
+                by_partition.entry(*partition).or_default().0 = Some(member.id.clone());
             }
-            for member in group.members.iter().filter(|_| !is_queue) {
-                for partition in member.assigned.iter().chain(&member.revoking) {
-                    by_partition.entry(*partition).or_default().0 = Some(member.id.clone());
-                }
+        }
+        by_partition.retain(|key, _| !self.is_hidden(principal, *key));
+        let topics: BTreeSet<_> = by_partition.keys().map(|key| TopicId(key.topic)).collect();
+        let mut lookups = Vec::new();
+        for topic in topics.into_iter().filter_map(|id| image.topic_by_id(id)) {
+            for (key, _) in topic.keyed_partitions() {
+                let (member, committed) = by_partition.remove(&key).unwrap_or_default();
+                let status = statuses.remove(&key);
+                lookups.push(async move {
+                    let lag = match (self.route_for(principal, topic, key.index as i32), &status) {
+                        (Ok(route), Some(status)) => Box::pin(self.backlog(route, status)).await,
+                        (Ok(route), None) => Box::pin(self.lag(route, committed.clone())).await,
+                        (Err(error), _) => Err(error),
+                    };
+                    let view = PartitionView {
+                        topic: topic.name.clone(),
+                        partition: key.index,
+                        member,
+                        queue: status.filter(|_| committed.is_some()),
+                        committed,
+                        lag,
+                    };
+                    (key, view)
+                });
             }
-            by_partition.retain(|key, _| !self.is_hidden(principal, *key));
-            let topics: BTreeSet<_> = by_partition.keys().map(|key| TopicId(key.topic)).collect();
-            let mut lookups = Vec::new();
-            for topic in topics.into_iter().filter_map(|id| image.topic_by_id(id)) {
-                for (key, _) in topic.keyed_partitions() {
-                    let (member, committed) = by_partition.remove(&key).unwrap_or_default();
-                    let status = statuses.remove(&key);
-                    lookups.push(async move {
-                        let lag =
-                            match (self.route_for(principal, topic, key.index as i32), &status) {
-                                (Ok(route), Some(status)) => {
-                                    Box::pin(self.backlog(route, status)).await
-                                }
-                                (Ok(route), None) => {
-                                    Box::pin(self.lag(route, committed.clone())).await
-                                }
-                                (Err(error), _) => Err(error),
-                            };
-                        let view = PartitionView {
-                            topic: topic.name.clone(),
-                            partition: key.index,
-                            member,
-                            queue: status.filter(|_| committed.is_some()),
-                            committed,
-                            lag,
-                        };
-                        (key, view)
-                    });
-                }
-            }
-            let mut views = stream::iter(lookups)
-                .buffer_unordered(LOOKUP_CONCURRENCY)
-                .collect()
-                .await;
-            self.add_ages(&mut views).await;
-            let mut partitions: Vec<_> = views.into_values().collect();
-            partitions.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
-            Ok(GroupView { group, partitions })
-        })
+        }
+        let mut views = stream::iter(lookups)
+            .buffer_unordered(LOOKUP_CONCURRENCY)
+            .collect()
+            .await;
+        self.add_ages(&mut views).await;
+        let mut partitions: Vec<_> = views.into_values().collect();
+        partitions.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
+        Ok(GroupView { group, partitions })
     }
 
     async fn lag(

@@ -1,5 +1,6 @@
 //! Detects stored findings whose cause no longer exists.
 
+use headwater_boxed::boxed;
 use headwater_core::coordinator;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::metadata::Image;
@@ -10,6 +11,7 @@ use crate::runtime::findings::{Finding, FindingReason as Reason, Severity};
 
 impl Broker {
     /// Resolves `TIER_OBJECT_LOST` on all brokers for partitions that a verification found intact.
+    #[boxed]
     pub async fn resolve_lost_objects(&self, partitions: &[String]) {
         self.remote_brokers()
             .resolve_on_all_brokers(&self.findings, partitions)

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_trait::async_trait;
 use futures::FutureExt as _;
 use futures::future::{self, BoxFuture};
+use headwater_boxed::boxed;
 use headwater_core::group::{CommitMirrored, MirroredOffset, Request};
 use headwater_core::ids::{BrokerId, Revision, TopicId};
 use headwater_core::metadata::{Applied, Command, Image, Mirror, MirrorChange, Rejected};
@@ -58,7 +58,7 @@ impl LocalMirrors for Broker {
     }
 }
 
-#[async_trait]
+#[boxed]
 impl Host for MirrorHost<'_> {
     fn now(&self) -> Now {
         self.0.now()

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use headwater_boxed::boxed;
 use headwater_core::group::queue::{AcknowledgedRange, Acknowledgement, Outcome, Request};
 use headwater_core::group::{Rejection, Response};
 use headwater_core::ids::TopicId;
@@ -60,6 +61,7 @@ impl Broker {
     }
 
     /// Returns each entry's result once the changes are committed.
+    #[boxed]
     pub async fn acknowledge_queue(
         &self,
         principal: &Principal,

@@ -6,6 +6,7 @@ mod declare;
 use std::collections::BTreeMap;
 
 pub use declare::QueuePlan;
+use headwater_boxed::boxed;
 use headwater_core::group::queue::{self, QueueError};
 use headwater_core::group::{GroupDescription, GroupKind, GroupSummary, Response};
 use headwater_core::ids::TopicId;
@@ -40,6 +41,7 @@ impl QueueView {
 }
 
 impl Broker {
+    #[boxed]
     pub async fn queue_view(
         &self,
         principal: &Principal,
@@ -65,6 +67,7 @@ impl Broker {
     }
 
     /// Lists up to `max` visible queues whose keys sort after `after`.
+    #[boxed]
     pub async fn list_queues(
         &self,
         principal: &Principal,
@@ -87,6 +90,7 @@ impl Broker {
     }
 
     /// Deletes the state before the settings, so that no record fails under Kafka's defaults.
+    #[boxed]
     pub async fn delete_queue(
         &self,
         principal: &Principal,

@@ -17,6 +17,7 @@ mod watches;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use headwater_boxed::boxed;
 use headwater_core::group::Rejection;
 use headwater_core::ids::TopicId;
 use headwater_core::names::GroupKey;
@@ -42,6 +43,7 @@ pub(in crate::facade) struct Dispatchers(Mutex<BTreeMap<GroupKey, UnboundedSende
 impl Broker {
     /// Locks and returns available records, or waits for some. Dropping the future makes the records
     /// that it has locked available again.
+    #[boxed]
     pub async fn fetch_queue(
         self: &Arc<Self>,
         principal: &Principal,

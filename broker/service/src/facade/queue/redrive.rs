@@ -9,7 +9,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::Topic;
 use headwater_core::names::GroupKey;
@@ -52,50 +52,49 @@ pub struct Redriven {
 }
 
 impl Broker {
-    pub fn redrive<'a>(
-        &'a self,
-        principal: &'a Principal,
-        key: &'a GroupKey,
+    #[boxed]
+    pub async fn redrive(
+        &self,
+        principal: &Principal,
+        key: &GroupKey,
         request: RedriveRequest,
-    ) -> BoxFuture<'a, Result<Redriven, BrokerError>> {
-        Box::pin(async move {
-            self.authorize(principal, Action::Read, Resource::Group(key))?;
-            let _guard = self.shared.redrive_locks.get(key).lock_owned().await;
-            let topics = self.find_queue(key).await?.ok_or_else(|| not_found(key))?;
-            let name = self
-                .dead_letter_target(&self.queue_settings(key))?
-                .ok_or_else(|| {
-                    BrokerError::invalid(
-                        "queue",
-                        "it has no dead-letter topic; set one with `headwater queue edit`",
-                    )
-                })?;
-            let image = self.image();
-            let letters = self.topic(&image, principal, Action::Read, name.as_str())?;
-            let mut ranges = self.redrive_ranges(key, letters, &request).await?;
-            let mut call = RedriveCall {
-                broker: self,
-                principal: principal.clone().with_direct(false),
-                key,
-                topics,
-                records_max: match request.records_max {
-                    0 => REDRIVE_RECORDS_MAX,
-                    max => REDRIVE_RECORDS_MAX.min(max as u64),
-                },
-                is_dry_run: request.is_dry_run,
-                skips_failed: request.skips_failed,
-                deadline: None,
-                counts: Redriven::default(),
-            };
-            let result = call.run(letters, &mut ranges).await;
-            let count = call.counts.redriven;
-            if count > 0 && !request.is_dry_run {
-                self.audit_change(principal, &format!("Redrive {key}: {count} records"));
-            }
-            result.map(|()| Redriven {
-                next_page_token: progress::page_token(letters.id, &ranges),
-                ..call.counts
-            })
+    ) -> Result<Redriven, BrokerError> {
+        self.authorize(principal, Action::Read, Resource::Group(key))?;
+        let _guard = self.shared.redrive_locks.get(key).lock_owned().await;
+        let topics = self.find_queue(key).await?.ok_or_else(|| not_found(key))?;
+        let name = self
+            .dead_letter_target(&self.queue_settings(key))?
+            .ok_or_else(|| {
+                BrokerError::invalid(
+                    "queue",
+                    "it has no dead-letter topic; set one with `headwater queue edit`",
+                )
+            })?;
+        let image = self.image();
+        let letters = self.topic(&image, principal, Action::Read, name.as_str())?;
+        let mut ranges = self.redrive_ranges(key, letters, &request).await?;
+        let mut call = RedriveCall {
+            broker: self,
+            principal: principal.clone().with_direct(false),
+            key,
+            topics,
+            records_max: match request.records_max {
+                0 => REDRIVE_RECORDS_MAX,
+                max => REDRIVE_RECORDS_MAX.min(max as u64),
+            },
+            is_dry_run: request.is_dry_run,
+            skips_failed: request.skips_failed,
+            deadline: None,
+            counts: Redriven::default(),
+        };
+        let result = call.run(letters, &mut ranges).await;
+        let count = call.counts.redriven;
+        if count > 0 && !request.is_dry_run {
+            self.audit_change(principal, &format!("Redrive {key}: {count} records"));
+        }
+        result.map(|()| Redriven {
+            next_page_token: progress::page_token(letters.id, &ranges),
+            ..call.counts
         })
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::health::{HealthReport, ReportedFinding, Severity};
 use headwater_core::ids::BrokerId;
 use headwater_proto::v1;
@@ -14,46 +14,45 @@ use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::REPORT_BYTES_MAX;
 
-impl<'a> Reports<'a> {
-    pub fn health(
-        self,
-        principal: &'a Principal,
+impl Reports<'_> {
+    #[boxed]
+    pub async fn health(
+        &self,
+        principal: &Principal,
         timeout: Duration,
-    ) -> BoxFuture<'a, Result<v1::GetHealthResponse, BrokerError>> {
-        Box::pin(async move {
-            let local: HealthReport = self.broker.health(principal)?.into_iter().collect();
-            let others = self.broker.remote_brokers().other_brokers();
-            // The Kubernetes operator and clients that connect to brokers directly query each broker
-            // themselves.
-            if principal.is_direct() || principal.is_internal() || others.is_empty() {
-                return Ok(response(local, Vec::new()));
-            }
-            let call = |channel, request| async move {
-                let client = ClusterServiceClient::new(channel);
-                let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
-                client.get_health(request).await
-            };
-            let request = v1::GetHealthRequest {};
-            let Responses { succeeded, failed } = self
-                .broker
-                .remote_brokers()
-                .fan_out(others, timeout, request, call)
-                .await;
-            let (own_id, image) = (self.broker.id(), self.broker.image());
-            let mut reports = vec![(own_id, local)];
-            reports.extend(succeeded.into_iter().map(|(id, health)| {
-                let findings = health.findings.into_iter().map(from_wire).collect();
-                (id, HealthReport { findings })
-            }));
-            let errors: Vec<_> = failed
-                .iter()
-                .map(|it| (BrokerId(it.broker_id as u32), it.error.as_str()))
-                .collect();
-            let name = |id| image.broker(id).map(|broker| broker.node_name.clone());
-            let merged =
-                HealthReport::merge(own_id, reports, &errors, |id| name(id).unwrap_or_default());
-            Ok(response(merged, failed))
-        })
+    ) -> Result<v1::GetHealthResponse, BrokerError> {
+        let local: HealthReport = self.broker.health(principal)?.into_iter().collect();
+        let others = self.broker.remote_brokers().other_brokers();
+        // The Kubernetes operator and clients that connect to brokers directly query each broker
+        // themselves.
+        if principal.is_direct() || principal.is_internal() || others.is_empty() {
+            return Ok(response(local, Vec::new()));
+        }
+        let call = |channel, request| async move {
+            let client = ClusterServiceClient::new(channel);
+            let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
+            client.get_health(request).await
+        };
+        let request = v1::GetHealthRequest {};
+        let Responses { succeeded, failed } = self
+            .broker
+            .remote_brokers()
+            .fan_out(others, timeout, request, call)
+            .await;
+        let (own_id, image) = (self.broker.id(), self.broker.image());
+        let mut reports = vec![(own_id, local)];
+        reports.extend(succeeded.into_iter().map(|(id, health)| {
+            let findings = health.findings.into_iter().map(from_wire).collect();
+            (id, HealthReport { findings })
+        }));
+        let errors: Vec<_> = failed
+            .iter()
+            .map(|it| (BrokerId(it.broker_id as u32), it.error.as_str()))
+            .collect();
+        let name = |id| image.broker(id).map(|broker| broker.node_name.clone());
+        let merged =
+            HealthReport::merge(own_id, reports, &errors, |id| name(id).unwrap_or_default());
+        Ok(response(merged, failed))
     }
 }
 

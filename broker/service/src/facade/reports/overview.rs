@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::health::summarize;
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
@@ -14,48 +14,47 @@ use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::REPORT_BYTES_MAX;
 
-impl<'a> Reports<'a> {
-    pub fn overview(
-        self,
-        principal: &'a Principal,
+impl Reports<'_> {
+    #[boxed]
+    pub async fn overview(
+        &self,
+        principal: &Principal,
         request: v1::GetOverviewRequest,
         timeout: Duration,
-    ) -> BoxFuture<'a, Result<v1::GetOverviewResponse, BrokerError>> {
-        Box::pin(async move {
-            let mut brokers = vec![self.own_activity(principal, request.samples_max)?];
-            let call = |channel, request| async move {
-                let mut client =
-                    ClusterServiceClient::new(channel).max_decoding_message_size(REPORT_BYTES_MAX);
-                client.get_overview(request).await
-            };
-            let remote = self.broker.remote_brokers();
-            let others = if principal.is_direct() {
-                Vec::new()
-            } else {
-                remote.other_brokers()
-            };
-            let (health, responses) = tokio::join!(
-                self.health(principal, timeout),
-                remote.fan_out(others, timeout, request, call)
-            );
-            let health = health?;
-            brokers.extend(
-                responses
-                    .succeeded
-                    .into_iter()
-                    .flat_map(|(_, it)| it.brokers),
-            );
-            brokers.sort_by_key(|it| it.broker_id);
-            let findings: Vec<_> = health.findings.iter().cloned().map(from_wire).collect();
-            let (severity, summary) =
-                summarize(&self.broker.image(), self.broker.in_quorum(), &findings);
-            Ok(v1::GetOverviewResponse {
-                summary,
-                severity: severity.map(severity_to_wire).unwrap_or_default().into(),
-                health: Some(health),
-                brokers,
-                sample_interval_ms: SAMPLE_INTERVAL_MS as i32,
-            })
+    ) -> Result<v1::GetOverviewResponse, BrokerError> {
+        let mut brokers = vec![self.own_activity(principal, request.samples_max)?];
+        let call = |channel, request| async move {
+            let mut client =
+                ClusterServiceClient::new(channel).max_decoding_message_size(REPORT_BYTES_MAX);
+            client.get_overview(request).await
+        };
+        let remote = self.broker.remote_brokers();
+        let others = if principal.is_direct() {
+            Vec::new()
+        } else {
+            remote.other_brokers()
+        };
+        let (health, responses) = tokio::join!(
+            self.health(principal, timeout),
+            remote.fan_out(others, timeout, request, call)
+        );
+        let health = health?;
+        brokers.extend(
+            responses
+                .succeeded
+                .into_iter()
+                .flat_map(|(_, it)| it.brokers),
+        );
+        brokers.sort_by_key(|it| it.broker_id);
+        let findings: Vec<_> = health.findings.iter().cloned().map(from_wire).collect();
+        let (severity, summary) =
+            summarize(&self.broker.image(), self.broker.in_quorum(), &findings);
+        Ok(v1::GetOverviewResponse {
+            summary,
+            severity: severity.map(severity_to_wire).unwrap_or_default().into(),
+            health: Some(health),
+            brokers,
+            sample_interval_ms: SAMPLE_INTERVAL_MS as i32,
         })
     }
 

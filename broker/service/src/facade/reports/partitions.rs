@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use headwater_boxed::boxed;
 use headwater_core::metadata::Topic;
 use headwater_proto::v1;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
@@ -12,8 +13,9 @@ use crate::runtime::limits::REPORT_BYTES_MAX;
 
 impl Reports<'_> {
     /// Fills in the partitions that other brokers lead. Returns the leaders that did not respond.
+    #[boxed]
     pub async fn query_leaders(
-        self,
+        &self,
         topic: &Topic,
         timeout: Duration,
         partitions: &mut [v1::Partition],

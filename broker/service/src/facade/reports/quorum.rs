@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::ids::BrokerId;
 use headwater_core::quorum::Progress;
 use headwater_proto::v1;
@@ -30,9 +30,10 @@ pub struct VoterView {
     pub lag: Option<i64>,
 }
 
-impl<'a> Reports<'a> {
+impl Reports<'_> {
     /// Queries all brokers, since only the leader knows the voters' progress.
-    pub async fn quorum_view(self) -> QuorumView {
+    #[boxed]
+    pub async fn quorum_view(&self) -> QuorumView {
         let principal = Principal::local();
         let view = self.quorum_status(&principal, REPORT_TIMEOUT).await;
         let voter = |id: &i32| {
@@ -50,29 +51,28 @@ impl<'a> Reports<'a> {
         }
     }
 
-    pub fn quorum_status(
-        self,
-        principal: &'a Principal,
+    #[boxed]
+    pub async fn quorum_status(
+        &self,
+        principal: &Principal,
         timeout: Duration,
-    ) -> BoxFuture<'a, v1::GetQuorumResponse> {
-        Box::pin(async move {
-            if principal.is_direct() {
-                return self.own_quorum_view();
-            }
-            let call = |channel, request| async move {
-                ClusterServiceClient::new(channel).get_quorum(request).await
-            };
-            let (others, request) = (
-                self.broker.remote_brokers().other_brokers(),
-                v1::GetQuorumRequest {},
-            );
-            let responses = self
-                .broker
-                .remote_brokers()
-                .fan_out(others, timeout, request, call)
-                .await;
-            best_view(self.own_quorum_view(), responses)
-        })
+    ) -> v1::GetQuorumResponse {
+        if principal.is_direct() {
+            return self.own_quorum_view();
+        }
+        let call = |channel, request| async move {
+            ClusterServiceClient::new(channel).get_quorum(request).await
+        };
+        let (others, request) = (
+            self.broker.remote_brokers().other_brokers(),
+            v1::GetQuorumRequest {},
+        );
+        let responses = self
+            .broker
+            .remote_brokers()
+            .fan_out(others, timeout, request, call)
+            .await;
+        best_view(self.own_quorum_view(), responses)
     }
 
     fn own_quorum_view(self) -> v1::GetQuorumResponse {

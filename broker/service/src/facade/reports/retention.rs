@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
+use headwater_boxed::boxed;
 use headwater_core::metadata::Topic;
 use headwater_proto::v1;
 use headwater_proto::v1::topic_service_client::TopicServiceClient;
@@ -17,8 +18,9 @@ use crate::runtime::error::BrokerError;
 const CONCURRENT_CHECKS_MAX: usize = 16;
 
 impl Reports<'_> {
+    #[boxed]
     pub async fn preview_retention(
-        self,
+        &self,
         principal: &Principal,
         mut request: v1::PreviewRetentionRequest,
         timeout: Duration,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::names::{GroupKey, ProducerName};
 use headwater_core::security::{Identity, PrincipalName, Proof};
 use headwater_proto::v1;
@@ -18,7 +18,7 @@ use crate::runtime::limits::REPORT_BYTES_MAX;
 
 type AnonymousClients = (Vec<v1::AnonymousClient>, Vec<v1::UnansweredBroker>);
 
-impl<'a> Reports<'a> {
+impl Reports<'_> {
     pub fn explain(
         self,
         principal: &Principal,
@@ -76,55 +76,53 @@ impl<'a> Reports<'a> {
 
     /// Returns the clients of all brokers, or of this one for a direct caller, and the
     /// brokers that did not respond.
-    pub fn anonymous_clients(
-        self,
-        principal: &'a Principal,
+    #[boxed]
+    pub async fn anonymous_clients(
+        &self,
+        principal: &Principal,
         timeout: Duration,
-    ) -> BoxFuture<'a, Result<AnonymousClients, BrokerError>> {
-        Box::pin(async move {
-            let local = self
-                .broker
-                .anonymous_clients(principal)?
-                .into_iter()
-                .map(|it| v1::AnonymousClient {
-                    address: it.address.to_string(),
-                    client_id: it.client_id.clone(),
-                    topics: it.topics.lock().iter().map(ToString::to_string).collect(),
-                    last_call_time_ms: it.last_call_ms.load(Ordering::Relaxed),
-                });
-            let call = |channel, request| async move {
-                let client = SecurityServiceClient::new(channel);
-                client
-                    .max_decoding_message_size(REPORT_BYTES_MAX)
-                    .get_security(request)
-                    .await
-            };
-            let remote = self.broker.remote_brokers();
-            let others = if principal.is_direct() {
-                Vec::new()
-            } else {
-                remote.other_brokers()
-            };
-            let responses = remote
-                .fan_out(others, timeout, v1::GetSecurityRequest {}, call)
-                .await;
-            let remote = responses
-                .succeeded
-                .into_iter()
-                .flat_map(|(_, it)| it.anonymous_clients);
-            let mut merged: BTreeMap<(String, String), v1::AnonymousClient> = BTreeMap::new();
-            for mut client in local.chain(remote) {
-                let key = (client.address.clone(), client.client_id.clone());
-                if let Some(other) = merged.remove(&key) {
-                    client.last_call_time_ms =
-                        client.last_call_time_ms.max(other.last_call_time_ms);
-                    client.topics.extend(other.topics);
-                    client.topics.sort();
-                    client.topics.dedup();
-                }
-                merged.insert(key, client);
+    ) -> Result<AnonymousClients, BrokerError> {
+        let local = self
+            .broker
+            .anonymous_clients(principal)?
+            .into_iter()
+            .map(|it| v1::AnonymousClient {
+                address: it.address.to_string(),
+                client_id: it.client_id.clone(),
+                topics: it.topics.lock().iter().map(ToString::to_string).collect(),
+                last_call_time_ms: it.last_call_ms.load(Ordering::Relaxed),
+            });
+        let call = |channel, request| async move {
+            let client = SecurityServiceClient::new(channel);
+            client
+                .max_decoding_message_size(REPORT_BYTES_MAX)
+                .get_security(request)
+                .await
+        };
+        let remote = self.broker.remote_brokers();
+        let others = if principal.is_direct() {
+            Vec::new()
+        } else {
+            remote.other_brokers()
+        };
+        let responses = remote
+            .fan_out(others, timeout, v1::GetSecurityRequest {}, call)
+            .await;
+        let remote = responses
+            .succeeded
+            .into_iter()
+            .flat_map(|(_, it)| it.anonymous_clients);
+        let mut merged: BTreeMap<(String, String), v1::AnonymousClient> = BTreeMap::new();
+        for mut client in local.chain(remote) {
+            let key = (client.address.clone(), client.client_id.clone());
+            if let Some(other) = merged.remove(&key) {
+                client.last_call_time_ms = client.last_call_time_ms.max(other.last_call_time_ms);
+                client.topics.extend(other.topics);
+                client.topics.sort();
+                client.topics.dedup();
             }
-            Ok((merged.into_values().collect(), responses.failed))
-        })
+            merged.insert(key, client);
+        }
+        Ok((merged.into_values().collect(), responses.failed))
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use headwater_boxed::boxed;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::Rejected;
 use headwater_proto::v1;
@@ -12,8 +13,9 @@ use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 
 impl Reports<'_> {
+    #[boxed]
     pub async fn broker_settings(
-        self,
+        &self,
         principal: &Principal,
         broker: BrokerId,
         timeout: Duration,

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::ids::BrokerId;
 use headwater_proto::v1;
 use headwater_proto::v1::tier_service_client::TierServiceClient;
@@ -15,76 +15,74 @@ use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::REPORT_BYTES_MAX;
 
-impl<'a> Reports<'a> {
-    pub fn tier_status(
-        self,
-        principal: &'a Principal,
-        topics: &'a [String],
+impl Reports<'_> {
+    #[boxed]
+    pub async fn tier_status(
+        &self,
+        principal: &Principal,
+        topics: &[String],
         timeout: Duration,
-    ) -> BoxFuture<'a, Result<v1::GetTierStatusResponse, BrokerError>> {
-        Box::pin(async move {
-            let local = self.local_tier_status(principal, topics, timeout);
-            if principal.is_direct() {
-                return local.await;
+    ) -> Result<v1::GetTierStatusResponse, BrokerError> {
+        let local = self.local_tier_status(principal, topics, timeout);
+        if principal.is_direct() {
+            return local.await;
+        }
+        let image = self.broker.image();
+        let visible = self.broker.tier_topics(&image, principal, topics)?;
+        // Send fully qualified topic names, because other brokers may have a different default
+        // namespace.
+        let names = visible.iter().filter(|_| !topics.is_empty());
+        let request = v1::GetTierStatusRequest {
+            topics: names.map(|topic| topic.name.to_string()).collect(),
+        };
+        let call = |channel, request| async move {
+            let client = TierServiceClient::new(channel);
+            let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
+            client.get_tier_status(request).await
+        };
+        let others = self.broker.remote_brokers().fan_out(
+            self.broker.remote_brokers().other_brokers(),
+            timeout,
+            request,
+            call,
+        );
+        let (local, mut responses) = tokio::join!(local, others);
+        let id = self.broker.id();
+        responses.succeeded.insert(0, (id, local?));
+        let (mut tier, mut reported) = (None, HashMap::new());
+        for (broker, response) in responses.succeeded {
+            tier = tier.into_iter().chain(response.tier).reduce(merge);
+            let key = |it: &v1::PartitionTierStatus| (broker, it.topic.clone(), it.partition);
+            reported.extend(response.partitions.into_iter().map(|it| (key(&it), it)));
+        }
+        let mut partitions = Vec::new();
+        for topic in visible {
+            let tiering = tier.is_some() && self.broker.effective_config(topic).tiering;
+            for (index, partition) in (0..).zip(&topic.partitions) {
+                let report_of =
+                    |leader: BrokerId| reported.remove(&(leader, topic.name.to_string(), index));
+                let unreported = || v1::PartitionTierStatus {
+                    topic: topic.name.to_string(),
+                    partition: index,
+                    tiering,
+                    unreported: true,
+                    ..Default::default()
+                };
+                partitions.push(
+                    partition
+                        .leader
+                        .and_then(report_of)
+                        .unwrap_or_else(unreported),
+                );
             }
-            let image = self.broker.image();
-            let visible = self.broker.tier_topics(&image, principal, topics)?;
-            // Send fully qualified topic names, because other brokers may have a different default
-            // namespace.
-            let names = visible.iter().filter(|_| !topics.is_empty());
-            let request = v1::GetTierStatusRequest {
-                topics: names.map(|topic| topic.name.to_string()).collect(),
-            };
-            let call = |channel, request| async move {
-                let client = TierServiceClient::new(channel);
-                let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
-                client.get_tier_status(request).await
-            };
-            let others = self.broker.remote_brokers().fan_out(
-                self.broker.remote_brokers().other_brokers(),
-                timeout,
-                request,
-                call,
-            );
-            let (local, mut responses) = tokio::join!(local, others);
-            let id = self.broker.id();
-            responses.succeeded.insert(0, (id, local?));
-            let (mut tier, mut reported) = (None, HashMap::new());
-            for (broker, response) in responses.succeeded {
-                tier = tier.into_iter().chain(response.tier).reduce(merge);
-                let key = |it: &v1::PartitionTierStatus| (broker, it.topic.clone(), it.partition);
-                reported.extend(response.partitions.into_iter().map(|it| (key(&it), it)));
-            }
-            let mut partitions = Vec::new();
-            for topic in visible {
-                let tiering = tier.is_some() && self.broker.effective_config(topic).tiering;
-                for (index, partition) in (0..).zip(&topic.partitions) {
-                    let report_of = |leader: BrokerId| {
-                        reported.remove(&(leader, topic.name.to_string(), index))
-                    };
-                    let unreported = || v1::PartitionTierStatus {
-                        topic: topic.name.to_string(),
-                        partition: index,
-                        tiering,
-                        unreported: true,
-                        ..Default::default()
-                    };
-                    partitions.push(
-                        partition
-                            .leader
-                            .and_then(report_of)
-                            .unwrap_or_else(unreported),
-                    );
-                }
-            }
-            if let Some(tier) = &mut tier {
-                tier.tiered_bytes = partitions.iter().map(|it| it.tiered_bytes).sum();
-            }
-            Ok(v1::GetTierStatusResponse {
-                tier,
-                partitions,
-                unanswered: responses.failed,
-            })
+        }
+        if let Some(tier) = &mut tier {
+            tier.tiered_bytes = partitions.iter().map(|it| it.tiered_bytes).sum();
+        }
+        Ok(v1::GetTierStatusResponse {
+            tier,
+            partitions,
+            unanswered: responses.failed,
         })
     }
 

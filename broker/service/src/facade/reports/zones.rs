@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use futures::future::BoxFuture;
+use headwater_boxed::boxed;
 use headwater_core::ids::BrokerId;
 use headwater_proto::internal::v1::traffic_service_client::TrafficServiceClient;
 use headwater_proto::internal::v1::{GetZoneTrafficRequest, ZoneTraffic};
@@ -18,49 +18,48 @@ pub struct ZoneReport {
     pub missing_brokers: Vec<BrokerId>,
 }
 
-impl<'a> Reports<'a> {
+impl Reports<'_> {
     /// Returns `None` if no broker has a rack.
-    pub fn zones(
-        self,
-        principal: &'a Principal,
+    #[boxed]
+    pub async fn zones(
+        &self,
+        principal: &Principal,
         timeout: Duration,
-    ) -> BoxFuture<'a, Result<Option<ZoneReport>, BrokerError>> {
-        Box::pin(async move {
-            self.broker
-                .authorize(principal, Action::Describe, Resource::Cluster)?;
-            if self.broker.image().brokers().all(|it| it.rack.is_empty()) {
-                return Ok(None);
+    ) -> Result<Option<ZoneReport>, BrokerError> {
+        self.broker
+            .authorize(principal, Action::Describe, Resource::Cluster)?;
+        if self.broker.image().brokers().all(|it| it.rack.is_empty()) {
+            return Ok(None);
+        }
+        let call = |channel, request| async move {
+            TrafficServiceClient::new(channel)
+                .get_zone_traffic(request)
+                .await
+        };
+        let remote = self.broker.remote_brokers();
+        let responses = remote
+            .fan_out(
+                remote.other_brokers(),
+                timeout,
+                GetZoneTrafficRequest {},
+                call,
+            )
+            .await;
+        let mut causes = self.broker.zone_traffic();
+        for other in responses.succeeded.iter().flat_map(|(_, it)| &it.causes) {
+            if let Some(sum) = causes.iter_mut().find(|it| it.cause == other.cause) {
+                sum.minute_bytes = sum.minute_bytes.saturating_add(other.minute_bytes);
+                sum.hour_bytes = sum.hour_bytes.saturating_add(other.hour_bytes);
+                sum.unknown_hour_bytes = sum
+                    .unknown_hour_bytes
+                    .saturating_add(other.unknown_hour_bytes);
             }
-            let call = |channel, request| async move {
-                TrafficServiceClient::new(channel)
-                    .get_zone_traffic(request)
-                    .await
-            };
-            let remote = self.broker.remote_brokers();
-            let responses = remote
-                .fan_out(
-                    remote.other_brokers(),
-                    timeout,
-                    GetZoneTrafficRequest {},
-                    call,
-                )
-                .await;
-            let mut causes = self.broker.zone_traffic();
-            for other in responses.succeeded.iter().flat_map(|(_, it)| &it.causes) {
-                if let Some(sum) = causes.iter_mut().find(|it| it.cause == other.cause) {
-                    sum.minute_bytes = sum.minute_bytes.saturating_add(other.minute_bytes);
-                    sum.hour_bytes = sum.hour_bytes.saturating_add(other.hour_bytes);
-                    sum.unknown_hour_bytes = sum
-                        .unknown_hour_bytes
-                        .saturating_add(other.unknown_hour_bytes);
-                }
-            }
-            let missing = responses.failed.iter();
-            let missing_brokers = missing.map(|it| BrokerId(it.broker_id as u32)).collect();
-            Ok(Some(ZoneReport {
-                causes,
-                missing_brokers,
-            }))
-        })
+        }
+        let missing = responses.failed.iter();
+        let missing_brokers = missing.map(|it| BrokerId(it.broker_id as u32)).collect();
+        Ok(Some(ZoneReport {
+            causes,
+            missing_brokers,
+        }))
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use headwater_boxed::boxed;
 use headwater_core::group::{Rejection, Request, Response};
 use headwater_core::groups_topic::Input;
 use headwater_core::ids::{BrokerId, PartitionIdx};
@@ -62,6 +63,7 @@ impl CoordinatorRequest {
 impl Forwarding {
     /// Calls the coordinator of a partition of the groups topic. The call can block for a whole
     /// rebalance; drop the future to cancel it.
+    #[boxed]
     pub async fn call_coordinator(
         &self,
         broker: BrokerId,
@@ -102,6 +104,7 @@ impl Forwarding {
     }
 
     /// Sends a marker to the partition's leader. Succeeds once it is committed.
+    #[boxed]
     pub async fn write_marker(
         &self,
         leader: BrokerId,

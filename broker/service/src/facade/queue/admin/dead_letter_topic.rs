@@ -124,7 +124,7 @@ impl Broker {
             [Action::AlterConfigs; 2],
             target.as_str(),
             false,
-            opt_in,
+            &opt_in,
         )
         .await
         .map(drop)

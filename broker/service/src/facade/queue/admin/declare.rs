@@ -5,7 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures::future::{BoxFuture, try_join_all};
+use futures::future::try_join_all;
+use headwater_boxed::boxed;
 use headwater_core::group::{Response, queue};
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{
@@ -53,63 +54,62 @@ pub struct QueuePlan {
 
 impl Broker {
     /// A declaration that changes no setting and adds no topic needs only a worker's permissions.
-    pub fn declare_queue<'a>(
-        &'a self,
-        principal: &'a Principal,
-        key: &'a GroupKey,
+    #[boxed]
+    pub async fn declare_queue(
+        &self,
+        principal: &Principal,
+        key: &GroupKey,
         plan: QueuePlan,
-    ) -> BoxFuture<'a, Result<(), BrokerError>> {
-        Box::pin(async move {
-            self.authorize(principal, Action::Read, Resource::Group(key))?;
-            if key.name().ends_with(REDRIVE_SUFFIX) {
-                let message =
-                    format!("names that end with {REDRIVE_SUFFIX} are reserved; choose another");
-                return Err(BrokerError::invalid("queue", message));
-            }
-            self.confirm_image().await?;
-            let (image, mut named) = (self.image(), BTreeSet::new());
-            image.check_implicit_raise(RECOVERY_LEVEL)?;
-            for name in &plan.topics {
-                named.insert(self.topic(&image, principal, Action::Read, name)?.id);
-            }
-            let existing = self.find_queue(key).await?;
-            if existing.is_none() && named.is_empty() {
-                return Err(not_found(key));
-            }
-            let before = image.group_settings(key);
-            let alter = self.declared_settings(key, plan, &before, existing.is_none())?;
-            let after = before.clone().altered(&alter)?;
-            if after != before {
-                self.authorize(principal, Action::AlterConfigs, Resource::Group(key))?;
-                self.store_group_settings(principal, alter.clone(), true)
-                    .await?;
-            }
-            let existing = BTreeSet::from_iter(existing.unwrap_or_default());
-            let added = Vec::from_iter(&named - &existing);
-            if let Some(target) = self.dead_letter_target(&after.queue())?
-                && (!added.is_empty()
-                    || widens_dead_letters(&before.queue(), &after.queue())
-                    || !image.topic(&target).is_some_and(has_opted_in))
-            {
-                let topics = Vec::from_iter(&named | &existing);
-                self.authorize_dead_letters(principal, key, &target, &topics)?;
-                self.prepare_dead_letter_topic(principal, &target, &topics)
-                    .await?;
-            }
-            if after != before {
-                self.store_group_settings(principal, alter, false).await?;
-            }
-            if !added.is_empty() {
-                self.retry_failover(|| self.add_queue_topics(key, &added))
-                    .await?;
-                self.audit_change(principal, &format!("DeclareQueue {key}"));
-            }
-            for topic in named {
-                self.retry_failover(|| self.start_queue_topic(key, topic))
-                    .await?;
-            }
-            Ok(())
-        })
+    ) -> Result<(), BrokerError> {
+        self.authorize(principal, Action::Read, Resource::Group(key))?;
+        if key.name().ends_with(REDRIVE_SUFFIX) {
+            let message =
+                format!("names that end with {REDRIVE_SUFFIX} are reserved; choose another");
+            return Err(BrokerError::invalid("queue", message));
+        }
+        self.confirm_image().await?;
+        let (image, mut named) = (self.image(), BTreeSet::new());
+        image.check_implicit_raise(RECOVERY_LEVEL)?;
+        for name in &plan.topics {
+            named.insert(self.topic(&image, principal, Action::Read, name)?.id);
+        }
+        let existing = self.find_queue(key).await?;
+        if existing.is_none() && named.is_empty() {
+            return Err(not_found(key));
+        }
+        let before = image.group_settings(key);
+        let alter = self.declared_settings(key, plan, &before, existing.is_none())?;
+        let after = before.clone().altered(&alter)?;
+        if after != before {
+            self.authorize(principal, Action::AlterConfigs, Resource::Group(key))?;
+            self.store_group_settings(principal, alter.clone(), true)
+                .await?;
+        }
+        let existing = BTreeSet::from_iter(existing.unwrap_or_default());
+        let added = Vec::from_iter(&named - &existing);
+        if let Some(target) = self.dead_letter_target(&after.queue())?
+            && (!added.is_empty()
+                || widens_dead_letters(&before.queue(), &after.queue())
+                || !image.topic(&target).is_some_and(has_opted_in))
+        {
+            let topics = Vec::from_iter(&named | &existing);
+            self.authorize_dead_letters(principal, key, &target, &topics)?;
+            self.prepare_dead_letter_topic(principal, &target, &topics)
+                .await?;
+        }
+        if after != before {
+            self.store_group_settings(principal, alter, false).await?;
+        }
+        if !added.is_empty() {
+            self.retry_failover(|| self.add_queue_topics(key, &added))
+                .await?;
+            self.audit_change(principal, &format!("DeclareQueue {key}"));
+        }
+        for topic in named {
+            self.retry_failover(|| self.start_queue_topic(key, topic))
+                .await?;
+        }
+        Ok(())
     }
 
     /// A new queue keeps the settings that a Kafka tool has stored for its name.

@@ -176,7 +176,7 @@ impl Leader {
         broker: &Broker,
         position: Position,
     ) -> Result<(Offset, Bounds), BrokerError> {
-        let resolved = Box::pin(broker.resolve_at(&self.route, position)).await?;
+        let resolved = broker.resolve_at(&self.route, position).await?;
         if resolved.bounds.leader_epoch != self.epoch {
             return Err(self.offline_error());
         }
