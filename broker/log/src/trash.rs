@@ -5,6 +5,9 @@
 //! startup. The same applies to a replica that was moved to other brokers, under the name
 //! `topics/<uuid>.<partition>.deleted`. An unknown directory is moved to `quarantine/` and never
 //! deleted by the broker: it may be the last copy of a user's data.
+//!
+//! Files are unlinked only after this process has synced the rename, because a killed process may
+//! not have. A power loss could otherwise undo the rename, and keep only some of the unlinks.
 
 use crate::disk::create_dir_all_synced;
 use crate::files::{TOPICS_DIR, partition_dir};
@@ -69,8 +72,8 @@ impl Trash {
             .map_err(io_error("list", topics))?;
         for (name, is_dir) in names {
             match Entry::parse(&name).filter(|_| is_dir) {
-                Some(Entry::DeletedTopic(topic)) => trash.topics.push_back(topic),
-                Some(Entry::DeletedReplica(key)) => trash.replicas.push_back(key),
+                Some(Entry::DeletedTopic(topic)) => trash.queue_topic(topic)?,
+                Some(Entry::DeletedReplica(key)) => trash.queue_replica(key)?,
                 Some(Entry::Topic(topic)) => match disposition(topic) {
                     TopicDisposition::Keep => {}
                     TopicDisposition::Delete => trash.delete(topic)?,
@@ -95,7 +98,13 @@ impl Trash {
             disk.rename(&dir, &deleted)
                 .map_err(io_error("rename", &dir))?;
         }
+        self.queue_topic(topic)
+    }
+
+    /// Makes the rename of a topic's directory durable, and then lets `step` unlink its files.
+    fn queue_topic(&mut self, topic: Uuid) -> Result<(), LogError> {
         let topics = Path::new(TOPICS_DIR);
+        let disk = &*self.env.disk;
         disk.sync_dir(topics).map_err(io_error("sync", topics))?;
         if !self.topics.contains(&topic) {
             self.topics.push_back(topic);
@@ -114,19 +123,27 @@ impl Trash {
         if self.replicas.contains(&key) {
             // An earlier deletion of this replica is still pending: finish it.
             remove_dir(disk, &deleted, &mut { usize::MAX })?;
+            self.replicas.retain(|it| *it != key);
         }
         disk.rename(&dir, &deleted)
             .map_err(io_error("rename", &dir))?;
-        let (topic, topics) = (topic_dir(key.topic), Path::new(TOPICS_DIR));
+        self.queue_replica(key)?;
+        self.remove_topic_dir_if_empty(key.topic)
+    }
+
+    /// Makes the rename of a partition's directory durable, and then lets `step` unlink its files.
+    fn queue_replica(&mut self, key: PartitionKey) -> Result<(), LogError> {
+        let disk = &*self.env.disk;
         // Sync the directory that holds the new name first, so that a crash may leave both names,
         // but never neither.
-        for dir in [topics, &topic] {
-            disk.sync_dir(dir).map_err(io_error("sync", dir))?;
+        let topics = Path::new(TOPICS_DIR);
+        disk.sync_dir(topics).map_err(io_error("sync", topics))?;
+        // At startup, the topic may have been deleted since, or have no other partition here.
+        let topic = topic_dir(key.topic);
+        if disk.exists(&topic).map_err(io_error("stat", &topic))? {
+            disk.sync_dir(&topic).map_err(io_error("sync", &topic))?;
         }
-        self.remove_topic_dir_if_empty(key.topic)?;
-        if !self.replicas.contains(&key) {
-            self.replicas.push_back(key);
-        }
+        self.replicas.push_back(key);
         Ok(())
     }
 
@@ -373,7 +390,7 @@ fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> LogE
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::sim::{SimDisk, Survival};
+    use crate::sim::{Fault, SimDisk, SimOp, Survival};
     use crate::{FileCache, Journal, JournalLimits, MarkState, MarkStore, PartitionKey};
     use headwater_record::Offset;
     use std::sync::Arc;
@@ -580,6 +597,58 @@ mod tests {
                 assert_eq!(env.marks.get(key(KEPT, 1)), MarkState::Absent, "{context}");
             }
         }
+    }
+
+    /// Checks that no power loss brings `dir` back with only some of its `file_count` files.
+    fn check_whole_or_absent(disk: &SimDisk, dir: &Path, file_count: usize) {
+        for seed in 0..20 {
+            let crashed = disk.crash(Survival::Seeded(seed));
+            if crashed.exists(dir).unwrap() {
+                assert_eq!(files_below(&crashed, dir), file_count, "seed {seed}");
+            }
+        }
+    }
+
+    /// Kills the process after each call of `delete`, and resumes the deletion in the next one.
+    fn resume_after_each_kill(delete: fn(&mut Trash), dir: &Path, file_count: usize) {
+        let disk = setup();
+        let (mut trash, _) = Trash::open(env(&disk), |_| TopicDisposition::Keep).unwrap();
+        disk.record_snapshots();
+        delete(&mut trash);
+        for killed in disk.finish_snapshots() {
+            let (mut trash, _) = Trash::open(env(&killed), |_| TopicDisposition::Keep).unwrap();
+            while trash.step(1).unwrap().has_more {
+                check_whole_or_absent(&killed, dir, file_count);
+            }
+        }
+    }
+
+    #[test]
+    fn a_kill_and_a_power_loss_bring_back_no_partly_deleted_replica() {
+        let delete = |trash: &mut Trash| trash.delete_replica(key(KEPT, 1)).unwrap();
+        resume_after_each_kill(delete, &partition_dir(key(KEPT, 1)), 3);
+    }
+
+    #[test]
+    fn a_kill_and_a_power_loss_bring_back_no_partly_deleted_topic() {
+        let delete = |trash: &mut Trash| trash.delete(DELETED).unwrap();
+        resume_after_each_kill(delete, &topic_dir(DELETED), 6);
+    }
+
+    #[test]
+    fn a_failed_sync_and_a_power_loss_bring_back_no_partly_deleted_replica() {
+        let disk = setup();
+        let dir = partition_dir(key(KEPT, 1));
+        let (mut trash, _) = Trash::open(env(&disk), |_| TopicDisposition::Keep).unwrap();
+        // The first deletion is still queued when the second one fails.
+        trash.delete_replica(key(KEPT, 1)).unwrap();
+        for file in ["b.log", "epochs"] {
+            disk.put(&dir.join(file), b"again");
+        }
+        disk.inject(Fault::once(SimOp::SyncDir).on_path(TOPICS_DIR));
+        trash.delete_replica(key(KEPT, 1)).unwrap_err();
+        finish(&mut trash, 1);
+        check_whole_or_absent(&disk, &dir, 2);
     }
 
     #[test]
