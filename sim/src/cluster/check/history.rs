@@ -4,6 +4,8 @@ mod compaction;
 mod disaster;
 mod losses;
 mod mirrors;
+#[cfg(test)]
+mod tests;
 mod transactions;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +15,9 @@ use headwater_core::ids::BrokerId;
 use headwater_core::metadata::Partition;
 use headwater_core::replica::Acks;
 use headwater_log::LogView;
-use headwater_record::{Batch, LeaderEpoch, Offset, TransactionOutcome, batches};
+use headwater_record::{
+    Batch, BatchHeader, LeaderEpoch, Offset, ProducerIdentity, TransactionOutcome, batches,
+};
 
 pub(in crate::cluster) use self::compaction::{CompactionHistory, is_compacted, records_of};
 use self::losses::Loss;
@@ -176,7 +180,7 @@ impl History {
             if is_forgotten {
                 self.sequences.remove(&(id, producer.epoch));
             }
-            let may_skip = self.may_skip_to(id, sequence);
+            let may_skip = self.may_skip_to(id, sequence) || self.resumes_after_destroyed(producer);
             let next = self.sequences.entry((id, producer.epoch)).or_insert(first);
             if may_skip {
                 *next = sequence.max(*next);
@@ -200,13 +204,28 @@ impl History {
     /// Whether the first copy was destroyed on the only in-sync replica, and is deleted since. That
     /// replica never knew it after its restart, and has no damage left to repair.
     fn repeats_destroyed_batch(&self, batch: &Batch) -> bool {
-        let mut destroyed = self
-            .destroyed
-            .iter()
-            .flat_map(|it| self.batches.range(it.clone()));
-        destroyed.any(|(offset, first)| {
-            *offset < self.highest_log_start && first.header().producer == batch.header().producer
+        self.destroyed_batches().map(Batch::header).any(|first| {
+            first.base_offset < self.highest_log_start && first.producer == batch.header().producer
         })
+    }
+
+    /// Whether a producer resumes after its last committed batch was destroyed. No log has its sequence
+    /// then, so the leader cannot notice that later batches were lost.
+    fn resumes_after_destroyed(&self, producer: ProducerIdentity) -> bool {
+        let next = self.sequences.get(&(producer.id, producer.epoch));
+        let is_last = |header: &BatchHeader| {
+            let identity = header.producer.map(|it| (it.id, it.epoch));
+            identity == Some((producer.id, producer.epoch))
+                && header.last_sequence() == next.map(|it| it - 1)
+        };
+        let resume_point = (producer.id, producer.base_sequence);
+        self.destroyed_batches().map(Batch::header).any(is_last)
+            && self.resume_points.contains(&resume_point)
+    }
+
+    fn destroyed_batches(&self) -> impl Iterator<Item = &Batch> {
+        let ranges = self.destroyed.iter().cloned();
+        ranges.flat_map(|range| self.batches.range(range).map(|(_, batch)| batch))
     }
 
     /// Whether a producer may continue after its lost batches. Compaction may have removed all its

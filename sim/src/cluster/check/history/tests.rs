@@ -1,0 +1,78 @@
+//! The sequences that the history accepts from an idempotent producer.
+
+use bytes::Bytes;
+use headwater_record::{BatchBuilder, Compression, Record};
+
+use super::*;
+
+const PRODUCER: i64 = 7;
+
+/// Returns a batch of one record, whose value is its [`BatchId`].
+fn batch(offset: u64, id: i64, base_sequence: i32) -> Batch {
+    let identity = ProducerIdentity {
+        id,
+        epoch: 0,
+        base_sequence,
+    };
+    let value = [id.to_be_bytes(), i64::from(base_sequence).to_be_bytes()].concat();
+    let record = Record {
+        value: Some(Bytes::from(value)),
+        ..Record::default()
+    };
+    let mut builder = BatchBuilder::new(Compression::None).producer(identity);
+    builder.push(&record).unwrap();
+    let batch = builder.build().unwrap();
+    batch.stamped(Offset::new(offset), LeaderEpoch(1))
+}
+
+/// Returns a history with the sequences 0 and 1 of [`PRODUCER`] at those offsets, and another
+/// producer's batch at offset 2. The only in-sync replica has restarted with damage at `offset`.
+fn history_destroyed_at(offset: u64) -> History {
+    let mut history = History::default();
+    history.commit(MachineId(0), batch(0, PRODUCER, 0));
+    history.commit(MachineId(0), batch(1, PRODUCER, 1));
+    history.commit(MachineId(0), batch(2, PRODUCER + 1, 0));
+    let damage = Offset::new(offset)..Offset::new(offset + 1);
+    history.destroyed.push(damage);
+    history
+}
+
+/// Commits a batch that [`PRODUCER`] has sent as its oldest unacknowledged one.
+fn resume(history: &mut History, sequence: i32) {
+    let batch = batch(history.end.get(), PRODUCER, sequence);
+    history.allow_resume(&batch);
+    history.commit(MachineId(0), batch);
+}
+
+#[test]
+fn a_producer_whose_last_batch_is_destroyed_may_resume_after_a_lost_one() {
+    let mut history = history_destroyed_at(1);
+    resume(&mut history, 3);
+    resume(&mut history, 4);
+}
+
+#[test]
+#[should_panic(expected = "out of order at 4")]
+fn a_destroyed_batch_excuses_only_one_gap() {
+    let mut history = history_destroyed_at(1);
+    resume(&mut history, 3);
+    resume(&mut history, 5);
+}
+
+#[test]
+#[should_panic(expected = "out of order at 3")]
+fn a_destroyed_batch_lets_no_batch_overtake_an_unacknowledged_one() {
+    history_destroyed_at(1).commit(MachineId(0), batch(3, PRODUCER, 3));
+}
+
+#[test]
+#[should_panic(expected = "out of order at 3")]
+fn an_earlier_destroyed_batch_excuses_no_gap() {
+    resume(&mut history_destroyed_at(0), 3);
+}
+
+#[test]
+#[should_panic(expected = "out of order at 3")]
+fn a_destroyed_batch_of_another_producer_excuses_no_gap() {
+    resume(&mut history_destroyed_at(2), 3);
+}
