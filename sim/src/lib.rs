@@ -5,12 +5,8 @@
 //! object store, the clock and the async shell between them are simulated. `README.md` explains how
 //! to run a seed and add a fault.
 
-mod bucket;
 pub mod cluster;
-mod quiet_store;
 pub mod rng;
 pub mod scale;
 pub mod seeds;
 pub mod trace;
-
-pub use quiet_store::QuietStore;

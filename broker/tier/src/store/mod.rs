@@ -5,6 +5,7 @@ mod fs;
 mod key;
 mod object;
 mod remedy;
+pub mod sim;
 pub mod suite;
 
 pub use fs::{FsHost, FsStore, InlineHost};

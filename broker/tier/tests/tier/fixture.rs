@@ -9,7 +9,7 @@ use bytes::Bytes;
 use headwater_log::AbortedTransactions;
 use headwater_log::{LogError, PartitionKey, ReadSlice, SegmentContext};
 use headwater_record::{Batch, BatchBuilder, Compression, LeaderEpoch, Offset, Record};
-use headwater_sim::QuietStore;
+use headwater_tier::store::sim::QuietStore;
 use headwater_tier::{
     CacheLimits, CommitJob, Entry, FenceWatch, Head, Members, Owner, SegmentSource, Tier,
     TierError, UploadJob, UploadedSegment, keys,

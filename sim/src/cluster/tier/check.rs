@@ -12,13 +12,13 @@ use headwater_core::ids::TopicId;
 use headwater_core::metadata::Partition;
 use headwater_log::{PartitionKey, crc32c};
 use headwater_record::{Offset, batches};
+use headwater_tier::store::sim::Bucket;
 use headwater_tier::{Entry, Head, Manifest, decode_page, keys};
 use uuid::Uuid;
 
 pub(super) use self::history::History;
 pub(super) use self::reads::ReadRequest;
 use self::replicas::ReplicaFacts;
-use crate::bucket::Bucket;
 use crate::cluster::check::Isolation;
 
 /// The ground truth about the store. All times are by the store's clock.

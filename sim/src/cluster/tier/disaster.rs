@@ -6,6 +6,7 @@ use std::sync::Arc;
 use futures::FutureExt as _;
 use headwater_core::metadata::Image;
 use headwater_log::PartitionKey;
+use headwater_tier::store::sim::QuietStore;
 use headwater_tier::{Head, Tier};
 use uuid::Uuid;
 
@@ -14,7 +15,6 @@ use super::faults::FaultRates;
 use super::process::CACHE_LIMITS;
 use super::store::LATE_MS_MAX;
 use crate::cluster::simulation::Simulation;
-use crate::quiet_store::QuietStore;
 
 impl Simulation {
     /// Lets the last requests of a destroyed cluster arrive.

@@ -19,6 +19,7 @@ use std::collections::BTreeMap;
 use headwater_core::metadata::{Retention, TopicConfig};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
+use headwater_tier::store::sim::Bucket;
 
 use self::check::TierCheck;
 use self::faults::FaultRates;
@@ -28,7 +29,6 @@ use self::process::{TierProcess, TierTask};
 use self::runtime::{Runtime, SPEEDUP};
 use super::process::ProcessId;
 use super::simulation::Simulation;
-use crate::bucket::Bucket;
 use crate::rng::Rng;
 
 /// The brokers' tier settings. Times are by the drivers' fast clocks.

@@ -11,7 +11,7 @@ use headwater_log::AbortedTransactions;
 use headwater_log::compact::{CompactionConfig, CompactionLimits};
 use headwater_log::{LogError, Now, ReadSlice, SealedSegment, SegmentContext};
 use headwater_record::{Batch, BatchBuilder, Compression, LeaderEpoch, Offset, Record};
-use headwater_sim::QuietStore;
+use headwater_tier::store::sim::QuietStore;
 use headwater_tier::{
     Action, CacheLimits, CompactJob, CompactionPolicy, CompactionStatus, Entry, FenceWatch, Head,
     LogState, Manifest, Partition, PassHost, Policy, Proposal, Retention, SegmentSource,

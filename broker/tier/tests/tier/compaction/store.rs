@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use headwater_sim::QuietStore;
+use headwater_tier::store::sim::QuietStore;
 use headwater_tier::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind};
 
 #[derive(Default)]

@@ -1,4 +1,7 @@
-//! The simulated store without faults or delays, for tier tests and offline commands.
+//! An object store in memory, for this crate's tests and for the simulator, which adds faults and
+//! delays to a [`Bucket`].
+
+mod bucket;
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -6,9 +9,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
 use bytes::{Bytes, BytesMut};
-use headwater_tier::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError};
 
-use crate::bucket::Bucket;
+pub use self::bucket::{Bucket, Object};
+use super::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError};
 
 /// A fault-free in-memory store. Clones share the same state.
 #[derive(Clone, Default)]
@@ -34,7 +37,7 @@ impl QuietStore {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn swap_bucket(&self, bucket: &mut Bucket) {
+    pub fn swap_bucket(&self, bucket: &mut Bucket) {
         std::mem::swap(&mut self.lock().bucket, bucket);
     }
 

@@ -4,30 +4,31 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use bytes::Bytes;
-use headwater_tier::{ListedObject, ObjectMeta, StoreError, StoreErrorKind};
+
+use crate::{ListedObject, ObjectMeta, StoreError, StoreErrorKind};
 
 /// The store's wall clock at time 0. It differs from that of every broker.
 const START_WALL_MS: u64 = 1_600_000_000_000;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Object {
-    pub(crate) bytes: Bytes,
-    pub(crate) written_ms: u64,
+pub struct Object {
+    pub bytes: Bytes,
+    pub written_ms: u64,
 }
 
 #[derive(Default)]
-pub(crate) struct Bucket {
+pub struct Bucket {
     objects: BTreeMap<String, Object>,
     /// Deleted objects with their deletion times. A stale listing may still include them.
     deleted: BTreeMap<String, (Object, u64)>,
 }
 
 impl Bucket {
-    pub(crate) fn get(&self, key: &str) -> Option<&Object> {
+    pub fn get(&self, key: &str) -> Option<&Object> {
         self.objects.get(key)
     }
 
-    pub(crate) fn objects<'a>(
+    pub fn objects<'a>(
         &'a self,
         prefix: &'a str,
     ) -> impl Iterator<Item = (&'a String, &'a Object)> {
@@ -35,14 +36,14 @@ impl Bucket {
     }
 
     /// Silently replaces or removes an object.
-    pub(crate) fn damage(&mut self, key: &str, bytes: Option<Bytes>) {
+    pub fn damage(&mut self, key: &str, bytes: Option<Bytes>) {
         match (bytes, self.objects.get_mut(key)) {
             (Some(bytes), Some(object)) => object.bytes = bytes,
             _ => drop(self.objects.remove(key)),
         }
     }
 
-    pub(crate) fn put(&mut self, key: &str, bytes: Bytes, now_ms: u64) {
+    pub fn put(&mut self, key: &str, bytes: Bytes, now_ms: u64) {
         self.deleted.remove(key);
         let object = Object {
             bytes,
@@ -51,7 +52,7 @@ impl Bucket {
         self.objects.insert(key.to_owned(), object);
     }
 
-    pub(crate) fn put_if_absent(
+    pub fn put_if_absent(
         &mut self,
         key: &str,
         bytes: Bytes,
@@ -64,19 +65,19 @@ impl Bucket {
         Ok(())
     }
 
-    pub(crate) fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
+    pub fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
         let object = self.find("read", key)?;
         let len = object.bytes.len() as u64;
         let (from, to) = (range.start.min(len), range.end.min(len));
         Ok(object.bytes.slice(from as usize..to.max(from) as usize))
     }
 
-    pub(crate) fn stat(&self, key: &str) -> Result<ObjectMeta, StoreError> {
+    pub fn stat(&self, key: &str) -> Result<ObjectMeta, StoreError> {
         self.find("stat", key).map(meta)
     }
 
     /// Lists the objects that existed at `as_of_ms`.
-    pub(crate) fn list(
+    pub fn list(
         &self,
         prefix: &str,
         after: Option<&str>,
@@ -98,7 +99,7 @@ impl Bucket {
     }
 
     /// Deletes an object, and returns whether it existed.
-    pub(crate) fn delete(&mut self, key: &str, now_ms: u64) -> bool {
+    pub fn delete(&mut self, key: &str, now_ms: u64) -> bool {
         let Some(object) = self.objects.remove(key) else {
             return false;
         };
