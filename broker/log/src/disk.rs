@@ -42,6 +42,12 @@ pub trait Disk: Send + Sync + 'static {
     fn exists(&self, path: &Path) -> io::Result<bool>;
     /// Returns the sorted entries of a directory: each name, and whether it is a directory.
     fn list(&self, dir: &Path) -> io::Result<Vec<(String, bool)>>;
+    /// Like `list`, for the names that end with `suffix`.
+    fn list_with_suffix(&self, dir: &Path, suffix: &str) -> io::Result<Vec<(String, bool)>> {
+        let mut entries = self.list(dir)?;
+        entries.retain(|(name, _)| name.ends_with(suffix));
+        Ok(entries)
+    }
     /// Creates a directory and its ancestors, unless they exist. Each is durable after `sync_dir`
     /// of its parent.
     fn create_dir_all(&self, dir: &Path) -> io::Result<()>;

@@ -138,7 +138,7 @@ impl Log {
         let names = self
             .env
             .disk
-            .list(&dir)
+            .list_with_suffix(&dir, PRODUCERS)
             .map_err(LogError::io("list", &dir))?;
         let offsets = names.iter().rev().filter_map(|(name, _)| {
             files::parse_offset(name.strip_suffix(PRODUCERS)?.strip_suffix('.')?)

@@ -11,6 +11,9 @@
 
 mod content;
 mod fault;
+mod file;
+mod image;
+mod nodes;
 mod rng;
 #[cfg(test)]
 mod tests;
@@ -20,14 +23,16 @@ pub use content::Survival;
 pub use fault::{Fault, FaultId, SimOp};
 
 use super::{Disk, DiskFile, DiskSpace, check_path};
-use content::{Content, PAGE_BYTES};
+use content::Content;
 use fault::Faults;
+use file::SimFile;
+use image::PAGE_BYTES;
+use nodes::NodeId;
 use rng::Rng;
-use std::borrow::Cow;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use tree::{NodeId, Tree};
+use tree::Tree;
 
 /// No simulation can fill this, because its pages are in memory.
 pub const DEFAULT_CAPACITY_BYTES: u64 = 1 << 40;
@@ -141,20 +146,22 @@ impl SimDisk {
 
     /// Returns the contents of a file, if it exists.
     pub fn read(&self, path: &Path) -> Option<Vec<u8>> {
-        let mut state = self.lock();
+        let state = self.lock();
         let file = state.tree.file(path).ok()?;
         Some(state.tree.content(file).bytes())
     }
 
     /// Flips a bit of a file, in the cache and on the device. Panics if the byte does not exist.
     pub fn corrupt(&self, path: &Path, byte: u64, bit: u8) {
-        self.lock().existing_content(path).flip(byte, bit);
+        self.lock()
+            .update_existing(path, |content| content.flip(byte, bit));
     }
 
     /// Truncates or extends a file, in the cache and on the device. Panics if the file does not
     /// exist.
     pub fn truncate(&self, path: &Path, len: u64) {
-        self.lock().existing_content(path).truncate_durably(len);
+        self.lock()
+            .update_existing(path, |content| content.truncate_durably(len));
     }
 
     /// Creates or replaces a file, and makes it and its directories durable.
@@ -167,7 +174,9 @@ impl SimDisk {
             .expect("the directories can be made");
         let file = state.tree.open(path, true).expect("the file can be made");
         state.tree.close(file);
-        *state.tree.content(file) = Content::durable(bytes);
+        state
+            .tree
+            .update_content(file, |content| *content = Content::durable(bytes));
         for dir in path.ancestors().skip(1) {
             state
                 .tree
@@ -187,10 +196,11 @@ impl SimDisk {
         path: &Path,
         operation: impl FnOnce(&mut State) -> io::Result<T>,
     ) -> io::Result<T> {
+        check_path(path)?;
         self.call_with_failure_effect(op, path, operation, |_| {})
     }
 
-    /// Like `call`, for an operation that has side effects when it fails.
+    /// Like `call`, for an operation that has side effects when it fails. The path is already checked.
     fn call_with_failure_effect<T>(
         &self,
         op: SimOp,
@@ -198,7 +208,6 @@ impl SimDisk {
         operation: impl FnOnce(&mut State) -> io::Result<T>,
         on_failure: impl FnOnce(&mut State),
     ) -> io::Result<T> {
-        check_path(path)?;
         let mut state = self.lock();
         state.call_count += 1;
         let result = match state.faults.check(op, path) {
@@ -230,12 +239,12 @@ impl State {
             .push(snapshot);
     }
 
-    fn existing_content(&mut self, path: &Path) -> &mut Content {
+    fn update_existing(&mut self, path: &Path, change: impl FnOnce(&mut Content)) {
         let file = self
             .tree
             .file(path)
             .unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-        self.tree.content(file)
+        self.tree.update_content(file, change);
     }
 
     fn free_pages(&self) -> u64 {
@@ -243,18 +252,14 @@ impl State {
     }
 
     fn write(&mut self, file: NodeId, bytes: &[u8], position: u64) -> io::Result<()> {
-        // Counting the free pages visits every file.
-        let free_pages = if self.capacity_bytes < DEFAULT_CAPACITY_BYTES {
-            self.free_pages()
-        } else {
-            u64::MAX
-        };
         let content = self.tree.content(file);
-        let fitting = content.fitting_bytes(position, bytes.len(), free_pages);
-        content.write(&bytes[..fitting], position);
-        if self.rng.below(4) == 0 {
-            content.write_back_some(&mut self.rng);
-        }
+        let fitting = content.fitting_bytes(position, bytes.len(), self.free_pages());
+        self.tree.update_content(file, |content| {
+            content.write(&bytes[..fitting], position);
+            if self.rng.below(4) == 0 {
+                content.write_back_some(&mut self.rng);
+            }
+        });
         if fitting < bytes.len() {
             Err(fault::no_space())
         } else {
@@ -278,7 +283,11 @@ impl Disk for SimDisk {
     }
 
     fn list(&self, dir: &Path) -> io::Result<Vec<(String, bool)>> {
-        self.call(SimOp::Stat, dir, |state| state.tree.list(dir))
+        self.list_with_suffix(dir, "")
+    }
+
+    fn list_with_suffix(&self, dir: &Path, suffix: &str) -> io::Result<Vec<(String, bool)>> {
+        self.call(SimOp::Stat, dir, |state| state.tree.list(dir, suffix))
     }
 
     fn create_dir_all(&self, dir: &Path) -> io::Result<()> {
@@ -315,85 +324,6 @@ impl Disk for SimDisk {
         Ok(DiskSpace {
             total_bytes: state.capacity_bytes,
             free_bytes,
-        })
-    }
-}
-
-struct SimFile {
-    disk: SimDisk,
-    file: NodeId,
-    path: PathBuf,
-}
-
-impl Drop for SimFile {
-    fn drop(&mut self) {
-        self.disk.lock().tree.close(self.file);
-    }
-}
-
-impl DiskFile for SimFile {
-    fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
-        let read = |state: &mut State| Ok(state.tree.content(self.file).read(buf, position));
-        self.disk.call(SimOp::Read, &self.path, read)
-    }
-
-    fn read_at_nowait(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
-        self.read_at(buf, position)
-    }
-
-    fn read_at_uncached(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
-        let read =
-            |state: &mut State| Ok(state.tree.content(self.file).read_uncached(buf, position));
-        self.disk.call(SimOp::Read, &self.path, read)
-    }
-
-    fn write_at(&self, slices: &[&[u8]], position: u64) -> io::Result<()> {
-        let bytes = match slices {
-            [slice] => Cow::Borrowed(*slice),
-            _ => Cow::Owned(slices.concat()),
-        };
-        let write = |state: &mut State| state.write(self.file, &bytes, position);
-        let write_some = |state: &mut State| {
-            let count = state.rng.below(bytes.len() as u64 + 1) as usize;
-            state
-                .tree
-                .content(self.file)
-                .write(&bytes[..count], position);
-        };
-        self.disk
-            .call_with_failure_effect(SimOp::Write, &self.path, write, write_some)
-    }
-
-    fn sync(&self) -> io::Result<()> {
-        let sync = |state: &mut State| {
-            state.tree.content(self.file).sync();
-            Ok(())
-        };
-        let fail = |state: &mut State| {
-            state.tree.content(self.file).fail_sync(&mut state.rng);
-        };
-        self.disk
-            .call_with_failure_effect(SimOp::Sync, &self.path, sync, fail)
-    }
-
-    fn truncate(&self, len: u64) -> io::Result<()> {
-        self.disk.call(SimOp::Truncate, &self.path, |state| {
-            state.tree.content(self.file).set_len(len);
-            Ok(())
-        })
-    }
-
-    fn len(&self) -> io::Result<u64> {
-        self.disk.call(SimOp::Stat, &self.path, |state| {
-            Ok(state.tree.content(self.file).len())
-        })
-    }
-
-    fn allocate(&self, len: u64) -> io::Result<()> {
-        self.disk.call(SimOp::Allocate, &self.path, |state| {
-            let free_pages = state.free_pages();
-            let fits = state.tree.content(self.file).allocate(len, free_pages);
-            if fits { Ok(()) } else { Err(fault::no_space()) }
         })
     }
 }

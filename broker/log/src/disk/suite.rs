@@ -195,6 +195,8 @@ fn a_listing_is_sorted_and_flags_directories(disk: &dyn Disk) {
     let expected =
         [("a", false), ("b", true), ("z", false)].map(|(name, is_dir)| (name.to_owned(), is_dir));
     assert_eq!(disk.list(dir).expect("a list"), expected);
+    let ending_in_b = disk.list_with_suffix(dir, "b").expect("a list");
+    assert_eq!(ending_in_b, [("b".to_owned(), true)]);
     assert!(
         disk.list(Path::new(""))
             .expect("the root")

@@ -1,13 +1,9 @@
 //! Contents of one simulated file: the page cache, the device, and their state after power loss.
 
+use super::image::{Image, PAGE_BYTES, Page, for_each_page, read_page};
 use super::rng::Rng;
 use std::collections::BTreeSet;
 use std::sync::Arc;
-
-/// Unit of write-back to the device, as on Linux.
-pub(super) const PAGE_BYTES: usize = 4096;
-
-type Page = Arc<[u8; PAGE_BYTES]>;
 
 /// Selects the unsynced state that survives power loss.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,74 +14,6 @@ pub enum Survival {
     Everything,
     /// The seed decides for each page and each directory change.
     Seeded(u64),
-}
-
-/// Pages are shared between copies, so a snapshot of a whole disk is cheap. `None` is a hole that
-/// reads as zeros.
-#[derive(Clone, Default)]
-struct Image {
-    pages: Vec<Option<Page>>,
-    len: u64,
-}
-
-impl Image {
-    fn page(&self, number: usize) -> Option<Page> {
-        self.pages.get(number).cloned().flatten()
-    }
-
-    fn slot(&mut self, number: usize) -> &mut Option<Page> {
-        if self.pages.len() <= number {
-            self.pages.resize(number + 1, None);
-        }
-        &mut self.pages[number]
-    }
-
-    fn page_mut(&mut self, number: usize) -> &mut [u8; PAGE_BYTES] {
-        Arc::make_mut(
-            self.slot(number)
-                .get_or_insert_with(|| Arc::new([0; PAGE_BYTES])),
-        )
-    }
-
-    /// Truncates or extends. Truncated bytes never reappear.
-    fn set_len(&mut self, len: u64) {
-        self.len = len;
-        self.pages
-            .truncate(len.div_ceil(PAGE_BYTES as u64) as usize);
-        let (last, kept) = (len as usize / PAGE_BYTES, len as usize % PAGE_BYTES);
-        if self.page(last).is_some() {
-            self.page_mut(last)[kept..].fill(0);
-        }
-    }
-
-    fn read(&self, buf: &mut [u8], position: u64) -> usize {
-        let count = self.len.saturating_sub(position).min(buf.len() as u64) as usize;
-        for_each_page(position, count, |number, within, at| {
-            let piece = &mut buf[at..at + within.len()];
-            match self.page(number) {
-                Some(page) => piece.copy_from_slice(&page[within]),
-                None => piece.fill(0),
-            }
-        });
-        count
-    }
-}
-
-/// Calls `f(page, range within the page, position within the whole range)` for each page that a
-/// range overlaps.
-fn for_each_page(
-    position: u64,
-    count: usize,
-    mut f: impl FnMut(usize, std::ops::Range<usize>, usize),
-) {
-    let mut done = 0;
-    while done < count {
-        let at = position as usize + done;
-        let from = at % PAGE_BYTES;
-        let to = PAGE_BYTES.min(from + count - done);
-        f(at / PAGE_BYTES, from..to, done);
-        done += to - from;
-    }
 }
 
 /// The contents of a file, in the page cache and on the device. If a page is not dirty but differs
@@ -116,7 +44,7 @@ impl Content {
     }
 
     pub(super) fn allocated_pages(&self) -> u64 {
-        self.cache.pages.iter().flatten().count() as u64
+        self.cache.allocated_count()
     }
 
     /// Returns how many bytes of a write fit if only `pages_max` pages can be allocated.
@@ -141,8 +69,8 @@ impl Content {
     /// failed sync.
     pub(super) fn read_uncached(&mut self, buf: &mut [u8], position: u64) -> usize {
         for_each_page(position, buf.len(), |number, _, _| {
-            if !self.dirty.contains(&number) && number < self.cache.pages.len() {
-                *self.cache.slot(number) = self.device.page(number);
+            if !self.dirty.contains(&number) && number < self.cache.page_count() {
+                self.cache.copy_page(number, &self.device);
             }
         });
         self.cache.read(buf, position)
@@ -151,7 +79,7 @@ impl Content {
     pub(super) fn write(&mut self, bytes: &[u8], position: u64) {
         for_each_page(position, bytes.len(), |number, within, at| {
             let piece = &bytes[at..at + within.len()];
-            self.cache.page_mut(number)[within].copy_from_slice(piece);
+            self.cache.bytes_mut(number, within).copy_from_slice(piece);
             self.dirty.insert(number);
         });
         let end = position + bytes.len() as u64;
@@ -165,7 +93,7 @@ impl Content {
         if len < self.cache.len {
             let first = len as usize / PAGE_BYTES;
             self.dirty
-                .extend(first..self.cache.pages.len().max(self.device.pages.len()));
+                .extend(first..self.cache.page_count().max(self.device.page_count()));
         }
         self.cache.set_len(len);
         self.unsynced_lens.push((len, len));
@@ -181,9 +109,9 @@ impl Content {
         if holes.len() as u64 > pages_max {
             return false;
         }
-        let zeros = Arc::new([0; PAGE_BYTES]);
+        let zeros = Page::default();
         for number in holes {
-            *self.cache.slot(number) = Some(Arc::clone(&zeros));
+            self.cache.set_page(number, Some(Arc::clone(&zeros)));
         }
         if len > self.cache.len {
             self.cache.len = len;
@@ -194,7 +122,7 @@ impl Content {
 
     pub(super) fn sync(&mut self) {
         for number in std::mem::take(&mut self.dirty) {
-            *self.device.slot(number) = self.cache.page(number);
+            self.device.copy_page(number, &self.cache);
         }
         self.device.set_len(self.cache.len);
         self.unsynced_lens.clear();
@@ -204,7 +132,7 @@ impl Content {
     pub(super) fn fail_sync(&mut self, rng: &mut Rng) {
         for number in std::mem::take(&mut self.dirty) {
             if rng.below(2) == 0 {
-                *self.device.slot(number) = self.cache.page(number);
+                self.device.copy_page(number, &self.cache);
             }
         }
     }
@@ -215,7 +143,7 @@ impl Content {
         let pick = rng.below(self.dirty.len() as u64 + 1) as usize;
         if let Some(number) = self.dirty.iter().nth(pick).copied() {
             self.dirty.remove(&number);
-            *self.device.slot(number) = self.cache.page(number);
+            self.device.copy_page(number, &self.cache);
         }
     }
 
@@ -225,16 +153,16 @@ impl Content {
         for number in &self.dirty {
             let (new, old) = (self.cache.page(*number), self.device.page(*number));
             let kept = match survival {
-                Survival::Nothing => old,
-                Survival::Everything => new,
+                Survival::Nothing => old.cloned(),
+                Survival::Everything => new.cloned(),
                 Survival::Seeded(_) => match rng.below(4) {
-                    0 => old,
-                    1 => new,
+                    0 => old.cloned(),
+                    1 => new.cloned(),
                     2 => Some(torn(new, old, rng)),
                     _ => Some(torn(old, new, rng)),
                 },
             };
-            *image.slot(*number) = kept;
+            image.set_page(*number, kept);
         }
         let len = match survival {
             Survival::Nothing => self.device.len,
@@ -268,8 +196,8 @@ impl Content {
             "byte {byte} bit {bit} is in the file"
         );
         let (number, within) = (byte as usize / PAGE_BYTES, byte as usize % PAGE_BYTES);
-        self.cache.page_mut(number)[within] ^= 1 << bit;
-        self.device.page_mut(number)[within] ^= 1 << bit;
+        self.cache.bytes_mut(number, within..within + 1)[0] ^= 1 << bit;
+        self.device.bytes_mut(number, within..within + 1)[0] ^= 1 << bit;
     }
 
     /// Simulates external corruption: truncates both the cache and the device.
@@ -287,10 +215,10 @@ impl Content {
 
 /// Builds a torn page: the bytes before a random position come from `head`, and the remaining bytes
 /// from `tail`.
-fn torn(head: Option<Page>, tail: Option<Page>, rng: &mut Rng) -> Page {
-    let mut page = tail.unwrap_or_else(|| Arc::new([0; PAGE_BYTES]));
+fn torn(head: Option<&Page>, tail: Option<&Page>, rng: &mut Rng) -> Page {
+    let mut page = vec![0; PAGE_BYTES];
     let split_at = rng.below(PAGE_BYTES as u64 + 1) as usize;
-    let head = head.unwrap_or_else(|| Arc::new([0; PAGE_BYTES]));
-    Arc::make_mut(&mut page)[..split_at].copy_from_slice(&head[..split_at]);
-    page
+    read_page(head, 0, &mut page[..split_at]);
+    read_page(tail, split_at, &mut page[split_at..]);
+    Arc::new(page)
 }

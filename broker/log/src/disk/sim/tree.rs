@@ -2,30 +2,16 @@
 //! unsynced changes.
 
 use super::content::{Content, Survival};
+use super::nodes::{Node, NodeId, Nodes};
 use super::rng::Rng;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
-pub(super) type NodeId = u64;
 const ROOT: NodeId = 0;
 
 /// A directory entry: the parent directory and the name.
 type DirEntry = (NodeId, String);
-
-#[derive(Clone)]
-enum Node {
-    Dir {
-        live: BTreeMap<String, NodeId>,
-        durable: BTreeMap<String, NodeId>,
-    },
-    /// `link_count` is the number of live directory entries for this file.
-    File {
-        content: Content,
-        handles: u32,
-        link_count: u32,
-    },
-}
 
 /// A namespace change whose directories have not all been synced. Power loss keeps or loses it
 /// atomically.
@@ -36,22 +22,13 @@ struct Change {
     from: Option<DirEntry>,
     /// The entry to create or replace.
     to: Option<DirEntry>,
-    unsynced_dirs: BTreeSet<NodeId>,
-}
-
-impl Change {
-    fn touches(&self, entries: &BTreeSet<DirEntry>) -> bool {
-        [&self.from, &self.to]
-            .into_iter()
-            .flatten()
-            .any(|entry| entries.contains(entry))
-    }
+    /// The directories of `from` and `to`, until each is synced.
+    unsynced_dirs: [Option<NodeId>; 2],
 }
 
 #[derive(Clone)]
 pub(super) struct Tree {
-    nodes: BTreeMap<NodeId, Node>,
-    next_node_id: NodeId,
+    nodes: Nodes,
     unsynced_changes: Vec<Change>,
     /// Node count after the last garbage collection.
     nodes_after_gc: usize,
@@ -59,13 +36,13 @@ pub(super) struct Tree {
 
 impl Tree {
     pub(super) fn new() -> Tree {
-        let root = Node::Dir {
+        let mut nodes = Nodes::default();
+        nodes.add(Node::Dir {
             live: BTreeMap::new(),
             durable: BTreeMap::new(),
-        };
+        });
         Tree {
-            nodes: BTreeMap::from([(ROOT, root)]),
-            next_node_id: ROOT + 1,
+            nodes,
             unsynced_changes: vec![],
             nodes_after_gc: 1,
         }
@@ -74,32 +51,37 @@ impl Tree {
     // ---- lookups ----
 
     fn find(&self, path: &Path) -> io::Result<NodeId> {
-        path.iter().try_fold(ROOT, |dir, name| {
-            let entries = self.dir(dir)?;
-            name.to_str()
-                .and_then(|name| entries.get(name))
-                .copied()
-                .ok_or(io::ErrorKind::NotFound.into())
+        // Parsing the components as a `Path` would cost more than the lookups.
+        let path = path.to_str().ok_or(io::ErrorKind::NotFound)?;
+        let mut names = path.split('/').filter(|name| !matches!(*name, "" | "."));
+        names.try_fold(ROOT, |dir, name| {
+            let node = self.dir(dir)?.get(name);
+            node.copied().ok_or(io::ErrorKind::NotFound.into())
         })
     }
 
     /// Entries of a directory as processes see them.
     fn dir(&self, node: NodeId) -> io::Result<&BTreeMap<String, NodeId>> {
-        match &self.nodes[&node] {
+        match &self.nodes[node] {
             Node::Dir { live, .. } => Ok(live),
             Node::File { .. } => Err(io::ErrorKind::NotADirectory.into()),
         }
     }
 
-    fn dir_mut(&mut self, node: NodeId) -> &mut BTreeMap<String, NodeId> {
-        match self.nodes.get_mut(&node) {
-            Some(Node::Dir { live, .. }) => live,
-            _ => panic!("node {node} is a directory"),
-        }
+    fn update_dir<T>(
+        &mut self,
+        dir: NodeId,
+        change: impl FnOnce(&mut BTreeMap<String, NodeId>) -> T,
+    ) -> T {
+        let result = self.nodes.update(dir, |node| match node {
+            Node::Dir { live, .. } => change(live),
+            Node::File { .. } => panic!("node {dir} is a directory"),
+        });
+        result.expect("the directory is reachable")
     }
 
     fn is_dir(&self, node: NodeId) -> bool {
-        matches!(self.nodes[&node], Node::Dir { .. })
+        matches!(self.nodes[node], Node::Dir { .. })
     }
 
     fn entry_for(&self, path: &Path) -> io::Result<DirEntry> {
@@ -117,10 +99,12 @@ impl Tree {
         }
     }
 
-    pub(super) fn list(&self, path: &Path) -> io::Result<Vec<(String, bool)>> {
+    /// Lists the entries whose names end with `suffix`.
+    pub(super) fn list(&self, path: &Path, suffix: &str) -> io::Result<Vec<(String, bool)>> {
         let live = self.dir(self.find(path)?)?;
         Ok(live
             .iter()
+            .filter(|(name, _)| name.ends_with(suffix))
             .map(|(name, node)| (name.clone(), self.is_dir(*node)))
             .collect())
     }
@@ -130,7 +114,7 @@ impl Tree {
         let mut files = BTreeMap::new();
         let mut pending = vec![(PathBuf::new(), ROOT)];
         while let Some((path, node)) = pending.pop() {
-            match &self.nodes[&node] {
+            match &self.nodes[node] {
                 Node::Dir { live, .. } => {
                     pending.extend(live.iter().map(|(name, node)| (path.join(name), *node)));
                 }
@@ -142,11 +126,23 @@ impl Tree {
         files
     }
 
-    pub(super) fn content(&mut self, file: NodeId) -> &mut Content {
-        match self.nodes.get_mut(&file) {
-            Some(Node::File { content, .. }) => content,
-            _ => panic!("node {file} is a file"),
+    pub(super) fn content(&self, file: NodeId) -> &Content {
+        match &self.nodes[file] {
+            Node::File { content, .. } => content,
+            Node::Dir { .. } => panic!("node {file} is a file"),
         }
+    }
+
+    pub(super) fn update_content<T>(
+        &mut self,
+        file: NodeId,
+        change: impl FnOnce(&mut Content) -> T,
+    ) -> T {
+        let result = self.nodes.update(file, |node| match node {
+            Node::File { content, .. } => change(content),
+            Node::Dir { .. } => panic!("node {file} is a file"),
+        });
+        result.expect("the file is reachable")
     }
 
     pub(super) fn file(&self, path: &Path) -> io::Result<NodeId> {
@@ -174,16 +170,12 @@ impl Tree {
             }
             found => found?,
         };
-        if let Some(Node::File { handles, .. }) = self.nodes.get_mut(&file) {
-            *handles += 1;
-        }
+        self.adjust_handle_count(file, 1);
         Ok(file)
     }
 
     pub(super) fn close(&mut self, file: NodeId) {
-        if let Some(Node::File { handles, .. }) = self.nodes.get_mut(&file) {
-            *handles -= 1;
-        }
+        self.adjust_handle_count(file, -1);
         self.collect_garbage();
     }
 
@@ -261,55 +253,55 @@ impl Tree {
     }
 
     fn add(&mut self, entry: DirEntry, node: Node) -> NodeId {
-        let id = self.next_node_id;
-        self.next_node_id += 1;
-        self.nodes.insert(id, node);
+        let id = self.nodes.add(node);
         self.apply_change(id, None, Some(entry));
         id
     }
 
     fn apply_change(&mut self, node: NodeId, from: Option<DirEntry>, to: Option<DirEntry>) {
         if let Some((dir, name)) = &from {
-            self.dir_mut(*dir).remove(name);
+            self.update_dir(*dir, |live| live.remove(name));
             self.adjust_link_count(node, -1);
         }
         if let Some((dir, name)) = &to {
-            if let Some(replaced) = self.dir_mut(*dir).insert(name.clone(), node) {
+            if let Some(replaced) = self.update_dir(*dir, |live| live.insert(name.clone(), node)) {
                 self.adjust_link_count(replaced, -1);
             }
             self.adjust_link_count(node, 1);
         }
-        let unsynced = [&from, &to]
-            .into_iter()
-            .flatten()
-            .map(|entry| entry.0)
-            .collect();
+        let unsynced_dirs = [&from, &to].map(|entry| entry.as_ref().map(|entry| entry.0));
         self.unsynced_changes.push(Change {
             node,
             from,
             to,
-            unsynced_dirs: unsynced,
+            unsynced_dirs,
         });
         self.collect_garbage();
     }
 
+    fn adjust_handle_count(&mut self, file: NodeId, delta: i32) {
+        self.nodes.update(file, |node| {
+            if let Node::File { handles, .. } = node {
+                *handles = handles.strict_add_signed(delta);
+            }
+        });
+    }
+
     fn adjust_link_count(&mut self, node: NodeId, delta: i32) {
-        if let Some(Node::File { link_count, .. }) = self.nodes.get_mut(&node) {
-            *link_count = link_count.strict_add_signed(delta);
-        }
+        self.nodes.update(node, |node| {
+            if let Node::File { link_count, .. } = node {
+                *link_count = link_count.strict_add_signed(delta);
+            }
+        });
     }
 
     /// Recomputes the link count of every file.
     fn recount_links(&mut self) {
         let mut targets = Vec::new();
-        for node in self.nodes.values_mut() {
-            match node {
-                Node::Dir { live, .. } => targets.extend(live.values().copied()),
-                Node::File {
-                    link_count: names, ..
-                } => *names = 0,
-            }
-        }
+        self.nodes.update_all(|node| match node {
+            Node::Dir { live, .. } => targets.extend(live.values().copied()),
+            Node::File { link_count, .. } => *link_count = 0,
+        });
         for node in targets {
             self.adjust_link_count(node, 1);
         }
@@ -317,17 +309,7 @@ impl Tree {
 
     /// Returns the pages used by files that are linked or still open.
     pub(super) fn used_pages(&self) -> u64 {
-        self.nodes
-            .values()
-            .map(|node| match node {
-                Node::File {
-                    content,
-                    handles,
-                    link_count: names,
-                } if *names > 0 || *handles > 0 => content.allocated_pages(),
-                _ => 0,
-            })
-            .sum()
+        self.nodes.used_pages()
     }
 
     // ---- durability ----
@@ -336,41 +318,46 @@ impl Tree {
         let dir = self.find(path)?;
         self.dir(dir)?;
         for change in &mut self.unsynced_changes {
-            change.unsynced_dirs.remove(&dir);
+            change.unsynced_dirs = change.unsynced_dirs.map(|it| it.filter(|it| *it != dir));
         }
         // A change that becomes durable also makes all earlier changes to the same directory
         // entries durable. Otherwise an earlier change could be applied afterwards and undo the
         // newer one.
         let mut entries = BTreeSet::new();
-        let mut durable: Vec<Change> = Vec::new();
-        for change in std::mem::take(&mut self.unsynced_changes).into_iter().rev() {
-            if change.unsynced_dirs.is_empty() || change.touches(&entries) {
-                entries.extend(change.from.clone().into_iter().chain(change.to.clone()));
-                durable.push(change);
-            } else {
-                self.unsynced_changes.push(change);
+        for change in self.unsynced_changes.iter_mut().rev() {
+            let touched = change.from.iter().chain(&change.to);
+            if touched.clone().any(|entry| entries.contains(entry)) {
+                change.unsynced_dirs = [None; 2];
+            }
+            if change.unsynced_dirs == [None; 2] {
+                entries.extend(touched);
             }
         }
-        self.unsynced_changes.reverse();
-        durable
-            .iter()
-            .rev()
-            .for_each(|change| self.make_durable(change));
+        let is_durable = |change: &mut Change| change.unsynced_dirs == [None; 2];
+        let durable: Vec<Change> = self.unsynced_changes.extract_if(.., is_durable).collect();
+        for change in durable {
+            self.make_durable(change);
+        }
         self.collect_garbage();
         Ok(())
     }
 
-    fn make_durable(&mut self, change: &Change) {
-        if let Some((dir, name)) = &change.from
-            && let Some(Node::Dir { durable, .. }) = self.nodes.get_mut(dir)
-            && durable.get(name) == Some(&change.node)
-        {
-            durable.remove(name);
+    fn make_durable(&mut self, change: Change) {
+        if let Some((dir, name)) = &change.from {
+            self.nodes.update(*dir, |node| {
+                if let Node::Dir { durable, .. } = node
+                    && durable.get(name) == Some(&change.node)
+                {
+                    durable.remove(name);
+                }
+            });
         }
-        if let Some((dir, name)) = &change.to
-            && let Some(Node::Dir { durable, .. }) = self.nodes.get_mut(dir)
-        {
-            durable.insert(name.clone(), change.node);
+        if let Some((dir, name)) = change.to {
+            self.nodes.update(dir, |node| {
+                if let Node::Dir { durable, .. } = node {
+                    durable.insert(name, change.node);
+                }
+            });
         }
     }
 
@@ -384,15 +371,13 @@ impl Tree {
                 Survival::Seeded(_) => rng.below(2) == 0,
             };
             if kept {
-                tree.make_durable(&change);
+                tree.make_durable(change);
             }
         }
-        for node in tree.nodes.values_mut() {
-            match node {
-                Node::Dir { live, durable } => live.clone_from(durable),
-                Node::File { content, .. } => *content = content.crashed(survival, rng),
-            }
-        }
+        tree.nodes.update_all(|node| match node {
+            Node::Dir { live, durable } => live.clone_from(durable),
+            Node::File { content, .. } => *content = content.crashed(survival, rng),
+        });
         // Count only reachable links: an entry in a lost directory does not count.
         let mut tree = tree.without_handles();
         tree.recount_links();
@@ -401,11 +386,11 @@ impl Tree {
 
     /// Returns the tree with all file handles closed.
     pub(super) fn without_handles(mut self) -> Tree {
-        for node in self.nodes.values_mut() {
+        self.nodes.update_all(|node| {
             if let Node::File { handles, .. } = node {
                 *handles = 0;
             }
-        }
+        });
         self.nodes_after_gc = 0;
         self.collect_garbage();
         self
@@ -413,7 +398,7 @@ impl Tree {
 
     /// Drops unreachable nodes, once the node count has doubled since the last collection.
     fn collect_garbage(&mut self) {
-        if self.nodes.len() < 2 * self.nodes_after_gc + 16 && self.nodes_after_gc > 0 {
+        if self.nodes.count() < 2 * self.nodes_after_gc + 16 && self.nodes_after_gc > 0 {
             return;
         }
         let mut pending: Vec<NodeId> = vec![ROOT];
@@ -421,17 +406,16 @@ impl Tree {
             pending.push(change.node);
             pending.extend(change.from.iter().chain(&change.to).map(|entry| entry.0));
         }
-        let mut reached = BTreeSet::new();
+        let mut is_reached = vec![false; self.nodes.next_id()];
         while let Some(node) = pending.pop() {
-            if reached.insert(node)
-                && let Node::Dir { live, durable } = &self.nodes[&node]
+            if !std::mem::replace(&mut is_reached[node], true)
+                && let Node::Dir { live, durable } = &self.nodes[node]
             {
                 pending.extend(live.values().chain(durable.values()));
             }
         }
-        self.nodes.retain(|id, node| {
-            reached.contains(id) || matches!(node, Node::File { handles: 1.., .. })
-        });
-        self.nodes_after_gc = self.nodes.len();
+        self.nodes
+            .retain(|id, node| is_reached[id] || matches!(node, Node::File { handles: 1.., .. }));
+        self.nodes_after_gc = self.nodes.count();
     }
 }
