@@ -6,11 +6,13 @@
 
 use crate::{Disk, DiskFile};
 use std::collections::{BTreeMap, HashMap};
+use std::ffi::{OsStr, OsString};
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// LRU cache of open files.
+/// LRU cache of open files. Paths are compared as bytes, which is faster than by component, so a
+/// file must always be named in the same way.
 pub struct FileCache {
     files_max: usize,
     state: Mutex<State>,
@@ -18,9 +20,9 @@ pub struct FileCache {
 
 #[derive(Default)]
 struct State {
-    open_files: HashMap<PathBuf, Entry>,
+    open_files: HashMap<OsString, Entry>,
     /// The paths in `open_files`, ordered by last use.
-    lru_order: BTreeMap<u64, PathBuf>,
+    lru_order: BTreeMap<u64, OsString>,
     /// Logical clock for `lru_order`: the number of uses so far.
     use_count: u64,
     /// Incremented on every invalidation. If it changes while a file is being opened, the file may
@@ -83,17 +85,17 @@ impl FileCache {
     pub fn invalidate(&self, path: &Path) {
         let mut state = self.lock();
         state.invalidation_count += 1;
-        state.remove_entry(path);
+        state.remove_entry(path.as_os_str());
     }
 
     /// Evicts every file under a directory. Call this before removing or renaming the directory.
     pub fn invalidate_dir(&self, dir: &Path) {
         let mut state = self.lock();
         state.invalidation_count += 1;
-        let paths: Vec<PathBuf> = state
+        let paths: Vec<OsString> = state
             .open_files
             .keys()
-            .filter(|path| path.starts_with(dir))
+            .filter(|path| Path::new(path).starts_with(dir))
             .cloned()
             .collect();
         for path in paths {
@@ -114,7 +116,10 @@ impl FileCache {
 
 impl State {
     fn touch(&mut self, path: &Path) -> Option<Arc<dyn DiskFile>> {
-        let entry = self.open_files.get_mut(path)?;
+        let entry = self.open_files.get_mut(path.as_os_str())?;
+        if entry.last_use == self.use_count {
+            return Some(Arc::clone(&entry.file));
+        }
         self.use_count += 1;
         let path = self
             .lru_order
@@ -126,6 +131,7 @@ impl State {
     }
 
     fn insert(&mut self, path: &Path, file: Arc<dyn DiskFile>, files_max: usize) {
+        let path = path.as_os_str();
         self.remove_entry(path);
         while self.open_files.len() >= files_max {
             let (_, oldest) = self
@@ -150,7 +156,7 @@ impl State {
         );
     }
 
-    fn remove_entry(&mut self, path: &Path) {
+    fn remove_entry(&mut self, path: &OsStr) {
         if let Some(entry) = self.open_files.remove(path) {
             self.lru_order.remove(&entry.last_use);
         }
@@ -161,6 +167,7 @@ impl State {
 mod tests {
     use super::*;
     use crate::disk::sim::{Fault, SimDisk, SimOp};
+    use std::path::PathBuf;
 
     fn disk_with(count: u32) -> (SimDisk, Vec<PathBuf>) {
         let disk = SimDisk::new(1);

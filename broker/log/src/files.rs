@@ -7,6 +7,7 @@ use crate::{Disk, LogError, PartitionKey};
 use headwater_record::Offset;
 use std::io;
 use std::path::{Path, PathBuf};
+use uuid::fmt::Hyphenated;
 
 /// Directory of all topics.
 pub(crate) const TOPICS_DIR: &str = "topics";
@@ -23,14 +24,54 @@ pub(crate) const PRODUCERS: &str = "producers";
 /// Extension of an incomplete file. Such files are removed when a log is opened.
 pub(crate) const TEMPORARY: &str = "tmp";
 
+/// Holds most paths, so that building one allocates once.
+const PATH_CAPACITY_BYTES: usize = 96;
+const OFFSET_DIGITS: usize = 20;
+
 /// Returns a partition's directory: `topics/<uuid>/<index>`.
 pub(crate) fn partition_dir(key: PartitionKey) -> PathBuf {
-    PathBuf::from(format!("topics/{}/{}", key.topic, key.index))
+    partition_dir_text(key).into()
+}
+
+/// Every read and append builds a path, and `format!` would take several times as long.
+fn partition_dir_text(key: PartitionKey) -> String {
+    let mut path = String::with_capacity(PATH_CAPACITY_BYTES);
+    path.push_str(TOPICS_DIR);
+    path.push('/');
+    path.push_str(
+        key.topic
+            .hyphenated()
+            .encode_lower(&mut [0; Hyphenated::LENGTH]),
+    );
+    path.push('/');
+    push_decimal(&mut path, key.index.into(), 1);
+    path
+}
+
+/// Appends a number, with leading zeros up to `digits_min` digits.
+fn push_decimal(text: &mut String, mut number: u64, digits_min: usize) {
+    let mut digits = [b'0'; OFFSET_DIGITS];
+    let mut count = 0;
+    for digit in digits.iter_mut().rev() {
+        if number == 0 {
+            break;
+        }
+        *digit += (number % 10) as u8;
+        number /= 10;
+        count += 1;
+    }
+    let (_, shown) = digits.split_at(OFFSET_DIGITS - count.max(digits_min));
+    text.push_str(str::from_utf8(shown).expect("digits are ASCII"));
 }
 
 /// Returns the path `<offset, 20 digits>.<extension>` in the partition's directory.
 pub(crate) fn offset_path(key: PartitionKey, offset: Offset, extension: &str) -> PathBuf {
-    named_path(key, &offset_name(offset, extension))
+    let mut path = partition_dir_text(key);
+    path.push('/');
+    push_decimal(&mut path, offset.get(), OFFSET_DIGITS);
+    path.push('.');
+    path.push_str(extension);
+    path.into()
 }
 
 /// Returns the file name part of [`offset_path`].
@@ -40,7 +81,10 @@ pub(crate) fn offset_name(offset: Offset, extension: &str) -> String {
 
 /// Returns the path of a file with a fixed name in the partition's directory.
 pub(crate) fn named_path(key: PartitionKey, name: &str) -> PathBuf {
-    PathBuf::from(format!("topics/{}/{}/{name}", key.topic, key.index))
+    let mut path = partition_dir_text(key);
+    path.push('/');
+    path.push_str(name);
+    path.into()
 }
 
 /// Returns the partition's directory and its ancestors, innermost first.
@@ -55,7 +99,7 @@ pub(crate) fn parse_name(name: &str) -> Option<(Offset, &str)> {
 }
 
 pub(crate) fn parse_offset(digits: &str) -> Option<Offset> {
-    if digits.len() != 20 || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
+    if digits.len() != OFFSET_DIGITS || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
     }
     Offset::from_i64(digits.parse().ok()?)
@@ -206,5 +250,30 @@ impl PartitionFiles {
         names.segments.sort_unstable();
         names.producer_snapshots.sort_unstable();
         names
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use uuid::Uuid;
+
+    #[test]
+    fn paths_have_the_documented_format_for_all_lengths_of_numbers() {
+        let topic = Uuid::from_u128(0xABCD << 64 | 7);
+        for index in [0, 9, 10, 305, u32::MAX] {
+            let key = PartitionKey { topic, index };
+            let dir = format!("topics/{topic}/{index}");
+            assert_eq!(partition_dir(key).to_str(), Some(&*dir));
+            assert_eq!(
+                named_path(key, START).to_str(),
+                Some(&*format!("{dir}/start"))
+            );
+            for offset in [0, 1, 10, 1_000_200, Offset::MAX.get()] {
+                let expected = format!("{dir}/{offset:020}.log");
+                let path = offset_path(key, Offset::new(offset), LOG);
+                assert_eq!(path.to_str(), Some(&*expected));
+            }
+        }
     }
 }
