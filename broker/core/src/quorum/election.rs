@@ -39,7 +39,7 @@ impl Quorum {
 
     pub(super) fn campaign_if_due(&mut self, context: &Context) {
         let voters = self.log.voters();
-        let is_sole_voter = voters.contains(self.id) && voters.all().len() == 1;
+        let is_sole_voter = voters.is_only(self.id);
         let silent_ms = context.now_ms.saturating_sub(self.election_timer_start_ms);
         if self.may_campaign() && (is_sole_voter || silent_ms >= self.election_timeout_ms) {
             self.campaign(context, Campaign::PreVote);

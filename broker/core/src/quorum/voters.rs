@@ -30,6 +30,12 @@ impl Voters {
         self.current.contains(&broker) || self.outgoing.contains(&broker)
     }
 
+    /// Whether the broker is a voter, and no other is.
+    pub(super) fn is_only(&self, broker: BrokerId) -> bool {
+        let mut voters = self.current.iter().chain(&self.outgoing);
+        self.contains(broker) && voters.all(|voter| *voter == broker)
+    }
+
     /// Returns the union of both sets.
     pub(super) fn all(&self) -> BTreeSet<BrokerId> {
         self.current.union(&self.outgoing).copied().collect()
@@ -84,6 +90,15 @@ mod tests {
             outgoing: outgoing.to_vec(),
         }
         .into()
+    }
+
+    #[test]
+    fn a_sole_voter_has_no_other_in_either_set() {
+        assert!(voters(&[1], &[]).is_only(BrokerId(1)));
+        assert!(voters(&[1], &[1]).is_only(BrokerId(1)));
+        assert!(!voters(&[], &[]).is_only(BrokerId(1)));
+        assert!(!voters(&[1, 2], &[]).is_only(BrokerId(1)));
+        assert!(!voters(&[1], &[2]).is_only(BrokerId(1)));
     }
 
     #[test]
