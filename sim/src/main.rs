@@ -1,6 +1,8 @@
 //! Runs the simulator on a range of seeds and reports the failures.
 #![expect(clippy::print_stdout, reason = "a program for a terminal")]
 
+mod allocator;
+
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, RandomState};
@@ -17,7 +19,7 @@ use headwater_sim::cluster::{Counts, Profile, bugs, run};
 use headwater_sim::{scale, seeds};
 
 #[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+static ALLOCATOR: allocator::CachingAllocator = allocator::CachingAllocator;
 
 /// A run of this many seeds over all profiles implies `--coverage`.
 const SEEDS_WITH_FULL_COVERAGE: u64 = 2_000;
