@@ -5,6 +5,7 @@
 //! everything that was ever committed; the code under test does not.
 
 mod admin;
+mod agenda;
 pub mod bugs;
 mod check;
 mod clients;

@@ -3,7 +3,6 @@
 //! A task is a future that belongs to a broker process. It waits only for calls, which are closures
 //! that the event loop runs at a given time. Simultaneous calls run in random order.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
@@ -13,6 +12,7 @@ use futures::channel::oneshot;
 use futures::future::BoxFuture;
 use futures::task::{ArcWake, waker};
 
+use super::agenda::Agenda;
 use super::simulation::Simulation;
 use crate::rng::Rng;
 
@@ -24,8 +24,7 @@ pub(super) struct Runtime<F>(Arc<Mutex<State<F>>>);
 struct State<F> {
     now_ms: u64,
     rng: Rng,
-    /// Keyed by the time and a random number.
-    calls: BTreeMap<(u64, u64), Call>,
+    calls: Agenda<Call>,
     faults: F,
 }
 
@@ -44,7 +43,7 @@ impl<F> Runtime<F> {
         Runtime(Arc::new(Mutex::new(State {
             now_ms: 0,
             rng,
-            calls: BTreeMap::new(),
+            calls: Agenda::new(),
             faults,
         })))
     }
@@ -72,8 +71,10 @@ impl<F> Runtime<F> {
 
     pub(super) fn after(&self, delay_ms: u64, call: impl FnOnce(&mut Simulation) + Send + 'static) {
         let state = &mut *lock(&self.0);
-        let key = (state.now_ms + delay_ms, state.rng.bits());
-        state.calls.insert(key, Box::new(call));
+        let rank = state.rng.bits();
+        state
+            .calls
+            .push(state.now_ms + delay_ms, rank, Box::new(call));
     }
 
     /// Like `after`, and returns the call's result. The call runs even if the future is dropped,
@@ -95,15 +96,12 @@ impl<F> Runtime<F> {
     }
 
     pub(super) fn next_call_ms(&self) -> Option<u64> {
-        lock(&self.0).calls.keys().next().map(|key| key.0)
+        lock(&self.0).calls.next_ms()
     }
 
     /// Removes the first call that is due by `end_ms`, and returns it with its time.
     pub(super) fn pop(&self, end_ms: u64) -> Option<(u64, Call)> {
-        let mut state = lock(&self.0);
-        let first = state.calls.first_entry()?;
-        let at_ms = first.key().0;
-        (at_ms <= end_ms).then(|| (at_ms, first.remove()))
+        lock(&self.0).calls.pop(end_ms)
     }
 }
 

@@ -9,6 +9,7 @@ use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
+use super::agenda::Agenda;
 use super::check::Checker;
 use super::clients::{Consumer, CursorProducer, Producer, Response};
 use super::disaster::Disasters;
@@ -75,8 +76,8 @@ pub(super) struct Simulation {
     /// `now_ms`, for the machines' clocks.
     pub(super) shared_now_ms: Rc<Cell<u64>>,
     pub(super) rng: Rng,
-    /// Events are large, and the map moves its values.
-    queue: BTreeMap<(u64, u32, u64), Box<Event>>,
+    /// Events are large, and the queue moves its items.
+    queue: Agenda<Box<Event>>,
     event_count: u64,
     keeps_trace: bool,
     pub(super) trace: Trace,
@@ -119,7 +120,7 @@ impl Simulation {
                 .then(|| MirrorWorld::for_seed(seed, &scenario)),
             scenario,
             rng,
-            queue: BTreeMap::new(),
+            queue: Agenda::new(),
             event_count: 0,
             keeps_trace,
             trace: Trace::new(keeps_trace),
@@ -195,7 +196,7 @@ impl Simulation {
 
     /// Requires that no broker runs.
     pub(super) fn discard_clients_and_messages(&mut self) {
-        self.queue.clear();
+        self.queue = Agenda::new();
         (self.network, self.streams) = (Network::default(), Streams::default());
         self.scenario.messages = MessageFaults::default();
         // Their indexes identify their batches.
@@ -209,16 +210,15 @@ impl Simulation {
 
     pub(super) fn run_until(&mut self, end_ms: u64) {
         loop {
-            let next_ms = self.queue.keys().next().map_or(end_ms, |key| key.0);
+            let next_ms = self.queue.next_ms().unwrap_or(end_ms);
             let mirror_ms = self.mirrors.as_ref().and_then(MirrorWorld::next_call_ms);
             let next_ms = next_ms.min(end_ms).min(mirror_ms.unwrap_or(end_ms));
             if self.step_tier(next_ms) || self.step_mirrors(next_ms) {
                 continue;
             }
-            let Some(next) = self.queue.first_entry().filter(|it| it.key().0 <= end_ms) else {
+            let Some((time_ms, event)) = self.queue.pop(end_ms) else {
                 break;
             };
-            let ((time_ms, ..), event) = next.remove_entry();
             self.set_time(time_ms);
             self.handle(*event);
         }
@@ -226,7 +226,9 @@ impl Simulation {
     }
 
     pub(super) fn set_time(&mut self, now_ms: u64) {
-        self.now_ms = now_ms;
+        if std::mem::replace(&mut self.now_ms, now_ms) == now_ms {
+            return;
+        }
         self.shared_now_ms.set(now_ms);
         if let Some(tier) = &self.tier {
             tier.advance_to(now_ms);
@@ -271,12 +273,10 @@ impl Simulation {
 
     /// Schedules an event. Events of the same millisecond run in random order.
     pub(super) fn schedule(&mut self, delay_ms: u64, event: Event) {
-        let key = (
-            self.now_ms + delay_ms,
-            self.rng.bits() as u32,
-            self.next_id(),
-        );
-        self.queue.insert(key, Box::new(event));
+        // A run has fewer than 2^32 ids, so the id only breaks ties.
+        let rank = self.rng.bits() << 32 | self.next_id();
+        self.queue
+            .push(self.now_ms + delay_ms, rank, Box::new(event));
     }
 
     /// Returns a positive number that is unique within the run.

@@ -71,9 +71,10 @@ impl Simulation {
         {
             check.committed_at.insert(self.now_ms, index);
         }
-        let known = check.images.entry(index).or_insert_with(|| image.clone());
-        let compared = check.compared_images.insert(broker, (index, image.clone()));
+        let compared = check.compared_images.get(&broker);
         if compared.is_none_or(|it| it.0 != index || !Arc::ptr_eq(&it.1, image)) {
+            check.compared_images.insert(broker, (index, image.clone()));
+            let known = check.images.entry(index).or_insert_with(|| image.clone());
             assert!(known == image, "the images after entry {index} differ");
         }
         if status.leader != Some(broker) {

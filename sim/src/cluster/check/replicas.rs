@@ -24,8 +24,10 @@ impl Simulation {
             return;
         }
         self.observe_tiered_replica(id, key, &state);
-        let is_deleted = self.check.image.partition(key).is_none();
-        if is_deleted || !self.check.history(key).covers(state.role_epoch) {
+        let Some(head) = self.check.image.partition(key).map(|it| it.tier) else {
+            return;
+        };
+        if !self.check.history(key).covers(state.role_epoch) {
             return;
         }
         if let Some(epoch) = state.leading_epoch {
@@ -33,7 +35,6 @@ impl Simulation {
                 self.note_unrecorded_loss(id, key, &state);
             }
             // After a loss, a leader may first reset its log to the tier's end.
-            let head = self.check.image.partition(key).and_then(|it| it.tier);
             let is_behind_tier = head.is_some_and(|head| state.high_watermark < head.end);
             if is_behind_tier && self.check.history(key).may_lose() {
                 return;

@@ -1,6 +1,5 @@
 //! The mirror's interface to a simulated broker process.
 
-use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
 
@@ -21,7 +20,7 @@ use headwater_record::{Batch, Offset};
 use super::source::SourceClient;
 use super::{NAMESPACE, Runtime, SPEEDUP};
 use crate::cluster::machine::MachineId;
-use crate::cluster::process::ProcessId;
+use crate::cluster::process::{Leaders, ProcessId};
 use crate::cluster::runtime::lock;
 use crate::cluster::simulation::Simulation;
 
@@ -33,7 +32,7 @@ pub(super) struct Published {
     pub(super) own_id: BrokerId,
     pub(super) is_quorum_leader: bool,
     pub(super) image: Arc<Image>,
-    pub(super) leaders: BTreeMap<PartitionKey, LeaderState>,
+    pub(super) leaders: Leaders,
 }
 
 /// An input for a replica, which gets it after the poll.
@@ -159,7 +158,7 @@ impl Host for SimHost {
     }
 
     fn leader_state(&self, key: PartitionKey) -> Option<LeaderState> {
-        lock(&self.published).leaders.get(&key).copied()
+        Some(lock(&self.published).leaders.get(&key)?.for_mirrors)
     }
 
     fn append(

@@ -8,7 +8,7 @@ use headwater_core::metadata::{Applied, Command, Durability, MirrorChange, Topic
 use headwater_core::node::ProposalError;
 use headwater_core::replica::{Append, Input, Rejection};
 use headwater_log::{PartitionKey, ReadSlice};
-use headwater_mirror::{LeaderState, Mirrors};
+use headwater_mirror::Mirrors;
 use headwater_record::Offset;
 
 use super::faults::{Faults, MirrorFault};
@@ -191,15 +191,12 @@ impl Simulation {
     fn publish_to_mirror(&self, id: MachineId) -> Option<Published> {
         let process = self.machine(id).process.as_ref()?;
         let (metadata, serving) = (process.metadata.as_ref()?, process.serving.as_ref()?);
-        let replicas = serving.replicas.partitions.values();
         Some(Published {
             now: process.clock.now(),
             own_id: metadata.own_id,
             is_quorum_leader: metadata.status.leader == Some(metadata.own_id),
             image: metadata.image.clone(),
-            leaders: replicas
-                .filter_map(|it| Some((it.key, LeaderState::of(&*it.published()?)?)))
-                .collect(),
+            leaders: serving.replicas.leaders(),
         })
     }
 

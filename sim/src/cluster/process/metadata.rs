@@ -222,7 +222,9 @@ impl Simulation {
         let metadata = metadata.expect("the metadata is open");
         let has_changed = !Arc::ptr_eq(&metadata.image, metadata.driver.image());
         metadata.image = metadata.driver.image().clone();
-        metadata.status.clone_from(metadata.driver.status());
+        if metadata.status != *metadata.driver.status() {
+            metadata.status.clone_from(metadata.driver.status());
+        }
         metadata.is_busy = false;
         let (outputs, has_input) = (metadata.driver.take_outputs(), metadata.has_input);
         if has_input {

@@ -2,6 +2,7 @@
 
 mod compaction;
 mod forwarding;
+mod leaders;
 mod maintenance;
 mod metadata;
 mod peers;
@@ -25,6 +26,7 @@ use headwater_core::peer::{AddressBook, Discovery};
 
 pub(super) use self::forwarding::ForwardFrame;
 use self::forwarding::Forwarding;
+pub(super) use self::leaders::Leaders;
 use self::maintenance::Maintenance;
 pub(super) use self::metadata::Caller;
 use self::metadata::Metadata;

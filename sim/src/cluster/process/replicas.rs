@@ -19,6 +19,7 @@ use headwater_log::{Checkpoint, LogError, LogView, Now, PartitionKey, RecoveryRe
 use headwater_record::Offset;
 
 use super::forwarding::ForwardedBatch;
+use super::leaders::{LeaderCache, Leaders};
 use crate::cluster::check::ReplicaAudit;
 use crate::cluster::clients::ProduceRequest;
 use crate::cluster::clock::Clock;
@@ -76,6 +77,7 @@ pub(in crate::cluster) struct Host {
     index: usize,
     clock: Rc<Clock>,
     effects: Effects,
+    leaders: LeaderCache,
     /// The round that waits for the disk.
     round: Option<SyncRound>,
     /// Whether the reconciler waits for files to be released.
@@ -105,7 +107,11 @@ impl ShardHost for Host {
     }
 
     fn publish(&mut self, partition: &Rc<LocalPartition>, state: Option<PublishedState>) {
-        partition.state.replace(state.map(Arc::new));
+        let is_serving = state.as_ref().is_some_and(|it| it.serving_epoch.is_some());
+        let replaced = partition.state.replace(state.map(Arc::new));
+        if is_serving || replaced.is_some_and(|it| it.serving_epoch.is_some()) {
+            self.leaders.invalidate();
+        }
         self.emit(Effect::Published(partition.clone()));
     }
 
@@ -221,6 +227,7 @@ pub(in crate::cluster) struct Replicas {
     pub(in crate::cluster) partitions: BTreeMap<PartitionKey, Rc<LocalPartition>>,
     storage: Arc<Storage>,
     effects: Effects,
+    leaders: LeaderCache,
 }
 
 impl Replicas {
@@ -232,11 +239,13 @@ impl Replicas {
         clock: &Rc<Clock>,
     ) -> Replicas {
         let (effects, now_ms) = (Effects::default(), clock.now().monotonic_ms);
+        let leaders = LeaderCache::default();
         let threads = |index: usize| {
             let host = Host {
                 index,
                 clock: clock.clone(),
                 effects: effects.clone(),
+                leaders: leaders.clone(),
                 round: None,
                 is_closing: false,
             };
@@ -264,6 +273,7 @@ impl Replicas {
             partitions: BTreeMap::new(),
             storage: storage.clone(),
             effects,
+            leaders,
         }
     }
 
@@ -284,6 +294,10 @@ impl Replicas {
 
     pub(in crate::cluster) fn state(&self, key: PartitionKey) -> Option<Arc<PublishedState>> {
         self.partitions.get(&key)?.published()
+    }
+
+    pub(in crate::cluster) fn leaders(&self) -> Leaders {
+        self.leaders.get(&self.partitions)
     }
 
     pub(in crate::cluster) fn current_log_ends(&self) -> Vec<(PartitionKey, Offset)> {
@@ -312,6 +326,7 @@ impl ReplicaHost for Replicas {
                 audit: RefCell::default(),
             });
             self.partitions.insert(key, partition.clone());
+            self.leaders.invalidate();
             self.effects.borrow_mut().push(Effect::ReplicaAdded);
             (key, self.shard(key).open(request, partition))
         };
@@ -322,6 +337,7 @@ impl ReplicaHost for Replicas {
     fn close(&mut self, keys: &[PartitionKey]) {
         for &key in keys {
             self.partitions.remove(&key);
+            self.leaders.invalidate();
             let shard = self.shard(key);
             shard.close(key);
             shard.host.is_closing = true;

@@ -23,7 +23,7 @@ use uuid::Uuid;
 
 use super::faults::TierFault;
 use super::runtime::{Runtime, SPEEDUP};
-use crate::cluster::process::ProcessId;
+use crate::cluster::process::{Leaders, ProcessId};
 use crate::cluster::runtime::lock;
 
 /// Size of one read of a local segment. Small, so that an upload takes several.
@@ -40,7 +40,7 @@ pub(super) struct Published {
     pub(super) confirmed_at_ms: u64,
     pub(super) is_quorum_leader: bool,
     pub(super) image: Arc<Image>,
-    pub(super) serving: BTreeMap<PartitionKey, ServingState>,
+    pub(super) leaders: Leaders,
 }
 
 #[derive(Clone)]
@@ -156,7 +156,7 @@ impl Host for SimHost {
 
     fn replicas(&self) -> Vec<Arc<dyn LocalReplica>> {
         let published = lock(&self.published);
-        let keys = published.serving.keys();
+        let keys = published.leaders.keys();
         keys.map(|key| self.local_replica(*key)).collect()
     }
 
@@ -192,7 +192,7 @@ impl LocalReplica for SimReplica {
     }
 
     fn serving_state(&self) -> Option<ServingState> {
-        lock(&self.host.published).serving.get(&self.key).copied()
+        Some(lock(&self.host.published).leaders.get(&self.key)?.for_tier)
     }
 
     async fn tier_view(&self) -> Option<TierView> {

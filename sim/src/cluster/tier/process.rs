@@ -7,7 +7,7 @@ use headwater_core::metadata::{Applied, Command};
 use headwater_core::node::ProposalError;
 use headwater_core::replica::Replica;
 use headwater_log::PartitionKey;
-use headwater_tier::driver::{Driver, DriverParts, DriverSettings, ServingState};
+use headwater_tier::driver::{Driver, DriverParts, DriverSettings};
 use headwater_tier::{CacheLimits, Tier, TierState};
 use uuid::Uuid;
 
@@ -177,16 +177,6 @@ impl Simulation {
     fn publish_to_driver(&mut self, id: MachineId) -> Option<Published> {
         let (at_ms, process) = (self.now_ms, self.process(id)?);
         let (metadata, serving) = (process.metadata.as_ref()?, process.serving.as_ref()?);
-        let states = serving.replicas.partitions.values().filter_map(|local| {
-            let state = local.published()?;
-            let serving = ServingState {
-                leader_epoch: state.serving_epoch?,
-                log_start: state.view.log_start(),
-                sealed_end: state.sealed_end,
-                high_watermark: state.high_watermark,
-            };
-            Some((local.key, serving))
-        });
         Some(Published {
             now: process.clock.now(),
             at_ms,
@@ -194,7 +184,7 @@ impl Simulation {
             confirmed_at_ms: metadata.status.fresh_as_of_ms.unwrap_or(0),
             is_quorum_leader: metadata.status.leader == Some(metadata.own_id),
             image: metadata.image.clone(),
-            serving: states.collect(),
+            leaders: serving.replicas.leaders(),
         })
     }
 

@@ -128,17 +128,18 @@ impl History {
 
     /// Returns the first batch from `from` on whose transaction has never had a marker.
     pub(in crate::cluster) fn first_open(&self, from: Offset) -> Option<Offset> {
-        let offsets = self.transactions.open.values().flatten().copied();
         let is_unmarked = |offset: &Offset| {
             let outcomes = [TransactionOutcome::Abort, TransactionOutcome::Commit];
             !outcomes
                 .iter()
                 .any(|outcome| self.may_have(&self.batches[offset], *outcome))
         };
-        offsets
-            .filter(|offset| *offset >= from)
-            .filter(is_unmarked)
-            .min()
+        // Each producer's offsets ascend.
+        let first_of = |offsets: &Vec<Offset>| {
+            let mut offsets = offsets.iter().copied();
+            offsets.find(|offset| *offset >= from && is_unmarked(offset))
+        };
+        self.transactions.open.values().filter_map(first_of).min()
     }
 
     /// Whether the batch precedes a loss of its producer's markers, one of which may have been its own.
