@@ -10,6 +10,7 @@ mod copies;
 mod deadlines;
 mod deletion;
 mod duplicate;
+mod empty_logs;
 mod fetch;
 mod follower;
 mod in_sync;

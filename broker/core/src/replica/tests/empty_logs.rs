@@ -1,0 +1,84 @@
+//! A move of an idle partition whose records are all in the tier, so that every log is empty.
+//!
+//! A rejected append starts an epoch in the old leader's log. Followers learn epochs from batches,
+//! so the new replica never gets it, and the old log looks longer than the new one.
+
+use super::follower::{FOLLOWER, catch_up, empty_replica};
+use super::mirrored::make_read_only;
+use super::support::{at, follow_after_loss};
+use super::*;
+
+const TIER_END: u64 = 42;
+const HANDOVERS_MAX: u32 = 5;
+
+/// Returns the leader of epoch 1, whose log has that epoch but no record.
+fn old_leader() -> Harness {
+    let mut leader = empty_replica();
+    make_read_only(&mut leader, None);
+    leader.run(Input::Tiered {
+        start: at(0),
+        end: at(TIER_END),
+        first_dirty_offset: at(0),
+        eager_local_deletion: false,
+    });
+    leader.lead(1, &[]);
+    assert!(leader.write(1)[0].1.is_err());
+    assert_eq!(leader.end(), TIER_END);
+    assert_eq!(leader.replica.log().last_epoch(), Some(LeaderEpoch(1)));
+    leader
+}
+
+/// Follows `leader` from outside the ISR until the log is confirmed. Like the reconciler, it replaces
+/// a log that must be copied again.
+fn join_isr(leader: &mut Harness, follower: &mut Harness, epoch: u32, loss_epoch: u32) {
+    let follow = |leader: &mut Harness, follower: &mut Harness| {
+        let (fetch, _) = follower.run(Input::Follow {
+            epoch: LeaderEpoch(epoch),
+            loss_epoch: LeaderEpoch(loss_epoch),
+            is_leaving: false,
+            is_electable: false,
+        });
+        catch_up(leader, follower, fetch.unwrap());
+    };
+    follow(leader, follower);
+    if follower.replica.log_match() == LogMatch::MustCopyAgain {
+        *follower = empty_replica();
+        follow(leader, follower);
+    }
+    assert_eq!(follower.replica.log_match(), LogMatch::Confirmed);
+    assert_eq!(follower.end(), TIER_END);
+}
+
+/// Hands the leadership to the new replica until it does not resign, and returns the number of
+/// handovers. Returns `None` if it has resigned after each of them.
+fn handovers_until_moved(loss_epoch: u32) -> Option<u32> {
+    let mut old = old_leader();
+    let mut new = empty_replica();
+    for handover in 1..=HANDOVERS_MAX {
+        let epoch = 2 * handover;
+        join_isr(&mut old, &mut new, epoch - 1, loss_epoch);
+        new.lead(epoch, &[FOLLOWER]);
+        let (fetch, _) = old.run(follow_after_loss(epoch, loss_epoch));
+        new.receive(fetch.unwrap());
+        let proposal = new.proposed.take();
+        if proposal.and_then(|it| it.resign_in_favor_of).is_none() {
+            return Some(handover);
+        }
+        old.lead(epoch + 1, &[]);
+    }
+    None
+}
+
+#[test]
+fn a_new_leader_resigns_once_for_an_epoch_without_records() {
+    assert_eq!(handovers_until_moved(0), Some(2));
+}
+
+/// This pins a known fault. An empty log cannot show that it was copied after a loss, so it is
+/// discarded whenever it follows a new epoch from outside the ISR. The replica then forgets that it
+/// has resigned, and resigns again. Once a replica applies each loss only once, the result is that
+/// of the test above.
+#[test]
+fn after_a_loss_the_leaders_of_an_empty_log_take_turns() {
+    assert_eq!(handovers_until_moved(1), None);
+}
