@@ -37,6 +37,7 @@ jobs:
           persist-credentials: false
       - run: rustup toolchain install
       - run: cargo quickstart --once
+      - run: cargo test
       - run: cargo test --workspace
 
   run:

@@ -17,7 +17,7 @@ const STEPS: [(&str, &str); 7] = [
     ),
     (
         "clippy",
-        "clippy --locked --workspace --features headwater-model/search --all-targets -- -D warnings",
+        "clippy --locked --workspace --features headwater-model/search,headwater-e2e/tools --all-targets -- -D warnings",
     ),
     ("tests", "test --locked --workspace"),
     // Built alone, because stateright would change the features of the broker's dependencies.

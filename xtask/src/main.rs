@@ -13,6 +13,7 @@ mod instructions;
 mod licenses;
 mod programs;
 mod prove;
+mod test;
 #[cfg(test)]
 mod tidy;
 mod tree;
@@ -34,6 +35,8 @@ struct Arguments {
 enum Task {
     /// Checks format, repository rules, generated files and lints, then runs the tests. Needs only the Rust toolchain.
     Check,
+    /// Builds the test programs that a filter can match, incrementally, and runs them side by side.
+    Test(test::Test),
     /// Regenerates the checked-in protobuf code, Kafka messages, CRDs and chart files.
     Codegen,
     /// Regenerates the references, the benchmark tables and the expected help texts.
@@ -66,6 +69,7 @@ enum Task {
 fn main() -> Result<()> {
     match Arguments::parse().command {
         Task::Check => check::run(),
+        Task::Test(test) => test::run(&test),
         Task::Codegen => run_package(&["--package=headwater-codegen"], &[]),
         Task::Docs => docs(),
         Task::Floor { arguments } => {

@@ -5,6 +5,7 @@ mod cycles;
 mod dependencies;
 mod documents;
 mod examples;
+mod features;
 mod layers;
 mod layout;
 mod leftovers;

@@ -51,6 +51,11 @@ const TABLE: &[Rule] = &[
         external: Only(&["base64", "ring", "serde_json", "subtle", "thiserror"]),
     },
     Rule {
+        krate: "headwater-test-features",
+        internal: &[],
+        external: Only(&[]),
+    },
+    Rule {
         krate: "headwater-boxed",
         internal: &[],
         external: Only(&["proc-macro2", "quote", "syn"]),

@@ -1,0 +1,3 @@
+//! A package without code. Cargo needs some target, and only the manifest matters.
+
+fn main() {}
