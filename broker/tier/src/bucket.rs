@@ -2,7 +2,8 @@
 //! objects"), and finds them again during a restore, when the cluster is gone.
 
 use bytes::Bytes;
-use headwater_log::PartitionKey;
+use headwater_log::{PartitionKey, unframe};
+use prost::Message;
 use uuid::Uuid;
 
 use crate::error::TierError;
@@ -52,19 +53,21 @@ impl Tier {
             image: snapshot.image.clone(),
         };
         let key = keys::snapshot(cluster, snapshot.revision);
-        self.put(&key, frame::encode(SNAPSHOT_MAGIC, &message))
-            .await?;
+        self.put_revision(&key, SNAPSHOT_MAGIC, &message).await?;
         self.prune(&format!("{cluster}/metadata/"), &key, SNAPSHOTS_KEPT)
             .await
     }
 
-    /// Deletes all but the newest `count` objects under a prefix. Never deletes `just_written`.
+    /// Deletes all but the newest `count` objects under a prefix. Never deletes `just_written` or
+    /// its copies.
     async fn prune(&self, prefix: &str, just_written: &str, count: usize) -> Result<(), TierError> {
         let existing = list_all(self.store(), prefix).await?;
         let surplus = existing.len().saturating_sub(count);
         // The object just written can have the lowest key, if this process was started from older
         // metadata than the bucket has seen. It must be kept even then.
-        let others = existing.iter().filter(|other| *other != just_written);
+        let others = existing
+            .iter()
+            .filter(|other| !other.starts_with(just_written));
         for other in others.take(surplus) {
             self.store().delete(other).await?;
         }
@@ -79,7 +82,32 @@ impl Tier {
             image: snapshot.image.clone(),
         };
         let key = keys::topic(self.cluster(), topic, snapshot.revision);
-        self.put(&key, frame::encode(TOPIC_MAGIC, &message)).await
+        self.put_revision(&key, TOPIC_MAGIC, &message).await
+    }
+
+    /// Writes and verifies an object whose key names a revision.
+    ///
+    /// A damaged object stays, and gets a numbered copy that sorts between it and the next revision.
+    /// Replacing it would need a deletion, which can take effect late and remove the replacement.
+    async fn put_revision(
+        &self,
+        key: &str,
+        magic: [u8; 4],
+        message: &impl Message,
+    ) -> Result<(), TierError> {
+        let bytes = frame::encode(magic, message);
+        self.put(key, bytes.clone()).await?;
+        // Another broker may have written this revision with other bytes, such as older tier heads,
+        // so only the checksum can tell whether the object is intact.
+        let stored = self.store().read(key, 0..SNAPSHOT_BYTES_MAX).await?;
+        if unframe(magic, &stored).is_ok() {
+            return Ok(());
+        }
+        let prefix = keys::copies_prefix(key);
+        let last = self.highest_number(&prefix).await?.unwrap_or(0);
+        let copy = format!("{prefix}{:020}", last.saturating_add(1));
+        self.put(&copy, bytes.clone()).await?;
+        self.verify_by_read_back(&copy, &bytes).await
     }
 
     /// Deletes a topic's superseded topic objects, except the newest few. An object is deleted only
@@ -122,7 +150,8 @@ impl Tier {
     }
 
     /// Writes a small object under a key that always has the same contents. An existing object is
-    /// not an error: an earlier attempt succeeded, but its response was lost.
+    /// not an error: an earlier attempt succeeded, but its response was lost. The store may have
+    /// received other bytes, so a caller that depends on the contents must read them back.
     pub(crate) async fn put(&self, key: &str, bytes: Bytes) -> Result<(), TierError> {
         match self.store().put_if_absent(key, bytes).await {
             Err(error) if error.kind == StoreErrorKind::Exists => Ok(()),

@@ -166,8 +166,8 @@ impl Tier {
         Ok(())
     }
 
-    /// Reads a manifest or page back and compares it with the bytes sent. Records cannot be found
-    /// without these objects, so they are verified as strictly as the records.
+    /// Reads a small object back and compares it with the bytes sent. Reads and restores depend on
+    /// these objects, so they are verified as strictly as the records.
     pub(crate) async fn verify_by_read_back(
         &self,
         object: &str,

@@ -59,6 +59,11 @@ pub fn snapshot(cluster: Uuid, revision: u64) -> String {
     format!("{cluster}/metadata/{revision:020}")
 }
 
+/// Prefix of the numbered copies that stand in for a damaged snapshot or topic object.
+pub(crate) fn copies_prefix(damaged_key: &str) -> String {
+    format!("{damaged_key}-")
+}
+
 /// Prefix of a group coordinator's offset snapshots.
 pub fn groups_prefix(cluster: Uuid, partition: u32) -> String {
     format!("{cluster}/groups/{partition:05}/")

@@ -131,7 +131,7 @@ impl Tier {
         self.verify_by_read_back(&object, &bytes).await
     }
 
-    async fn highest_number(&self, prefix: &str) -> Result<Option<u64>, TierError> {
+    pub(crate) async fn highest_number(&self, prefix: &str) -> Result<Option<u64>, TierError> {
         let listed = list_all(self.store(), prefix).await?;
         let number = |key: &String| keys::digits(key.strip_prefix(prefix)?, 20);
         Ok(listed.iter().filter_map(number).max())

@@ -127,7 +127,7 @@ fn is_uploaded(ends: &LogEnds, image: &Image) -> bool {
 }
 
 impl Tier {
-    /// Writes a backup that sorts after the coordinator's others, and deletes surplus ones.
+    /// Writes and verifies a backup that sorts after the coordinator's others, and deletes surplus ones.
     pub(crate) async fn put_offset_backup(
         &self,
         partition: u32,
@@ -145,11 +145,11 @@ impl Tier {
             revision: time_ms,
             image: backup.encode().into(),
         };
-        self.put(
-            &keys::groups(cluster, partition, time_ms),
-            frame::encode(MAGIC, &message),
-        )
-        .await?;
+        let key = keys::groups(cluster, partition, time_ms);
+        let bytes = frame::encode(MAGIC, &message);
+        self.put(&key, bytes.clone()).await?;
+        // Unchanged offsets get no further backup, so a damaged one would stay the newest.
+        self.verify_by_read_back(&key, &bytes).await?;
         for time_ms in surplus(&earlier, time_ms) {
             self.store()
                 .delete(&keys::groups(cluster, partition, time_ms))

@@ -25,6 +25,7 @@ struct State {
     reads: BTreeMap<String, u64>,
     /// The time as of which each of these prefixes is listed.
     frozen_listings: BTreeMap<String, u64>,
+    puts_to_corrupt: usize,
 }
 
 impl QuietStore {
@@ -71,6 +72,11 @@ impl QuietStore {
         self.lock().bucket.damage(key, bytes);
     }
 
+    /// Makes the next `count` puts that create an object store it with one bit flipped.
+    pub fn corrupt_puts(&self, count: usize) {
+        self.lock().puts_to_corrupt = count;
+    }
+
     /// Makes the listings of exactly this prefix omit later changes.
     pub fn freeze_listing(&self, prefix: String) {
         let now_ms = self.now_ms();
@@ -96,7 +102,16 @@ impl Store for QuietStore {
     async fn put_if_absent(&self, key: &str, bytes: Bytes) -> Result<(), StoreError> {
         let mut state = self.lock();
         let now_ms = state.now_ms;
-        state.bucket.put_if_absent(key, bytes, now_ms)
+        state.bucket.put_if_absent(key, bytes.clone(), now_ms)?;
+        if state.puts_to_corrupt > 0 {
+            state.puts_to_corrupt -= 1;
+            let mut corrupted = bytes.to_vec();
+            if let Some(middle) = corrupted.get_mut(bytes.len() / 2) {
+                *middle ^= 1;
+            }
+            state.bucket.damage(key, Some(corrupted.into()));
+        }
+        Ok(())
     }
 
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {

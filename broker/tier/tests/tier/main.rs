@@ -3,6 +3,7 @@
 mod aborted;
 mod append_time;
 mod compaction;
+mod corrupt_writes;
 mod damage;
 mod fixture;
 mod gc;

@@ -9,7 +9,7 @@ use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
 use headwater_tier::bucket::Snapshot;
 use headwater_tier::recovery::{OffsetChoice, OffsetPlan, RestorePlan, ScanOptions};
-use headwater_tier::{Manifest, OffsetBackups, keys};
+use headwater_tier::{Manifest, OffsetBackups, TierError, keys};
 use uuid::Uuid;
 
 use crate::fixture::{CLUSTER, EPOCH, Fixture, KEY, at, block_on};
@@ -51,13 +51,23 @@ impl Bucket {
     }
 
     fn back_up(&self, committed: u64, ends: LogEnds) {
+        let mut backups = OffsetBackups::default();
+        self.run_round(&mut backups, committed, ends).unwrap();
+    }
+
+    fn run_round(
+        &self,
+        backups: &mut OffsetBackups,
+        committed: u64,
+        ends: LogEnds,
+    ) -> Result<(), TierError> {
         let group = GroupOffsets {
             is_queue: false,
             key: GroupKey::new("shop", "billing").unwrap(),
             offsets: vec![(KEY, CommittedOffset::at(at(committed)))],
         };
-        let (mut backups, listings) = (OffsetBackups::default(), [(0, vec![group])].into());
-        block_on(backups.write(&self.fixture.tier, &self.image, listings, ends, 0)).unwrap();
+        let listings = [(0, vec![group])].into();
+        block_on(backups.write(&self.fixture.tier, &self.image, listings, ends, 0))
     }
 
     fn plan(&self, choice: OffsetChoice) -> OffsetPlan {
@@ -310,4 +320,28 @@ fn a_damaged_backup_is_reported_and_an_earlier_one_is_used() {
     let plan = bucket.plan(OffsetChoice::Consistent);
     assert_eq!(offset(&plan), 3);
     assert_eq!(plan.unreadable_objects[0].object, object);
+}
+
+#[test]
+fn a_backup_that_is_corrupted_in_transit_is_written_again_although_the_group_is_idle() {
+    let bucket = Bucket::with_backups(&[(3, 10)]);
+    let mut backups = OffsetBackups::default();
+    let mut run_round = || bucket.run_round(&mut backups, 12, bucket.ends(KEY, Some((EPOCH, 20))));
+    bucket.fixture.store.corrupt_puts(1);
+    let corrupted = run_round();
+    run_round().unwrap();
+    assert_eq!(bucket.restored_offset(), 12);
+    assert!(matches!(corrupted, Err(TierError::Unverified { .. })));
+}
+
+#[test]
+fn a_backup_whose_key_a_stale_listing_hides_does_not_count_as_written() {
+    let bucket = Bucket::with_backups(&[]);
+    let store = &bucket.fixture.store;
+    let ends = || bucket.ends(KEY, Some((EPOCH, 20)));
+    store.freeze_listing(keys::groups_prefix(CLUSTER, 0));
+    store.wait(1);
+    bucket.back_up(3, ends());
+    let taken = bucket.run_round(&mut OffsetBackups::default(), 12, ends());
+    assert!(matches!(taken, Err(TierError::Unverified { .. })));
 }
