@@ -11,7 +11,7 @@ mod tests;
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::Args;
 
 pub(crate) use self::checkout::{Checkout, git};
@@ -60,6 +60,10 @@ pub(crate) enum Part {
 }
 
 pub(crate) fn run(arguments: Arguments, repository: &Path) -> Result<()> {
+    ensure!(
+        !arguments.package.is_empty() || !arguments.path.is_empty(),
+        "name at least one --package or --path"
+    );
     let packages = arguments.package.into_iter();
     let inputs = Inputs {
         packages: packages.map(|name| (name, Part::Everything)).collect(),

@@ -22,6 +22,8 @@ use self::runner::Runner;
 use self::unit::Unit;
 use crate::inputs::Checkout;
 
+const CATALOG_DIRECTORY: &str = "xtask/src/prove/catalog";
+
 #[derive(Args)]
 #[command(args_override_self = true, after_long_help = catalog::help())]
 pub(crate) struct Prove {
@@ -58,6 +60,10 @@ pub(crate) fn run(arguments: &Prove) -> Result<()> {
     let checkout = Checkout::read(root)?;
     let units = select(arguments, root, &checkout)?;
     if !arguments.list && !arguments.status {
+        for name in &arguments.proofs {
+            let is_selected = units.iter().any(|unit| unit.is_named(name));
+            ensure!(is_selected, "--needs or --without excludes all of {name}");
+        }
         return Runner::new(root, arguments).run(&units);
     }
     let results = Results::read(root)?;
@@ -90,6 +96,8 @@ fn select(arguments: &Prove, root: &Path, checkout: &Checkout) -> Result<Vec<Uni
     let mut selected = Vec::new();
     for unit in units {
         let is_implied = match &changed {
+            // The catalog holds the units' commands, which are inputs too.
+            Some(paths) if paths.iter().any(|it| it.starts_with(CATALOG_DIRECTORY)) => true,
             Some(paths) => checkout.affects(paths, &unit.inputs())?,
             None => arguments.proofs.is_empty(),
         };

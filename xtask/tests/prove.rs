@@ -243,7 +243,20 @@ fn a_unit_without_tests_fails() {
             .success()
     );
     assert_eq!(repository.calls(), [""; 0]);
-    assert_eq!(repository.states("model/tests"), "FAILED");
+    assert_eq!(repository.states("model/tests"), "never");
+}
+
+#[test]
+fn a_failed_unit_fails_the_command_also_if_it_is_deferred() {
+    let repository = Repository::new();
+    assert!(!repository.prove("cluster-simulation/1", "false").0);
+    assert!(!repository.prove("cluster-simulation/1 --seeds 5", "").0);
+    assert_eq!(repository.calls().len(), 1);
+}
+
+#[test]
+fn a_named_proof_that_a_flag_excludes_is_an_error() {
+    assert!(!Repository::new().prove("soak --without root", "").0);
 }
 
 #[test]

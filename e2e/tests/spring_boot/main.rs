@@ -1,7 +1,7 @@
 //! `examples/spring-boot-orders` stores each accepted order exactly once, and in order per
 //! customer, whichever process is killed.
 //!
-//! Uses a few hundred orders, or the number in `ORDERS`.
+//! Uses a few hundred orders, or the number in `HEADWATER_ORDERS`.
 #![allow(clippy::print_stderr, reason = "the tests print their measurements")]
 
 mod customers;
@@ -45,7 +45,8 @@ async fn kills_lose_and_duplicate_no_order_in_postgresql() {
 }
 
 async fn kill_under_load(database: Database, brokers: usize) {
-    let orders = std::env::var("ORDERS").map_or(300, |count| count.parse().expect("a number"));
+    let configured = std::env::var("HEADWATER_ORDERS");
+    let orders = configured.map_or(300, |count| count.parse().expect("a number"));
     let seed = seed();
     let mut rng = StdRng::seed_from_u64(seed);
     let mut shop = Shop::open(database, brokers);

@@ -6,6 +6,8 @@ use std::process::Command;
 
 use clap::ValueEnum;
 
+use super::changed::is_committed;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Need {
     /// Mounts, cgroups or network namespaces.
@@ -17,6 +19,8 @@ pub(super) enum Need {
     /// That cluster has local nodes and volumes without node affinity. HEADWATER_E2E_API_STOP and
     /// HEADWATER_E2E_API_START stop and start its control plane.
     Nodes,
+    /// The working tree has no uncommitted changes, because the unit installs from the last commit.
+    Commit,
 }
 
 impl Need {
@@ -28,6 +32,7 @@ impl Need {
                 id.is_ok_and(|id| id.stdout == b"0\n")
             }
             Need::Flights => var_os("HEADWATER_FLIGHTS").is_some_and(|it| Path::new(&it).is_file()),
+            Need::Commit => is_committed(crate::repository()).unwrap_or(false),
             Need::Kubernetes => is_set("KUBECONFIG"),
             Need::Nodes => is_set("HEADWATER_E2E_API_STOP") && is_set("HEADWATER_E2E_API_START"),
         }
@@ -36,6 +41,7 @@ impl Need {
     pub(super) fn description(self) -> &'static str {
         match self {
             Need::Root => "root",
+            Need::Commit => "all changes to be committed",
             Need::Flights => "a file in HEADWATER_FLIGHTS",
             Need::Kubernetes => "KUBECONFIG",
             Need::Nodes => "HEADWATER_E2E_API_STOP and HEADWATER_E2E_API_START",

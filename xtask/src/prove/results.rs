@@ -23,7 +23,7 @@ pub(super) struct Record {
     /// Seeds that have passed, but are too few so far.
     #[serde(skip_serializing_if = "Option::is_none")]
     partial: Option<Run>,
-    /// The latest run, if it failed.
+    /// The latest failure. Only a pass with the same inputs and seeds clears it.
     #[serde(skip_serializing_if = "Option::is_none")]
     failure: Option<Run>,
 }
@@ -129,6 +129,9 @@ impl Record {
     }
 
     pub(super) fn add_pass(&mut self, unit: &Unit, mut run: Run) {
+        let is_repeated =
+            |failure: &mut Run| failure.inputs == run.inputs && failure.seeds == run.seeds;
+        let repeated = self.failure.take_if(is_repeated);
         let earlier = match self.state(unit, &run.inputs) {
             State::Current => self.pass.clone(),
             State::Partial => self.partial.clone(),
@@ -141,7 +144,7 @@ impl Record {
                 run.seeds.splice(..0, earlier.seeds);
             }
         }
-        if let Some(failure) = self.failure.take().filter(|it| it.inputs == run.inputs) {
+        if let Some(failure) = repeated {
             run.failed_before = Some(failure.commit);
         }
         if run.seed_count() < unit.seed_goal().map_or(0, |goal| goal.count) {
@@ -163,7 +166,14 @@ impl Record {
     /// Returns the remarks of `--status`.
     pub(super) fn details(&self, unit: &Unit, state: State) -> Vec<String> {
         let mut details = Vec::new();
-        if let Some(failure) = &self.failure {
+        let is_superseded = |failure: &&Run| {
+            let has_later_pass = self
+                .pass
+                .as_ref()
+                .is_some_and(|pass| pass.date >= failure.date);
+            has_later_pass && state != State::Failed
+        };
+        if let Some(failure) = self.failure.as_ref().filter(|it| !is_superseded(it)) {
             details.push(format!("failed at {}", failure.summary()));
         }
         if let Some(partial) = self.partial.as_ref().filter(|_| state == State::Partial) {
@@ -234,6 +244,23 @@ mod tests {
         assert_eq!(record.state(&unit, "a"), State::Failed);
         record.add_failure(run("b", 1));
         assert_eq!(record.state(&unit, "a"), State::Outdated);
+    }
+
+    #[test]
+    fn a_failure_stays_until_its_own_seeds_pass_with_its_inputs() {
+        let unit = Unit::new("unit", 1);
+        let seeded = |inputs, first| Run {
+            seeds: vec![Seeds { first, count: 10 }],
+            ..run(inputs, 1)
+        };
+        let mut record = Record::default();
+        record.add_failure(seeded("a", 100));
+        for other in [seeded("a", 200), seeded("b", 100)] {
+            record.add_pass(&unit, other);
+            assert_eq!(record.state(&unit, "a"), State::Failed);
+        }
+        record.add_pass(&unit, seeded("a", 100));
+        assert_eq!(record.state(&unit, "a"), State::Current);
     }
 
     #[test]

@@ -6,11 +6,12 @@ use std::time::{Instant, SystemTime};
 
 use anyhow::{Result, ensure};
 
+use super::changed::is_committed;
 use super::results::{Record, Results, Run, Seeds, State};
 use super::unit::{SECONDS_MAX, SeedGoal, Unit};
 use super::{Prove, execution};
 use crate::execute;
-use crate::inputs::{Checkout, RESULTS_FILE, git};
+use crate::inputs::{Checkout, git};
 
 /// New seeds are short enough to read, and two runs practically never overlap.
 const NEW_SEEDS_END: u64 = 1_000_000_000_000;
@@ -78,9 +79,17 @@ impl<'a> Runner<'a> {
         let checkout = Checkout::read(self.root)?;
         let inputs = checkout.hash(&unit.inputs())?;
         let record = Results::read(self.root)?.of(unit);
-        if record.state(unit, &inputs) == State::Current && !self.arguments.force {
+        let state = record.state(unit, &inputs);
+        if state == State::Current && !self.arguments.force {
             return Ok(Outcome::Current);
         }
+        let defer = |flag: &'static str| {
+            ensure!(
+                state != State::Failed,
+                "its last run failed, and another exceeds {flag}"
+            );
+            Ok(Outcome::Deferred(flag))
+        };
         let missing = unit.needs.iter().filter(|need| !need.is_met());
         let missing: Vec<_> = missing.map(|need| need.description()).collect();
         if !missing.is_empty() {
@@ -90,7 +99,7 @@ impl<'a> Runner<'a> {
         let mut seeds = None;
         if let Some(goal) = unit.seed_goal() {
             let Some(chosen) = self.choose_seeds(goal, &record, &inputs) else {
-                return Ok(Outcome::Deferred("--seeds"));
+                return defer("--seeds");
             };
             expected_seconds = (expected_seconds * chosen.count).div_ceil(goal.count);
             seeds = Some(chosen);
@@ -101,7 +110,7 @@ impl<'a> Runner<'a> {
             .minutes
             .is_some_and(|it| end > u64::from(it) * 60)
         {
-            return Ok(Outcome::Deferred("--minutes"));
+            return defer("--minutes");
         }
         self.seeds_left -= seeds.map_or(0, |seeds| seeds.count);
         self.run_and_record(unit, &checkout, inputs, seeds)
@@ -142,23 +151,23 @@ impl<'a> Runner<'a> {
             seeds: Vec::from_iter(seeds),
             ..Run::default()
         };
-        let result = match execution::prepare(self.root, checkout, unit, seeds) {
-            Ok(mut commands) => {
-                self.ensure_unchanged(unit, &run.inputs)?;
-                let started = Instant::now();
-                let result = commands.iter_mut().try_for_each(execute);
-                run.seconds = started.elapsed().as_secs();
-                result
-            }
-            Err(error) => Err(error),
-        };
+        // A failed download or build says nothing about the unit, so it leaves the earlier results as they are.
+        let mut commands = execution::prepare(self.root, checkout, unit, seeds)?;
+        self.ensure_unchanged(unit, &run.inputs)?;
+        let started = Instant::now();
+        let result = commands.iter_mut().try_for_each(execute);
+        run.seconds = started.elapsed().as_secs();
+        self.ensure_unchanged(unit, &run.inputs)?;
         if let Err(error) = result {
             Results::update(self.root, unit, |record| record.add_failure(run))?;
             return Err(error);
         }
-        self.ensure_unchanged(unit, &run.inputs)?;
         Results::update(self.root, unit, |record| record.add_pass(unit, run.clone()))?;
         let record = Results::read(self.root)?.of(unit);
+        ensure!(
+            record.state(unit, &run.inputs) != State::Failed,
+            "another run has failed with other seeds"
+        );
         Ok(match record.partial_seed_count(&run.inputs) {
             0 => Outcome::Passed {
                 seconds: run.seconds,
@@ -179,19 +188,7 @@ impl<'a> Runner<'a> {
 
 fn commit(root: &Path) -> Result<String> {
     let commit = git(root, &["rev-parse", "--short=8", "HEAD"])?;
-    let except_results = format!(":!{RESULTS_FILE}*");
-    let status = [
-        "--no-optional-locks",
-        "status",
-        "--porcelain",
-        "--",
-        &except_results,
-    ];
-    let suffix = if git(root, &status)?.is_empty() {
-        ""
-    } else {
-        "-dirty"
-    };
+    let suffix = if is_committed(root)? { "" } else { "-dirty" };
     Ok(format!("{}{suffix}", commit.trim_end()))
 }
 

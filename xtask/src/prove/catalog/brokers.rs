@@ -2,7 +2,7 @@
 
 use super::{e2e, with_programs};
 use crate::inputs::Part;
-use crate::prove::need::Need::{Flights, Root};
+use crate::prove::need::Need::{Commit, Flights, Root};
 use crate::prove::released::{Release, UPGRADED_COMMITS};
 use crate::prove::suite::{Suite, Target};
 use crate::prove::unit::{Features, PROGRAMS, Unit};
@@ -24,7 +24,7 @@ fn standalone() -> Vec<Unit> {
     let mut suite = e2e("standalone", 2);
     vec![
         with_programs("packages", 10)
-            .needs(&[Root])
+            .needs(&[Commit, Root])
             .tools("systemd-analyze")
             .builds("xtask dist --no-lto")
             .tests(suite.take("installation::")),

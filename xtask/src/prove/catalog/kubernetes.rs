@@ -44,6 +44,10 @@ pub(super) fn units() -> Vec<Unit> {
             "long::lost_secrets:: long::lost_volumes:: long::rejected_edit::",
         ),
         long("kubernetes/rest", 12, "long::"),
+        // It stops the API server, which tests beside it would notice.
+        unit("operator/api-outage", 3)
+            .needs(&[Nodes])
+            .tests(suite.take("security::users_of_another_namespace")),
         unit("operator/resources", 5)
             .tests(suite.take("bad_manifests:: clusters:: omissions:: topics::")),
         unit("operator/security", 6).tests(suite.take("mirror:: security::")),
