@@ -37,6 +37,10 @@ pub(crate) struct Test {
 }
 
 pub(crate) fn run(arguments: &Test) -> Result<()> {
+    ensure!(
+        !arguments.options.iter().any(|option| option == "--list"),
+        "this command only runs tests; for the names of the programs, put --list before `--`"
+    );
     let workspace = crate::programs::workspace(crate::repository())?;
     let programs = select(program::all(&workspace), arguments)?;
     if arguments.list {
@@ -76,7 +80,9 @@ fn select(mut programs: Vec<Program>, arguments: &Test) -> Result<Vec<Program>> 
     }
     let runs_ignored = |option: &String| option == "--ignored" || option == "--include-ignored";
     if !arguments.options.iter().any(runs_ignored) {
-        programs.retain(|program| !program.needs_tools);
+        for program in programs.extract_if(.., |program| program.needs_tools) {
+            eprintln!("{program}: not built, because all its tests are ignored");
+        }
         ensure!(!programs.is_empty(), ALL_IGNORED);
     }
     Ok(programs)

@@ -17,7 +17,8 @@ use syn::{
 /// That macro adds bounds such as `'life0: 'async_trait`, and under those the compiler caches no
 /// proof that a type is `Send`. This one moves each body into a method without such bounds.
 #[proc_macro_attribute]
-pub fn boxed(_arguments: TokenStream, item: TokenStream) -> TokenStream {
+pub fn boxed(arguments: TokenStream, item: TokenStream) -> TokenStream {
+    syn::parse_macro_input!(arguments as syn::parse::Nothing);
     let expanded = match syn::parse::<ItemImpl>(item.clone()) {
         Ok(block) => box_trait_impl(block),
         Err(_) => syn::parse(item).and_then(box_method),
@@ -68,7 +69,9 @@ fn box_trait_impl(mut block: ItemImpl) -> Result<Tokens> {
             let mut body = method.clone();
             body.sig.ident = name.clone();
             bodies.push(box_method(body)?);
+            let attributes = std::mem::take(&mut method.attrs);
             *method = delegate(&method.sig, &name)?;
+            method.attrs = attributes;
         }
     }
     let (generics, _, bounds) = block.generics.split_for_impl();

@@ -1,9 +1,9 @@
 //! `#[boxed]` must behave like the `async fn` or the `#[async_trait]` that it replaces.
 
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
 
-use futures::FutureExt as _;
-use futures::future::BoxFuture;
 use headwater_boxed::boxed;
 
 #[async_trait::async_trait]
@@ -40,6 +40,12 @@ impl Host<'_> {
     }
 }
 
+fn poll<T>(future: &mut Pin<Box<dyn Future<Output = T> + Send + '_>>) -> Poll<T> {
+    future
+        .as_mut()
+        .poll(&mut Context::from_waker(Waker::noop()))
+}
+
 fn host() -> Host<'static> {
     Host {
         greeting: "hello",
@@ -50,17 +56,17 @@ fn host() -> Host<'static> {
 #[test]
 fn a_trait_object_reaches_the_bodies() {
     let greeter: &mut dyn Greeter = &mut host();
-    greeter.rename("b").now_or_never().unwrap();
-    let greeting = greeter.greet("x", &["y", "z"]).now_or_never();
-    assert_eq!(greeting.unwrap(), "hello x, y, z from b");
+    assert!(poll(&mut greeter.rename("b")).is_ready());
+    let greeting = poll(&mut greeter.greet("x", &["y", "z"]));
+    assert_eq!(greeting, Poll::Ready("hello x, y, z from b".to_owned()));
 }
 
 #[test]
 fn an_unused_argument_lives_as_long_as_the_future() {
     let permit = Arc::new(());
     let host = host();
-    let mut future: BoxFuture<'_, &str> = host.hold(permit.clone(), (0, permit.clone()));
-    assert_eq!((&mut future).now_or_never(), None);
+    let mut future = host.hold(permit.clone(), (0, permit.clone()));
+    assert_eq!(poll(&mut future), Poll::Pending);
     assert_eq!(Arc::strong_count(&permit), 3);
     drop(future);
     assert_eq!(Arc::strong_count(&permit), 1);
