@@ -10,6 +10,7 @@ use headwater_tier::store::{FsStore, InlineHost, Store, StoreError, StoreErrorKi
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
 use tempfile::TempDir;
+use tokio::sync::Notify;
 use uuid::Uuid;
 
 use super::*;
@@ -252,7 +253,17 @@ async fn a_directory_without_hard_links_is_rejected_with_the_reason() {
 }
 
 /// A store whose reads hang.
-struct HangingStore(Arc<dyn Store>);
+struct HangingStore {
+    store: Arc<dyn Store>,
+    hanging: Notify,
+}
+
+impl HangingStore {
+    async fn hang<T>(&self) -> T {
+        self.hanging.notify_one();
+        std::future::pending().await
+    }
+}
 
 #[async_trait::async_trait]
 impl Store for HangingStore {
@@ -260,16 +271,16 @@ impl Store for HangingStore {
         &self,
         key: &str,
     ) -> Result<Box<dyn headwater_tier::store::ObjectWriter>, StoreError> {
-        self.0.create(key).await
+        self.store.create(key).await
     }
     async fn put_if_absent(&self, key: &str, bytes: Bytes) -> Result<(), StoreError> {
-        self.0.put_if_absent(key, bytes).await
+        self.store.put_if_absent(key, bytes).await
     }
     async fn read(&self, _: &str, _: std::ops::Range<u64>) -> Result<Bytes, StoreError> {
-        std::future::pending().await
+        self.hang().await
     }
     async fn stat(&self, _: &str) -> Result<headwater_tier::store::ObjectMeta, StoreError> {
-        std::future::pending().await
+        self.hang().await
     }
     async fn list(
         &self,
@@ -277,20 +288,25 @@ impl Store for HangingStore {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Vec<headwater_tier::store::ListedObject>, StoreError> {
-        self.0.list(prefix, after, limit).await
+        self.store.list(prefix, after, limit).await
     }
     async fn delete(&self, key: &str) -> Result<(), StoreError> {
-        self.0.delete(key).await
+        self.store.delete(key).await
     }
 }
 
 #[tokio::test]
 async fn an_interrupted_probe_leaves_its_object_under_a_garbage_collected_prefix() {
     let dir = tempfile::tempdir().unwrap();
-    let store = HangingStore(open_in(&dir, "memory:").unwrap());
+    let store = HangingStore {
+        store: open_in(&dir, "memory:").unwrap(),
+        hanging: Notify::new(),
+    };
     let cluster = Uuid::from_u128(7);
-    let stopped = tokio::time::timeout(Duration::from_millis(50), probe(&store, cluster)).await;
-    assert!(stopped.is_err());
+    tokio::select! {
+        ended = probe(&store, cluster) => panic!("the probe ended without a read: {ended:?}"),
+        () = store.hanging.notified() => {}
+    }
     let leftovers = store.list("", None, 10).await.unwrap();
     assert_eq!(leftovers.len(), 1);
     let prefix = headwater_tier::keys::clock_prefix(cluster);
