@@ -67,11 +67,11 @@ fn select(mut programs: Vec<Program>, arguments: &Test) -> Result<Vec<Program>> 
             "--in {scope}: no package or test program has this name; `cargo xtask test --list` prints them"
         );
     }
-    let names = Names::read(&programs)?;
     if !arguments.scopes.is_empty() {
         programs.retain(|program| arguments.scopes.iter().any(|scope| program.is_in(scope)));
     }
     if let Some(filter) = &arguments.filter {
+        let names = Names::read(&programs)?;
         programs.retain(|program| names.may_match(program, filter));
         ensure!(
             !programs.is_empty(),
