@@ -5,6 +5,10 @@
 //! `background`, [`protocol`]. The layers of the service crate lie below them, and are re-exported.
 //!
 //! [`start`] embeds a broker in a program. [`run`] runs one until shutdown.
+//!
+//! # Where to change what
+//!
+//! - The external port: `src/protocol/external.rs`.
 
 mod background;
 pub mod program;

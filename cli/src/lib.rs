@@ -6,6 +6,11 @@
 //!
 //! Invoked as `kubectl-headwater`, the binary runs `headwater k8s`. Invoked as `headwater-broker`
 //! or `headwater-operator`, it runs that program.
+//!
+//! # Where to change what
+//!
+//! - The hint for another tool's flag, or a warning about an argument: `src/args/hints.rs`,
+//!   `src/args/warnings.rs`.
 
 mod args;
 mod commands;

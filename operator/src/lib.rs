@@ -4,6 +4,23 @@
 //! or plan (pure), apply, and update the status. [`run`] elects a leader through a Lease and starts
 //! the controllers. The operator holds only desired state. It queries the brokers' internal
 //! listener for the actual state.
+//!
+//! # Where to change what
+//!
+//! - The "disk cannot grow" condition: `ClaimNotResizable` in `src/cluster/disk.rs`.
+//! - Scaling and replacing brokers on Kubernetes: `src/cluster/members.rs` decides,
+//!   `src/cluster/scale.rs` acts.
+//! - A restore or a recovery on Kubernetes: `src/cluster/restore.rs`, `src/cluster/recovery.rs`,
+//!   `broker/src/program/startup/recovery_service.rs`.
+//! - Whether an omitted field would delete records: `src/topic/omission.rs`,
+//!   `src/cluster/omission.rs`.
+//! - The faults in the operator's simulation: `src/cluster/tests/simulation.rs`,
+//!   `src/cluster/tests/world/connection.rs`.
+//! - Which edits of a Cluster are rejected: `src/cluster/admission.rs`.
+//! - The operator's CA, and the move to TLS: `src/cluster/security` decides and acts,
+//!   `src/cluster/build/security.rs` configures the pod.
+//! - The Secret of a User: `src/user/configuration.rs`.
+//! - The rules that a resource declares: `src/access/changes.rs`.
 
 mod access;
 pub mod apply;

@@ -25,6 +25,59 @@
 //! - [`transaction`]: the transaction coordinator, and its messages to producers and participants.
 //!
 //! No two top-level modules import each other, even indirectly. ADR 48 gives their order.
+//!
+//! # Where to change what
+//!
+//! - A topic setting under Kafka's name: `src/metadata/kafka_config.rs`, and its table in
+//!   `src/metadata/kafka_config/keys.rs`.
+//! - A command in a finding's remedy: `src/health/remedies.rs` builds it, a test runs it with
+//!   `e2e/src/remedy.rs`.
+//! - The pause of cleanup after a recovery: `src/metadata/image/cleanup.rs`.
+//! - Who may change a user, rule or issuer: `src/security/change.rs`,
+//!   `broker/service/src/facade/security.rs`.
+//! - A quota: `src/security/quota.rs`, `broker/service/src/facade/quota.rs`.
+//! - The reaction to a failed fsync: `fail_with` in `src/node/storage.rs`.
+//! - A follower's fetch: `src/replica/follower.rs` decides,
+//!   `broker/service/src/peer/replication/follower.rs` sends, `src/node/replication/session.rs`
+//!   responds.
+//! - Replication through the bucket: `src/node/transfer` decides,
+//!   `broker/service/src/peer/replication/transfers.rs` acts.
+//! - Which replica serves a consumer: `src/nearest.rs` decides, `broker/kafka/src/redirect.rs` and
+//!   `client/src/consumer/followers.rs` redirect.
+//! - The group coordinator: `src/groups_topic/coordinator.rs` runs `src/group`;
+//!   `src/groups_topic/driver.rs` decides when it loads and stops.
+//! - A group setting: `src/metadata/kafka_config/group.rs` validates,
+//!   `src/group/consumer/heartbeat.rs` applies.
+//! - When offsets expire: `src/group/timers.rs` for empty groups, `src/group/abandoned.rs` for the
+//!   others.
+//! - A coordinator's replay, outbox or memory: `src/coordinator`.
+//! - Kafka's consumer protocol: `src/group/consumer`; `src/group/classic/mixed_group.rs` for
+//!   classic members.
+//! - The outcome of a transaction: `src/transaction/coordinator/requests.rs` decides,
+//!   `src/transaction/coordinator/ending.rs` sends the markers.
+//! - Which batches a transaction may write: `src/replica/leader/verification.rs`.
+//! - Failover before a timeout: `src/quorum/early_failover.rs` decides,
+//!   `broker/service/src/peer/quorum_transport.rs` reports.
+//! - When an impaired broker transfers its leadership: `src/monitor.rs` decides,
+//!   `broker/src/background/monitor.rs` probes.
+//! - The repair of a damaged replica: `src/metadata/image/repair.rs` decides,
+//!   `src/node/reconciler/disposal.rs` acts.
+//! - The background scrub: `src/scrub.rs` decides, `broker/log/src/view/verify.rs` reads,
+//!   `broker/src/background/scrub.rs` reports.
+//! - When a replica truncates or is deleted: `src/replica/follower/truncation.rs`,
+//!   `src/replica/disposal.rs`.
+//! - The partitions of a rack-aware producer: `src/produce/rack.rs`, `client/src/rack.rs`.
+//! - Replica placement: `src/placement/replicas.rs`.
+//! - When a tombstone may go: `src/replica/leader/tombstone_removal.rs`,
+//!   `broker/log/src/compact/progress.rs`.
+//! - Why a produce with a cursor (ADR 49) is safe to repeat: `src/produce.rs` decides,
+//!   `broker/service/src/facade/produce/complete.rs` appends.
+//! - What a poll commits and reads: `src/group/poll.rs` decides,
+//!   `broker/service/src/facade/group/poll.rs` acts.
+//! - Whether a request is forwarded, and to which address: `src/peer/route.rs`,
+//!   `src/peer/addresses.rs`.
+//! - When a broker may restart: `src/metadata/image/disruption.rs`,
+//!   `operator/src/cluster/restart.rs`.
 
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 

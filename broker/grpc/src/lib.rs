@@ -1,5 +1,9 @@
 //! The gRPC API, one file per service. Only `peer::rpc::status` of the service crate maps errors to
 //! status codes.
+//!
+//! # Where to change what
+//!
+//! - JSON over HTTP: `src/connect`, `src/http1.rs`.
 
 mod cluster;
 mod connect;

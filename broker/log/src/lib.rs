@@ -5,6 +5,16 @@
 //! and never wait for the writer. The file formats are described in `docs/internals/format/log.md`,
 //! sync marks in `docs/internals/format/marks.md`, the journal in
 //! `docs/internals/format/journal.md`. All I/O goes through [`Disk`].
+//!
+//! # Where to change what
+//!
+//! - How long producer state is kept: `PRODUCER_IDLE_MS_MIN` in `src/limits.rs`, used by
+//!   `src/producers.rs`.
+//! - The age of a lag: `src/append_times.rs`, `broker/service/src/facade/append_times.rs`.
+//! - The last stable offset, and hiding aborted records: `src/transactions.rs`,
+//!   `src/view/aborted.rs`, `broker/tier/src/fetch/aborted.rs`.
+//! - Which records compaction removes, and when: `src/compact/filter.rs`, `src/compact/policy.rs`;
+//!   `broker/core/src/compaction.rs` schedules the passes on disk.
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
 mod aborted;

@@ -5,6 +5,13 @@
 //! deleted. `docs/internals/format/tier.md` describes the keys, the formats and the state after a
 //! crash between any two steps. This crate takes time, randomness and the store as arguments, so
 //! that the simulator runs the production code.
+//!
+//! # Where to change what
+//!
+//! - What a restore or a recovery keeps: `src/recovery` decides, `broker/src/program/restore.rs`
+//!   and `broker/src/program/recover.rs` act.
+//! - Which cluster of a bucket is restored: `src/lineage/choice.rs` decides,
+//!   `broker/src/program/restore/select.rs` explains, `operator/src/cluster/lineage.rs` names.
 #![deny(clippy::unwrap_used, clippy::indexing_slicing)]
 
 pub mod bucket;

@@ -2,6 +2,10 @@
 //! topic settings, the grammar of sizes and times, `~` in paths, shell quoting, and YAML
 //! diagnostics. It also holds the terms on which the broker and the operator must agree: [`names`],
 //! error reasons and feature levels. This crate has no dependencies.
+//!
+//! # Where to change what
+//!
+//! - The default segment size: `segment_bytes` in `src/topic.rs`.
 
 mod effect;
 pub mod feature_level;

@@ -1,7 +1,8 @@
-//! Links in the documentation, paths in ARCHITECTURE.md and tests in docs/internals/design must
-//! exist.
+//! Links in the documentation, paths in ARCHITECTURE.md and in the heads of crates, and tests in
+//! docs/internals/design must exist.
 
 use std::fs;
+use std::path::Path;
 
 use super::{expect_none, files};
 use crate::repository;
@@ -26,12 +27,54 @@ fn every_task_in_the_architecture_doc_names_up_to_three_paths_with_its_identifie
     let rows: Vec<_> = table.skip(2).collect();
     assert!(!rows.is_empty());
     for row in rows {
-        let (paths, names): (Vec<_>, Vec<_>) = code_spans(row).partition(|span| span.contains('/'));
-        assert!((1..=3).contains(&paths.len()), "{row}");
-        for name in names {
-            let source = fs::read_to_string(repository().join(paths[0])).unwrap();
-            assert!(source.contains(name), "{name} is not in {}", paths[0]);
+        check_task(row, Path::new(""));
+    }
+}
+
+#[test]
+fn every_task_in_the_head_of_a_crate_names_up_to_three_paths_with_its_identifiers() {
+    let map = fs::read_to_string(repository().join("ARCHITECTURE.md")).unwrap();
+    let mut crates = 0;
+    for (path, text) in files()
+        .iter()
+        .filter(|(path, _)| path.ends_with("src/lib.rs"))
+    {
+        let Some((_, section)) = text.split_once("//! # Where to change what\n") else {
+            continue;
+        };
+        let link = format!("]({})", path.display());
+        assert!(map.contains(&link), "ARCHITECTURE.md lacks {link}");
+        let head: String = section
+            .lines()
+            .map_while(|line| line.strip_prefix("//!"))
+            .map(|line| format!("\n{line}"))
+            .collect();
+        let directory = path.ancestors().nth(2).unwrap();
+        for task in head.split("\n - ").skip(1) {
+            check_task(task, directory);
         }
+        crates += 1;
+    }
+    assert_eq!(crates, map.matches("/src/lib.rs)").count());
+}
+
+/// A path that starts with `src/` is relative to `crate_directory`, and any other to the repository.
+fn check_task(task: &str, crate_directory: &Path) {
+    let (paths, names): (Vec<_>, Vec<_>) = code_spans(task).partition(|span| span.contains('/'));
+    assert!((1..=3).contains(&paths.len()), "{task}");
+    let resolve = |path: &str| {
+        if path.starts_with("src/") {
+            repository().join(crate_directory).join(path)
+        } else {
+            repository().join(path)
+        }
+    };
+    for path in &paths {
+        assert!(resolve(path).exists(), "{path} does not exist: {task}");
+    }
+    for name in names {
+        let source = fs::read_to_string(resolve(paths[0])).unwrap();
+        assert!(source.contains(name), "{name} is not in {}", paths[0]);
     }
 }
 
