@@ -3111,6 +3111,11 @@ pub struct PollRequest {
     /// The records of transactions that are read.
     #[prost(enumeration = "Isolation", tag = "13")]
     pub isolation: i32,
+    /// The format of the returned records. With `ENCODING_BATCHES`, `max_records` does not apply, and the
+    /// batches are as stored: skip control batches and records below `PollResponse.first_offsets`, and
+    /// take each offset from its offset delta. Brokers before version 0.3.0 return plain records.
+    #[prost(enumeration = "Encoding", tag = "14")]
+    pub encoding: i32,
 }
 /// Response for `Poll`.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -3128,6 +3133,9 @@ pub struct PollResponse {
     /// was deleted, a partition is unavailable, or its position was outside the log.
     #[prost(message, repeated, tag = "4")]
     pub warnings: ::prost::alloc::vec::Vec<Error>,
+    /// With `ENCODING_BATCHES`, the offset at which the read started, for each entry of `partitions`.
+    #[prost(int64, repeated, tag = "5")]
+    pub first_offsets: ::prost::alloc::vec::Vec<i64>,
 }
 /// A client message on a `Consume` stream. The first message, and only the first, must be `open`.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -4931,6 +4939,20 @@ pub struct ProduceResponse {
     /// One result for each partition written to, ordered by partition.
     #[prost(message, repeated, tag = "1")]
     pub acks: ::prost::alloc::vec::Vec<PartitionAck>,
+    /// The records of the partitions whose entry in `acks` has an error, in request order. Brokers
+    /// before version 0.3.0 do not set it.
+    #[prost(message, repeated, tag = "2")]
+    pub failed_records: ::prost::alloc::vec::Vec<FailedRecord>,
+}
+/// A record of a `Produce` request that was not acknowledged.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FailedRecord {
+    /// The record's index in `ProduceRequest.records`.
+    #[prost(int32, tag = "1")]
+    pub index: i32,
+    /// The partition whose entry in `ProduceResponse.acks` has the error.
+    #[prost(int32, tag = "2")]
+    pub partition: i32,
 }
 /// The result of appending a batch to a partition.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -5758,6 +5780,11 @@ pub struct PullResponse {
     /// Partitions that cannot be read now. The others continue.
     #[prost(message, repeated, tag = "3")]
     pub warnings: ::prost::alloc::vec::Vec<Error>,
+    /// True if these records have failed so often that one may crash its worker. To keep a crash from
+    /// failing other records, wait until those are finished and acknowledged, then process and
+    /// acknowledge these one at a time, and only then take more. Brokers before version 0.3.0 do not set it.
+    #[prost(bool, tag = "4")]
+    pub run_alone: bool,
 }
 /// A worker's message on a `Receive` stream.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -5790,6 +5817,9 @@ pub struct ReceiveResponse {
     /// No further deliveries follow.
     #[prost(bool, tag = "4")]
     pub drained: bool,
+    /// As in `PullResponse`.
+    #[prost(bool, tag = "5")]
+    pub run_alone: bool,
 }
 /// The outcome of one delivery.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

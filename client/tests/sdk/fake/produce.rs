@@ -78,7 +78,10 @@ impl ProducerService for Producer {
         };
         self.0.changed.notify_waiters();
         let acks = vec![ack(partition, result, batch.header().record_count)];
-        Ok(Response::new(v1::ProduceResponse { acks }))
+        Ok(Response::new(v1::ProduceResponse {
+            acks,
+            ..Default::default()
+        }))
     }
 
     async fn produce_stream(

@@ -53,6 +53,7 @@ impl FakeQueue {
             lock_duration_ms: LOCK_DURATION_MS,
             warnings: Vec::new(),
             drained: request.drain,
+            run_alone: false,
         })
     }
 }
