@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use futures::stream::Empty;
 use headwater_boxed::boxed;
-use headwater_broker_service::facade::{FetchEntry, FetchRequest, FetchedPartition};
-use headwater_broker_service::peer::forward::WAIT_ONLY_HEADER;
+use headwater_broker_service::facade::{FetchEntry, FetchRequest, FetchedPartition, ReadFormat};
+use headwater_broker_service::peer::forward::{FIRST_RECORDS_HEADER, WAIT_ONLY_HEADER};
 use headwater_broker_service::runtime::auth::{Action, Principal};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::RESPONSE_BYTES_DEFAULT;
@@ -31,6 +31,10 @@ impl ConsumerService for Service {
         let deadline = transport::deadline(request.metadata());
         let reader = ConnectionInfo::of(&request).close_handle;
         let is_wait_only = request.metadata().contains_key(WAIT_ONLY_HEADER);
+        let first_records = request.metadata().get(FIRST_RECORDS_HEADER);
+        // A client could use the header to keep its reads out of the metrics.
+        let first_records = first_records.filter(|_| principal.is_internal());
+        let first_records = first_records.and_then(|it| it.to_str().ok()?.parse().ok());
         let request = request.into_inner();
         convert::check_count("partitions", request.partitions.len())?;
         let requested = convert::non_negative_or("max_wait_ms", request.max_wait_ms, 0)?;
@@ -44,7 +48,10 @@ impl ConsumerService for Service {
                 RESPONSE_BYTES_DEFAULT,
             )?,
             wait: deadline.map_or(wait, |deadline| wait.min(deadline)),
-            format: read_format(request.encoding, request.accepts_gaps)?,
+            format: match first_records {
+                Some(count) => ReadFormat::FirstRecords(count),
+                None => read_format(request.encoding, request.accepts_gaps)?,
+            },
             reader,
             entries: request
                 .partitions

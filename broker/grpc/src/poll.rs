@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_broker_service::facade::{Broker, PollRequest, Route};
+use headwater_broker_service::facade::{Broker, PollRequest, ReadFormat};
 use headwater_broker_service::peer::forward::ASSIGNMENT_POLL_INTERVAL;
 use headwater_broker_service::runtime::auth::Principal;
 use headwater_broker_service::runtime::error::BrokerError;
@@ -26,10 +26,19 @@ pub(super) async fn respond(
     request: Request<v1::PollRequest>,
 ) -> Result<Response<v1::PollResponse>, BrokerError> {
     let request = parse(broker, principal, request)?;
+    let wants_batches = request.wants_batches;
     let polled = broker.poll(principal, request).await?;
-    let data = |(route, read): (Route, _)| fetched::partition_data((&route).into(), read);
+    let mut partitions = Vec::new();
+    let mut first_offsets = Vec::new();
+    for it in polled.partitions {
+        partitions.push(fetched::partition_data((&it.route).into(), it.fetched));
+        if wants_batches {
+            first_offsets.push(it.first_offset.to_i64());
+        }
+    }
     let mut response = Response::new(v1::PollResponse {
-        partitions: polled.partitions.into_iter().map(data).collect(),
+        partitions,
+        first_offsets,
         cursor: polled.cursor,
         assignment: offsets::by_topic(broker, &polled.assignment),
         warnings: polled.warnings.iter().map(status::entry_error).collect(),
@@ -82,6 +91,7 @@ fn parse(
             start => convert::position(start)?,
         },
         isolation: fetched::isolation(request.isolation)?,
+        wants_batches: fetched::read_format(request.encoding, true)? == ReadFormat::Stored,
         records_max: records_max.min(PLAIN_RECORDS_MAX),
         bytes_max: convert::non_negative_or(
             "max_bytes",

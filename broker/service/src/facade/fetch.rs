@@ -86,7 +86,7 @@ impl PartitionRead {
     /// Whether a reader of `format` cannot take the fetched batches as they are.
     fn needs_decoding(&self, format: ReadFormat) -> bool {
         match (format, &self.fetched.result) {
-            (ReadFormat::Records, _) => true,
+            (ReadFormat::Records | ReadFormat::FirstRecords(_), _) => true,
             (ReadFormat::Dense, Ok(Payload::Batches(batches))) => {
                 headwater_record::headers(batches).any(|header| dense::is_compacted(&header))
             }
@@ -152,6 +152,22 @@ impl ReadTotals {
             traffic.batches += 1;
         }
         traffic
+    }
+
+    /// Leaves out the records that decoding has omitted: those before the position, and those that
+    /// did not fit. The bytes shrink in proportion.
+    fn only_decoded(self, reads: &[PartitionRead]) -> ReadTotals {
+        let count = |read: &PartitionRead| match &read.fetched.result {
+            Ok(Payload::Records(records)) => records.len() as u64,
+            _ => 0,
+        };
+        let records: u64 = reads.iter().map(count).sum();
+        let bytes = (self.bytes as u64 * records).checked_div(self.records);
+        ReadTotals {
+            records,
+            batches: self.batches.min(records),
+            bytes: bytes.unwrap_or_default() as usize,
+        }
     }
 
     fn plus(self, other: ReadTotals) -> ReadTotals {
@@ -285,8 +301,13 @@ impl Broker {
                 }
                 is_covered = is_covered && responses.cover(&mut memory, bytes);
                 if is_covered {
+                    let sent = match format {
+                        ReadFormat::Stored | ReadFormat::Dense => traffic,
+                        ReadFormat::Records => traffic.only_decoded(&reads),
+                        ReadFormat::FirstRecords(_) => ReadTotals::default(),
+                    };
                     self.metrics
-                        .observe_fetch(traffic.records, traffic.batches, traffic.bytes);
+                        .observe_fetch(sent.records, sent.batches, sent.bytes);
                 } else {
                     reads.iter_mut().for_each(PartitionRead::discard);
                     if self.wait_for_memory(&mut memory, bytes).await {

@@ -143,6 +143,18 @@ impl Broker {
     pub async fn read_for(
         &self,
         principal: &Principal,
+        request: FetchRequest,
+    ) -> (Vec<FetchedPartition>, ResponseMemory) {
+        let (fetched, memory) = self.read_uncharged(principal, request).await;
+        let bytes = fetched.iter().map(FetchedPartition::bytes).sum();
+        self.charge(principal, QuotaKind::ConsumeBytes, bytes);
+        (fetched, memory)
+    }
+
+    /// Like [`Broker::read_for`], for a caller that discards some records and charges for the rest.
+    pub(super) async fn read_uncharged(
+        &self,
+        principal: &Principal,
         mut request: FetchRequest,
     ) -> (Vec<FetchedPartition>, ResponseMemory) {
         if let Some(rate) = self.quota(principal, QuotaKind::ConsumeBytes) {
@@ -156,18 +168,13 @@ impl Broker {
             .map(|it| Some(it.as_ref().ok()?.partition.key()))
             .collect();
         let (mut fetched, memory) = self.fetch(principal.tenant(), request).await;
-        let mut bytes = 0;
         for (key, fetched) in keys.into_iter().zip(&mut fetched) {
-            let size = fetched.bytes();
-            match key
-                .filter(|_| size > 0)
-                .map(|key| self.reauthorize(principal, Action::Read, key))
+            if let Some(key) = key.filter(|_| fetched.bytes() > 0)
+                && let Err(denied) = self.reauthorize(principal, Action::Read, key)
             {
-                Some(Err(denied)) => *fetched = FetchedPartition::failed(denied),
-                _ => bytes += size,
+                *fetched = FetchedPartition::failed(denied);
             }
         }
-        self.charge(principal, QuotaKind::ConsumeBytes, bytes);
         (fetched, memory)
     }
 }

@@ -130,7 +130,7 @@ impl Principal {
     }
 
     /// Whether the caller is on the internal listener.
-    pub(crate) fn is_internal(&self) -> bool {
+    pub fn is_internal(&self) -> bool {
         self.identity().proof == Proof::Secret && self.client().address.is_some()
     }
 

@@ -13,6 +13,8 @@ direct_and_forwarded!(
     a_waiting_poll_ends_with_a_record_or_a_new_assignment,
     a_member_that_stops_polling_is_replaced_and_warned,
     a_busy_partition_starves_no_other,
+    only_delivered_records_are_counted,
+    stored_batches_come_with_the_position_of_the_read,
     deleted_records_and_topics_are_warnings,
     bad_polls_name_the_field_and_the_remedy,
     a_failed_first_poll_leaves_no_member_and_a_shared_id_is_reported,
@@ -90,6 +92,49 @@ async fn a_repeated_poll_skips_nothing_and_only_the_next_one_commits(mut harness
     let response = Member::new("two").poll(&harness).await;
     assert!(response.partitions.is_empty());
     assert_eq!(response.assignment[0].partitions, [0]);
+}
+
+async fn fetched_count(harness: &Harness) -> f64 {
+    let mut count = 0.0;
+    for broker in std::iter::once(harness).chain(harness.leader.as_deref()) {
+        count += broker.metric("headwater_fetched_records_total").await;
+    }
+    count
+}
+
+async fn only_delivered_records_are_counted(mut harness: Harness) {
+    harness.create("orders", 2).await;
+    for partition in 0..2 {
+        harness.produce("orders", partition, &["x"; 1000]).await;
+    }
+    let mut member = Member::new("one");
+    member.0.max_records = 7;
+    for _ in 0..3 {
+        assert_eq!(member.values(&harness).await.len(), 7);
+    }
+    assert_eq!(fetched_count(&harness).await, 21.0);
+
+    let rest = harness.fetch("orders", 0, offset(990)).await.unwrap();
+    assert_eq!(rest.records.len(), 10);
+    assert_eq!(fetched_count(&harness).await, 31.0);
+}
+
+async fn stored_batches_come_with_the_position_of_the_read(mut harness: Harness) {
+    harness.create("orders", 1).await;
+    harness.produce("orders", 0, &["a", "b", "c"]).await;
+    harness.produce("orders", 0, &["d"]).await;
+    let mut member = Member::new("one");
+    member.0.max_records = 1;
+    assert_eq!(member.values(&harness).await, ["a"]);
+
+    member.0.encoding = v1::Encoding::Batches.into();
+    let response = member.poll(&harness).await;
+    assert_eq!(response.first_offsets, [1]);
+    let batches = headwater_record::headers(&response.partitions[0].batches);
+    assert_eq!(Vec::from_iter(batches.map(|it| it.record_count)), [3, 1]);
+    assert_eq!(member.poll(&harness).await.partitions, []);
+    member.leave(&harness).await;
+    assert_eq!(Member::new("two").values(&harness).await, [""; 0]);
 }
 
 async fn a_lost_first_response_does_not_move_the_latest_start(mut harness: Harness) {

@@ -104,7 +104,7 @@ impl PollCursor {
         }
     }
 
-    /// Notes a response whose records have this mean size.
+    /// Notes a response whose plain records have this mean size, or 0 for one with batches.
     pub fn record_response(&mut self, record_bytes: usize) {
         self.turn = self.turn.wrapping_add(1);
         self.record_bytes = u32::try_from(record_bytes).unwrap_or(u32::MAX);

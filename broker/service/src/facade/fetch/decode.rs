@@ -68,6 +68,9 @@ fn decode_all(
     if is_dense {
         budget.record_overhead_bytes = BatchHeader::SIZE_BYTES;
     }
+    if let ReadFormat::FirstRecords(count) = format {
+        budget.wanted_records = count as usize;
+    }
     for read in &mut *reads {
         let (Some((entry, from)), Ok(Payload::Batches(batches))) =
             (&read.entry, &read.fetched.result)
@@ -112,7 +115,10 @@ pub(super) struct DecodeBudget {
     response_bytes: usize,
     /// Added to the size of each record.
     record_overhead_bytes: usize,
+    /// Remaining records and headers, which the limit of a message counts together.
     remaining_records: usize,
+    /// The number of records that the reader still wants.
+    wanted_records: usize,
     is_empty: bool,
 }
 
@@ -130,6 +136,7 @@ impl DecodeBudget {
             response_bytes,
             record_overhead_bytes: 0,
             remaining_records: PLAIN_RECORDS_MAX,
+            wanted_records: usize::MAX,
             is_empty: true,
         }
     }
@@ -155,7 +162,10 @@ impl DecodeBudget {
     /// one more record.
     fn try_reserve(&mut self, record: &Record) -> bool {
         let bytes = wire_bytes(record) + self.record_overhead_bytes;
-        self.try_reserve_space(1 + record.headers.len(), bytes)
+        let fits =
+            self.wanted_records > 0 && self.try_reserve_space(1 + record.headers.len(), bytes);
+        self.wanted_records -= usize::from(fits);
+        fits
     }
 
     /// Reserves `size` records and `bytes` if they fit, and returns whether they did.
@@ -215,6 +225,9 @@ pub(super) fn decode(
             continue;
         }
         let batch_start = header.base_offset.max(from);
+        if budget.wanted_records == 0 {
+            return up_to(records, batch_start);
+        }
         let decode_error = |error| UndecodableBatch {
             range: batch_start..header.end_offset(),
             error,

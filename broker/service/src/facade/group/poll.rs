@@ -40,6 +40,8 @@ pub struct PollRequest {
     pub is_leaving: bool,
     pub start: Position,
     pub isolation: Isolation,
+    /// Whether the client takes batches as they are stored. `records_max` then does not apply.
+    pub wants_batches: bool,
     pub records_max: usize,
     pub bytes_max: usize,
     pub wait: Duration,
@@ -48,10 +50,17 @@ pub struct PollRequest {
     pub reader: CloseHandle,
 }
 
+/// The records of one partition. There is at least one.
+pub struct PolledPartition {
+    pub route: Route,
+    /// The position of the read. A stored batch can start before it.
+    pub first_offset: Offset,
+    pub fetched: FetchedPartition,
+}
+
 #[derive(Default)]
 pub struct Polled {
-    /// Each has records.
-    pub partitions: Vec<(Route, FetchedPartition)>,
+    pub partitions: Vec<PolledPartition>,
     pub memory: ResponseMemory,
     pub cursor: Bytes,
     pub assignment: Vec<PartitionKey>,
@@ -267,7 +276,7 @@ impl Poller<'_> {
             return Ok(());
         }
         let fetch = self.fetch_request(&routes, wait);
-        let (fetched, memory) = self.broker.fetch_for(self.principal, fetch).await;
+        let (fetched, memory) = self.broker.read_uncharged(self.principal, fetch).await;
         let (mut capacity, mut out_of_range) = (self.request.records_max, Vec::new());
         for ((route, offset), mut fetched) in routes.into_iter().zip(fetched) {
             let key = route.key();
@@ -300,18 +309,36 @@ impl Poller<'_> {
             self.call
                 .cursor
                 .move_to(key, fetched.next_offset.max(offset));
-            if matches!(&fetched.result, Ok(Payload::Records(records)) if !records.is_empty()) {
-                self.polled.partitions.push((route, fetched));
+            if fetched.result.as_ref().is_ok_and(Payload::has_records) {
+                self.polled.partitions.push(PolledPartition {
+                    route,
+                    first_offset: offset,
+                    fetched,
+                });
             }
         }
-        let bytes: usize = self.polled.partitions.iter().map(|it| it.1.bytes()).sum();
-        if let Some(mean) = bytes.checked_div(self.request.records_max - capacity) {
-            self.call
-                .cursor
-                .record_response(mean + RECORD_OVERHEAD_BYTES);
+        if !self.polled.partitions.is_empty() {
             self.polled.memory = memory;
+            self.count_delivered(self.request.records_max - capacity);
         }
         self.move_into_range(out_of_range).await
+    }
+
+    /// Charges for the response's records, of which `decoded_count` are plain.
+    fn count_delivered(&mut self, decoded_count: usize) {
+        let partitions = &self.polled.partitions;
+        let bytes: usize = partitions.iter().map(|it| it.fetched.bytes()).sum();
+        self.broker
+            .charge(self.principal, QuotaKind::ConsumeBytes, bytes);
+        self.broker.observe_sent(self.principal, bytes);
+        // The leaders have counted stored batches, because none of those is discarded.
+        if decoded_count > 0 {
+            let metrics = &self.broker.metrics;
+            metrics.observe_fetch(decoded_count as u64, partitions.len() as u64, bytes);
+        }
+        let mean = bytes.checked_div(decoded_count);
+        let record_bytes = mean.map_or(0, |it| it + RECORD_OVERHEAD_BYTES);
+        self.call.cursor.record_response(record_bytes);
     }
 
     fn fetch_request(&self, routes: &[(Route, Offset)], wait: Duration) -> FetchRequest {
@@ -332,7 +359,11 @@ impl Poller<'_> {
             bytes_min: 1,
             bytes_max,
             wait,
-            format: ReadFormat::Records,
+            format: if self.request.wants_batches {
+                ReadFormat::Stored
+            } else {
+                ReadFormat::FirstRecords(self.request.records_max as u32)
+            },
             reader: self.request.reader.clone(),
             upcoming: Vec::new(),
         }
@@ -375,7 +406,7 @@ impl Poller<'_> {
             problem,
         };
         if self.call.has_expired() {
-            let problem = "had left the group or exceeded its processing timeout, so uncommitted records are delivered again";
+            let problem = "had left the group or exceeded its processing timeout, so uncommitted records are delivered again; if this recurs, lower max_records or raise the processing timeout";
             polled
                 .warnings
                 .push(warning(Reason::UnknownMember, problem));

@@ -27,6 +27,8 @@ use crate::storage::partition::route::RemotePartition;
 
 /// Requests a fetch response without records. Brokers before version 0.2.0 ignore it.
 pub const WAIT_ONLY_HEADER: &str = "headwater-wait-only";
+/// The limit of [`ReadFormat::FirstRecords`]. Brokers before version 0.3.0 ignore it.
+pub const FIRST_RECORDS_HEADER: &str = "headwater-first-records";
 
 fn fetch_request(entries: &[&FetchEntry], params: &FetchParams) -> Request<v1::FetchRequest> {
     let saturate = |value: usize| i32::try_from(value).unwrap_or(i32::MAX);
@@ -39,7 +41,7 @@ fn fetch_request(entries: &[&FetchEntry], params: &FetchParams) -> Request<v1::F
         leader_epoch: entry.leader_epoch.map(|epoch| epoch.0 as i32),
     });
     let encoding = match params.format {
-        ReadFormat::Records => v1::Encoding::Records,
+        ReadFormat::Records | ReadFormat::FirstRecords(_) => v1::Encoding::Records,
         ReadFormat::Stored | ReadFormat::Dense => v1::Encoding::Batches,
     };
     let request = v1::FetchRequest {
@@ -54,7 +56,12 @@ fn fetch_request(entries: &[&FetchEntry], params: &FetchParams) -> Request<v1::F
             .first()
             .map_or(0, |it| isolation_to_wire(it.partition.isolation())),
     };
-    with_timeout(params.wait, request)
+    let mut request = with_timeout(params.wait, request);
+    if let ReadFormat::FirstRecords(count) = params.format {
+        let headers = request.metadata_mut();
+        headers.insert(FIRST_RECORDS_HEADER, count.into());
+    }
+    request
 }
 
 impl Forwarding {

@@ -30,6 +30,9 @@ pub enum ReadFormat {
     Dense,
     /// Decoded records.
     Records,
+    /// At most this many decoded records. Each leader applies the limit by itself, so the reader may
+    /// get more than it delivers, and must count the delivered ones in the metrics.
+    FirstRecords(u32),
 }
 
 /// One partition to read.
