@@ -14,7 +14,7 @@ use headwater_log::planted::{self, Bug};
 use headwater_record::{ProducerIdentity, partition_for_key};
 use prost::Message;
 
-pub use self::rack::{nearest_broker, rack_partition};
+pub use self::rack::{keyless_partition, nearest_broker};
 use crate::cursor::{self, CursorKind, InvalidCursor};
 use crate::ids::{ProducerId, TopicId};
 use crate::limits::TOPIC_PARTITIONS_MAX;
@@ -77,8 +77,8 @@ pub struct ProduceCursor {
     /// The next sequence in each partition. It is 0 in the partitions after the last entry.
     #[prost(uint32, repeated, tag = "6")]
     sequences: Vec<u32>,
-    /// The partition of a rack-aware request's keyless records. It is chosen before the request, so
-    /// that a new leader does not move a repeated record.
+    /// The partition of the request's keyless records. It is chosen before the request, so that a new
+    /// leader does not move a repeated record.
     #[prost(uint32, optional, tag = "7")]
     keyless_partition: Option<u32>,
 }
@@ -115,10 +115,10 @@ impl ProduceCursor {
         }
     }
 
-    /// Directs the keyless records of this cursor's request to a leader in `rack`. Call it only on a
-    /// cursor that the client has not received, with the topic that it was made from.
-    pub fn prefer_rack(&mut self, image: &Image, topic: &Topic, rack: &str) {
-        self.keyless_partition = rack_partition(image, topic, rack, self.turn());
+    /// Directs the keyless records of this cursor's request to a [`keyless_partition`]. Call it only on
+    /// a cursor that the client has not received, with the topic that it was made from.
+    pub fn choose_keyless_partition(&mut self, image: &Image, topic: &Topic, rack: Option<&str>) {
+        self.keyless_partition = keyless_partition(image, topic, rack, self.turn());
     }
 
     pub fn to_bytes(&self) -> Bytes {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures::stream::Empty;
 use headwater_boxed::boxed;
 use headwater_broker_service::facade::{
-    CompleteRequest, ProduceRequest, ProduceResult, RecordsRequest,
+    CompleteRequest, PartResult, ProduceRequest, ProduceResult, RecordsRequest,
 };
 use headwater_broker_service::runtime::auth::Action;
 use headwater_broker_service::runtime::error::BrokerError;
@@ -71,7 +71,7 @@ impl ProducerService for Service {
         self.broker.throttle_received(&principal, bytes).await?;
         let transaction = produced_in(&self.broker, &principal, &request.transactional_id)?;
         let mut is_idempotent = request.producer.is_some();
-        let produced = if request.batch.is_empty() {
+        let parts = if request.batch.is_empty() {
             let request = RecordsRequest {
                 transaction,
                 ..convert::records_request(request)?
@@ -101,14 +101,14 @@ impl ProducerService for Service {
                 transaction,
             };
             message.release();
-            vec![self.broker.produce(&principal, request).await]
+            vec![PartResult {
+                indexes: Vec::new(),
+                produced: self.broker.produce(&principal, request).await,
+            }]
         };
         // A total failure is returned as the call's status; a partial one is reported in the acks.
-        if let [
-            ProduceResult {
-                result: Err(error), ..
-            },
-        ] = produced.as_slice()
+        if let [only] = parts.as_slice()
+            && let Err(error) = &only.produced.result
         {
             self.broker.observe_error(error);
             return Err(status::status_with_retry(
@@ -117,11 +117,14 @@ impl ProducerService for Service {
             ));
         }
         let hide_offsets = acks == Acks::None;
-        let acks = produced
+        let acks = parts
             .iter()
-            .map(|part| ack(part, hide_offsets, is_idempotent))
+            .map(|part| ack(&part.produced, hide_offsets, is_idempotent))
             .collect();
-        Ok(Response::new(v1::ProduceResponse { acks }))
+        Ok(Response::new(v1::ProduceResponse {
+            acks,
+            failed_records: failed_records(&parts),
+        }))
     }
 
     type ProduceStreamStream = Empty<Result<v1::ProduceStreamResponse, Status>>;
@@ -149,6 +152,18 @@ impl ProducerService for Service {
         });
         Ok(Response::new(v1::InitProducerResponse { producer }))
     }
+}
+
+fn failed_records(parts: &[PartResult]) -> Vec<v1::FailedRecord> {
+    let mut failed = Vec::new();
+    for part in parts.iter().filter(|it| it.produced.result.is_err()) {
+        failed.extend(part.indexes.iter().map(|index| v1::FailedRecord {
+            index: *index as i32,
+            partition: part.produced.partition as i32,
+        }));
+    }
+    failed.sort_unstable_by_key(|it| it.index);
+    failed
 }
 
 /// A batch with a producer id may be repeated although it may be stored. After a storage failure,

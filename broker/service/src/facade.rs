@@ -67,7 +67,9 @@ use headwater_log::{Now, ProducerMemory};
 pub use headwater_mirror::PromoteRequest;
 pub use login::Credential;
 pub use nearest::nearest_follower;
-pub use produce::{CompleteRequest, ProduceRequest, ProduceResult, RecordsRequest, StoredRecords};
+pub use produce::{
+    CompleteRequest, PartResult, ProduceRequest, ProduceResult, RecordsRequest, StoredRecords,
+};
 pub use queue::{
     QueueFetch, QueueFetched, QueuePlan, QueueRecords, QueueSession, QueueView, RedriveRequest,
     Redriven,

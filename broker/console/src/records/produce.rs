@@ -136,7 +136,8 @@ async fn append(call: &Call, topic: &str, partition: Option<i32>, record: Record
     let produced = broker
         .produce_records(principal, request)
         .await?
-        .swap_remove(0);
+        .swap_remove(0)
+        .produced;
     let offset = match produced.result? {
         Outcome::Appended { appended, .. } => appended.base_offset.get(),
         Outcome::StartMoved(offset) | Outcome::Marked { offset, .. } => offset.get(),

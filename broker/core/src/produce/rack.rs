@@ -1,11 +1,34 @@
-//! Keeps a producer's records in its rack (KIP-1123, ADR 58).
+//! Keeps a producer's records in its rack (KIP-1123, ADR 58), and away from offline partitions.
 
 use crate::ids::BrokerId;
 use crate::metadata::{Image, Topic};
 
+/// Returns a partition with a leader for records without a key, in the producer's `rack` if possible.
+pub fn keyless_partition(
+    image: &Image,
+    topic: &Topic,
+    rack: Option<&str>,
+    turn: u64,
+) -> Option<u32> {
+    if let Some(rack) = rack {
+        return rack_partition(image, topic, rack, turn);
+    }
+    let is_online = |index: &usize| {
+        let leader = topic.partitions.get(*index).and_then(|it| it.leader);
+        leader.is_some_and(|id| image.broker(id).is_some_and(|it| !it.fenced))
+    };
+    let count = topic.partitions.len();
+    let usual = turn.checked_rem(count as u64)? as usize;
+    if is_online(&usual) {
+        return Some(usual as u32);
+    }
+    let online = Vec::from_iter((0..count).filter(is_online));
+    rotate(&online, turn).map(|index| index as u32)
+}
+
 /// Returns a partition whose leader is in `rack`, or else any that has a leader. Consecutive turns
 /// rotate through them.
-pub fn rack_partition(image: &Image, topic: &Topic, rack: &str, turn: u64) -> Option<u32> {
+fn rack_partition(image: &Image, topic: &Topic, rack: &str, turn: u64) -> Option<u32> {
     let (mut local, mut remote) = (Vec::new(), Vec::new());
     for (index, partition) in (0..).zip(&topic.partitions) {
         let leader = partition.leader.and_then(|id| image.broker(id));

@@ -116,7 +116,7 @@ fn keyless_records_rotate_within_the_rack_or_else_among_all_leaders() {
     let shares = |image: &Image, rack| {
         let (mut cursor, mut counts) = (first_cursor(image), [0; 4]);
         for _ in 0..12 {
-            cursor.prefer_rack(image, image.topic(&name("orders")).unwrap(), rack);
+            cursor.choose_keyless_partition(image, image.topic(&name("orders")).unwrap(), rack);
             let (parts, next) = plan(&cursor, image);
             for part in parts {
                 for index in part.indexes {
@@ -131,17 +131,19 @@ fn keyless_records_rotate_within_the_rack_or_else_among_all_leaders() {
         counts
     };
     let image = in_racks();
-    assert_eq!(shares(&image, "b"), [0, 12, 12, 0]);
-    assert_eq!(shares(&fenced(&image, 2), "b"), [0, 0, 24, 0]);
-    assert_eq!(shares(&fenced(&image, 1), "a"), [0, 8, 8, 8]);
-    assert_eq!(shares(&image, "unknown"), [6; 4]);
+    assert_eq!(shares(&image, Some("b")), [0, 12, 12, 0]);
+    assert_eq!(shares(&fenced(&image, 2), Some("b")), [0, 0, 24, 0]);
+    assert_eq!(shares(&fenced(&image, 1), Some("a")), [0, 8, 8, 8]);
+    assert_eq!(shares(&image, Some("unknown")), [6; 4]);
+    assert_eq!(shares(&image, None), [6; 4]);
+    assert_eq!(shares(&fenced(&image, 1), None), [0, 8, 8, 8]);
 }
 
 #[test]
 fn a_repeated_request_has_the_same_batches_after_its_rack_has_failed() {
     let before = in_racks();
     let mut cursor = first_cursor(&before);
-    cursor.prefer_rack(&before, before.topic(&name("orders")).unwrap(), "a");
+    cursor.choose_keyless_partition(&before, before.topic(&name("orders")).unwrap(), Some("a"));
     let after = fenced(&grown(&before, 7), 1);
     assert_eq!(plan(&cursor, &after).0, plan(&cursor, &before).0);
 }

@@ -10,7 +10,7 @@ use headwater_boxed::boxed;
 use headwater_core::ids::{ProducerId, TopicId};
 use headwater_core::metadata::{KAFKA_LEVEL, Topic};
 use headwater_core::names::ProducerName;
-use headwater_core::produce::{Partitioner, rack_partition};
+use headwater_core::produce::{Partitioner, keyless_partition};
 use headwater_core::replica::{
     Acks, Append, DuplicateMatch, Input, Order, OrderStream, Origin, Outcome, PipelinePosition,
     Rejection, TransactionRole,
@@ -73,6 +73,13 @@ pub struct RecordsRequest {
 pub struct ProduceResult {
     pub partition: u32,
     pub result: Result<Outcome, BrokerError>,
+}
+
+/// The result of those records of a [`RecordsRequest`] that went to one partition.
+pub struct PartResult {
+    /// The records' indexes in the request, in ascending order.
+    pub indexes: Vec<usize>,
+    pub produced: ProduceResult,
 }
 
 impl Broker {
@@ -185,19 +192,21 @@ impl Broker {
         &self,
         principal: &Principal,
         request: RecordsRequest,
-    ) -> Result<Vec<ProduceResult>, BrokerError> {
-        let appends = self
-            .split_by_partition(principal, request)?
-            .into_iter()
-            .map(|append| self.produce(principal, append));
+    ) -> Result<Vec<PartResult>, BrokerError> {
+        let parts = self.split_by_partition(principal, request)?;
+        let appends = parts.into_iter().map(|(indexes, append)| async move {
+            let produced = self.produce(principal, append).await;
+            PartResult { indexes, produced }
+        });
         Ok(futures::future::join_all(appends).await)
     }
 
+    /// Returns each partition's batch, with the indexes of its records.
     fn split_by_partition(
         &self,
         principal: &Principal,
         request: RecordsRequest,
-    ) -> Result<Vec<ProduceRequest>, BrokerError> {
+    ) -> Result<Vec<(Vec<usize>, ProduceRequest)>, BrokerError> {
         let image = self.image();
         let topic = self.topic(&image, principal, Action::Write, &request.topic)?;
         self.check_keys(topic, &request.records)?;
@@ -210,7 +219,7 @@ impl Broker {
             let partition = self.route_for(principal, topic, partition as i32)?;
             let records = take_records(&mut records, &indexes);
             let (batch, duplicate_match) = self.encode(records, compression, request.producer)?;
-            Ok(ProduceRequest {
+            let append = ProduceRequest {
                 partition,
                 batch,
                 acks: request.acks,
@@ -219,7 +228,8 @@ impl Broker {
                 duplicate_match,
                 pipeline: PipelinePosition::Unknown,
                 transaction: request.transaction.clone(),
-            })
+            };
+            Ok((indexes, append))
         };
         parts.into_iter().map(append).collect()
     }
@@ -238,8 +248,7 @@ impl Broker {
         let has_keyless = records.iter().any(|it| it.0.key.is_none());
         let turn = has_keyless.then(|| {
             let turn = self.shared.keyless_turns.next(topic.id, rack);
-            let in_rack = |rack| rack_partition(&self.image(), topic, rack, turn);
-            rack.and_then(in_rack).map_or(turn, u64::from)
+            keyless_partition(&self.image(), topic, rack, turn).map_or(turn, u64::from)
         });
         Partitioner::ByKey {
             partition_count: topic.partitions.len() as u32,

@@ -131,9 +131,8 @@ impl Simulation {
         let keys = request.keys.iter().map(Option::as_deref);
         let (parts, mut next) = cursor.plan(topic, None, keys);
         let rack = self.scenario.rack(0);
-        if !rack.is_empty() {
-            next.prefer_rack(&image, topic, &rack);
-        }
+        let rack = Some(rack.as_str()).filter(|it| !it.is_empty());
+        next.choose_keyless_partition(&image, topic, rack);
         if request.batches.is_empty() {
             let create = |part: &Part| {
                 let count = part.indexes.len() as u64;

@@ -8,6 +8,7 @@ use super::*;
 direct_and_forwarded!(
     records_round_trip_with_keys_headers_and_timestamps,
     keys_choose_the_partition_as_kafkas_murmur2_does,
+    a_partial_failure_names_its_records,
     a_stream_acknowledges_every_batch_in_order,
     after_a_rejected_batch_only_a_higher_window_is_accepted,
     an_unknown_topic_on_a_stream_fails_its_batches_and_no_others,
@@ -76,6 +77,32 @@ async fn keys_choose_the_partition_as_kafkas_murmur2_does(mut harness: Harness) 
     expected.dedup();
     assert_eq!(
         acks.iter().map(|ack| ack.partition).collect::<Vec<_>>(),
+        expected
+    );
+}
+
+async fn a_partial_failure_names_its_records(mut harness: Harness) {
+    harness.create("t", 6).await;
+    let keys = ["N14228", "N24211", "N619AA", "N14228", "N804JB"];
+    let keyed = |key: &str| v1::Record {
+        key: Some(Bytes::from(key.to_owned())),
+        ..record("v")
+    };
+    let mut records = keys.map(keyed);
+    records[3].timestamp_ms = Some(i64::MAX / 2);
+    let request = message!(ProduceRequest {
+        topic: "t",
+        records
+    });
+    let response = harness.producer.produce(request).await.unwrap();
+
+    let partitions = keys.map(|key| headwater_record::partition_for_key(key.as_bytes(), 6) as i32);
+    let located = (0..).zip(partitions);
+    let expected = Vec::from_iter(located.filter(|it| it.1 == partitions[3]));
+    assert!(expected.len() < keys.len());
+    let failed = response.get_ref().failed_records.iter();
+    assert_eq!(
+        Vec::from_iter(failed.map(|it| (it.index, it.partition))),
         expected
     );
 }

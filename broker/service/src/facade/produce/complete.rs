@@ -93,8 +93,8 @@ impl Broker {
                 (parts_without_cursor(partitioner, keys), None)
             }
         };
-        if let (Some(next), Some(rack)) = (&mut next_cursor, rack) {
-            next.prefer_rack(&self.image(), &topic, rack);
+        if let Some(next) = &mut next_cursor {
+            next.choose_keyless_partition(&self.image(), &topic, rack);
         }
         let batches = self.encode_parts(&topic, &mut request, parts)?;
 
