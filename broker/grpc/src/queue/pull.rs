@@ -126,6 +126,7 @@ impl Worker {
                 .collect(),
             lock_duration_ms: fetched.lock_duration_ms as i32,
             warnings: errors.map(status::entry_error).collect(),
+            run_alone: fetched.has_suspects,
         };
         let added_bytes = response
             .deliveries

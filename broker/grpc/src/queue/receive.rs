@@ -48,12 +48,14 @@ impl Event {
                     deliveries,
                     lock_duration_ms,
                     warnings,
+                    run_alone,
                 } = pulled.hold_in(held);
                 Ok(v1::ReceiveResponse {
                     deliveries,
                     lock_duration_ms,
                     warnings,
                     drained: false,
+                    run_alone,
                 })
             }
             Event::Drained { lock_duration_ms } => Ok(v1::ReceiveResponse {

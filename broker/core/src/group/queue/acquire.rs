@@ -134,10 +134,21 @@ impl Partition {
     }
 }
 
+impl AcquiredRange {
+    /// Whether the records have failed so often that one of them may crash its worker.
+    pub fn is_suspect(&self, delivery_limit: u32) -> bool {
+        self.delivery_count > suspect_failures(delivery_limit)
+    }
+}
+
+fn suspect_failures(delivery_limit: u32) -> u32 {
+    delivery_limit.div_ceil(2)
+}
+
 /// A record that crashes its worker fails its neighbours too. From half the delivery limit on, a run
 /// is therefore delivered alone and in shrinking parts, and finally record by record, as in Kafka.
 fn suspect_records_max(run: &Run, delivery_limit: u32) -> Option<u64> {
-    let halvings = run.failures.checked_sub(delivery_limit.div_ceil(2))? + 1;
+    let halvings = run.failures.checked_sub(suspect_failures(delivery_limit))? + 1;
     let is_last = run.failures + 1 >= delivery_limit;
     Some(if is_last {
         1

@@ -8,7 +8,10 @@ use tonic::Streaming;
 
 use super::*;
 
-direct_and_forwarded!(a_stream_delivers_its_credit_and_releases_its_locks_at_its_end);
+direct_and_forwarded!(
+    a_stream_delivers_its_credit_and_releases_its_locks_at_its_end,
+    a_record_that_has_used_half_its_deliveries_is_to_run_alone,
+);
 
 /// Returns a stream that the broker has confirmed.
 async fn receive(
@@ -35,6 +38,22 @@ async fn receive(
 
 async fn next(responses: &mut Streaming<v1::ReceiveResponse>) -> v1::ReceiveResponse {
     responses.message().await.unwrap().unwrap()
+}
+
+async fn a_record_that_has_used_half_its_deliveries_is_to_run_alone(mut harness: Harness) {
+    let settings = message!(QueueSettings {
+        backoff_ms: 0,
+        delivery_limit: 4
+    });
+    harness.create_jobs(&["a"], settings).await;
+    let (_requests, mut responses) = receive(&harness, "jobs", 4).await.unwrap();
+    for run_alone in [false, false, true, true] {
+        let response = next(&mut responses).await;
+        assert_eq!(response.run_alone, run_alone, "{response:?}");
+        let release = v1::DeliveryOutcome::Release;
+        let failures = harness.acknowledge("jobs", &response.deliveries, release);
+        assert_eq!(failures.await, [""; 0]);
+    }
 }
 
 async fn a_stream_delivers_its_credit_and_releases_its_locks_at_its_end(mut harness: Harness) {

@@ -37,6 +37,8 @@ pub struct QueueFetched {
     /// The other partitions that cannot be read now.
     pub errors: Vec<(PartitionKey, BrokerError)>,
     pub has_no_topics: bool,
+    /// Whether a record has failed so often that it may crash its worker.
+    pub has_suspects: bool,
     pub lock_duration_ms: u32,
     pub memory: ResponseMemory,
 }

@@ -160,9 +160,10 @@ impl PendingFetch {
         };
         if let Some(last) = ranges.last() {
             // Such a record may crash its worker, so the coordinator has separated it from the next.
-            let is_suspect = last.delivery_count > delivery_limit.div_ceil(2);
+            let is_suspect = last.is_suspect(delivery_limit);
             self.acquired.add(partition, buffer, offered_end, ranges);
             self.acquired.response.lock_duration_ms = lock_duration_ms;
+            self.acquired.response.has_suspects |= is_suspect;
             let (now, remaining) = (Instant::now(), self.capacity());
             (self.deadline, self.needs_recheck) = (now, false);
             self.final_deadline = self.final_deadline.min(now + QUEUE_FILL_TIME);
