@@ -5,6 +5,7 @@
 
 mod call;
 mod error;
+mod gzip;
 mod json;
 mod records;
 mod syntax;

@@ -28,6 +28,7 @@ pub(super) enum Codec {
 pub(super) struct ConnectCall {
     pub(super) method: MethodDescriptor,
     pub(super) codec: Codec,
+    pub(super) is_gzipped: bool,
     pub(super) timeout: Option<Duration>,
 }
 
@@ -42,14 +43,7 @@ impl ConnectCall {
                 "send the request with POST",
             ));
         }
-        if header(head, "content-encoding").is_some_and(|it| it != "identity") {
-            let message =
-                "content-encoding: only identity is supported; send the body uncompressed";
-            return Err(ConnectError::unsupported(
-                StatusCode::NOT_IMPLEMENTED,
-                message,
-            ));
-        }
+        let is_gzipped = is_gzipped(head)?;
         if header(head, "connect-protocol-version").is_some_and(|it| it != "1") {
             return Err(ConnectError::invalid(
                 "connect-protocol-version",
@@ -65,8 +59,21 @@ impl ConnectCall {
         Ok(ConnectCall {
             method,
             codec: codec(head)?,
+            is_gzipped,
             timeout: timeout_ms.map(|it| Duration::from_millis(it.min(TIMEOUT_MS_MAX))),
         })
+    }
+}
+
+fn is_gzipped(head: &Parts) -> Result<bool, ConnectError> {
+    let encoding = header(head, "content-encoding").unwrap_or("identity");
+    match encoding.to_ascii_lowercase().as_str() {
+        "identity" => Ok(false),
+        "gzip" => Ok(true),
+        _ => Err(ConnectError::unsupported(
+            StatusCode::NOT_IMPLEMENTED,
+            "content-encoding: only gzip and identity are supported",
+        )),
     }
 }
 

@@ -23,7 +23,7 @@ use tonic::body::Body;
 use tonic::{Code, Status};
 
 use super::call::{Codec, ConnectCall};
-use super::{PREFIX_BYTES, json, prefix};
+use super::{PREFIX_BYTES, gzip, json, prefix};
 use crate::list_memory::{is_list, meter_response};
 use crate::request_memory::stalled;
 use crate::transport::ConnectionInfo;
@@ -91,7 +91,15 @@ where
         let is_metered = is_list(head.uri.path());
 
         let read = timeout(REQUEST_STALL_MAX, read_chunks(body, &broker, &tenant));
-        let (mut message, _memory) = read.await.map_err(stalled)??;
+        let (mut message, mut memory) = read.await.map_err(stalled)??;
+        // The protocol defines an empty body as an empty message in each encoding.
+        if call.is_gzipped && !message.is_empty() {
+            let size = gzip::stated_size(&message)?;
+            let added = broker.memory().ingest.try_take(&tenant, size);
+            memory.push(added.ok_or(BrokerError::MemoryFull { what: "requests" })?);
+            let decompress = move || gzip::decompress(&message, size);
+            message = blocking_with_permit(permits.clone(), decompress).await?;
+        }
         if let Codec::Json(format) = call.codec {
             let input = call.method.input();
             let parse = move |text: &[u8]| Ok(json::parse(&input, text, format)?);

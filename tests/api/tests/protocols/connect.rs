@@ -1,5 +1,8 @@
 //! Unary calls as JSON over HTTP/1.
 
+use std::io::Write as _;
+
+use flate2::write::GzEncoder;
 use headwater_api_tests::connect::{PRODUCE, call, exchange, post};
 use prost::Message as _;
 use serde_json::json;
@@ -11,6 +14,7 @@ direct_and_forwarded!(
     records_of_any_format_can_be_sent_back_unchanged,
     a_cursor_and_a_large_request_pass_through_json,
     protobuf_bodies_need_no_framing,
+    a_gzipped_body_is_accepted_up_to_the_limit_of_a_request,
     bad_bodies_name_the_cause_and_store_nothing,
 );
 
@@ -109,6 +113,38 @@ async fn protobuf_bodies_need_no_framing(mut harness: Harness) {
         v1::ListTopicsResponse::decode(&*body).unwrap().topics,
         [topic]
     );
+}
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    encoder.write_all(bytes).unwrap();
+    encoder.finish().unwrap()
+}
+
+async fn a_gzipped_body_is_accepted_up_to_the_limit_of_a_request(mut harness: Harness) {
+    harness.create("orders", 1).await;
+    let request = gzip(br#"{"topic": "orders", "records": [{"valueText": "tea"}]}"#);
+    let trailer = request.len() - 8;
+    let mut damaged = request.clone();
+    damaged[trailer] ^= 1;
+    let mut understated = request.clone();
+    understated[trailer + 4] -= 9;
+    let mut overstated = request.clone();
+    overstated[trailer + 7] = 0x7f;
+    for (body, status, expected) in [
+        (damaged, 400, "damaged gzip"),
+        (understated, 400, "larger than its gzip trailer"),
+        (overstated, 429, "more than the limit"),
+        (request[..trailer].to_vec(), 429, "cut short"),
+        (request, 200, "offset"),
+    ] {
+        let headers = [("content-encoding", "gzip")];
+        let response = exchange(harness.broker.client_address(), PRODUCE, &headers, &body).await;
+        let text = String::from_utf8(response.1).unwrap();
+        assert_eq!(response.0, status, "{text}");
+        assert!(text.contains(expected), "{text}");
+    }
+    assert_eq!(harness.values("orders", 0).await, ["tea"]);
 }
 
 async fn bad_bodies_name_the_cause_and_store_nothing(mut harness: Harness) {
@@ -234,7 +270,8 @@ async fn pages_of_other_sites_and_unsupported_requests_are_rejected() {
             ("content-type", "Application/JSON; charset=UTF-8"),
             200,
         ),
-        (LIST_TOPICS, ("content-encoding", "gzip"), 501),
+        (LIST_TOPICS, ("content-encoding", "br"), 501),
+        (LIST_TOPICS, ("content-encoding", "gzip"), 400),
         (LIST_TOPICS, ("connect-timeout-ms", "soon"), 400),
         ("ConsumerService/Subscribe", ("accept", "*/*"), 415),
         ("TopicService/Missing", ("accept", "*/*"), 404),
