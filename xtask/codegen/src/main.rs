@@ -1,6 +1,6 @@
 //! `cargo xtask codegen`: generates the checked-in files. These are `proto/src/gen` from the
-//! `.proto` files (without `protoc`), the Kafka protocol messages, the CRD YAML, and the derived
-//! chart files.
+//! `.proto` files (without `protoc`), the OpenAPI description, the Kafka protocol messages, the CRD
+//! YAML, and the derived chart files.
 //!
 //! protox parses the `.proto` files, and tonic's generator writes messages, clients and servers.
 //! Tests check that the checked-in files are up to date.
@@ -12,6 +12,7 @@
 
 mod chart;
 mod kafka;
+mod openapi;
 mod servers;
 mod storage;
 mod unary;
@@ -44,6 +45,8 @@ fn repository() -> &'static Path {
 /// Writes the generated files and removes obsolete ones.
 fn write(repository: &Path) -> Result<()> {
     write_directory(repository, PROTO_OUTPUT, generate(repository)?)?;
+    let description = openapi::generate(repository)?;
+    fs::write(repository.join(openapi::OUTPUT), description)?;
     write_directory(repository, KAFKA_OUTPUT, kafka::generate(repository)?)?;
     for (output, packages) in storage::OUTPUTS {
         write_directory(repository, output, storage::generate(repository, packages)?)?;
@@ -161,6 +164,16 @@ mod tests {
     #[test]
     fn the_generated_protobuf_code_is_up_to_date() {
         check_directory(PROTO_OUTPUT, generate(crate::repository()).unwrap());
+    }
+
+    #[test]
+    fn the_openapi_description_is_up_to_date() {
+        let committed = fs::read_to_string(crate::repository().join(openapi::OUTPUT)).unwrap();
+        assert!(
+            committed == openapi::generate(crate::repository()).unwrap(),
+            "{} differs: run `cargo xtask codegen` and commit the result",
+            openapi::OUTPUT
+        );
     }
 
     #[test]

@@ -12,6 +12,7 @@ mod generated_clients;
 mod group_memory;
 mod groups;
 mod kafka;
+mod openapi;
 mod poll;
 mod produce;
 mod produce_records;
