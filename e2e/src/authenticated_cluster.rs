@@ -1,5 +1,6 @@
 //! Brokers that require a login, and serve Kafka clients over TLS.
 
+use std::path::PathBuf;
 use std::process::Output;
 use std::time::Duration;
 
@@ -19,6 +20,14 @@ pub struct AuthenticatedCluster {
 impl AuthenticatedCluster {
     /// Starts one broker per list of additional settings.
     pub fn start(settings: impl IntoIterator<Item = Vec<String>>) -> AuthenticatedCluster {
+        AuthenticatedCluster::start_program(None, settings)
+    }
+
+    /// Like [`AuthenticatedCluster::start`], with `program` in place of the broker under test.
+    pub fn start_program(
+        program: Option<PathBuf>,
+        settings: impl IntoIterator<Item = Vec<String>>,
+    ) -> AuthenticatedCluster {
         let files = tempfile::tempdir().expect("a temporary directory");
         let path = |name: &str| files.path().join(name).display().to_string();
         for [command, name, directory] in [
@@ -42,6 +51,7 @@ impl AuthenticatedCluster {
             listeners.push(listener);
             BrokerOptions {
                 settings,
+                program: program.clone(),
                 ..BrokerOptions::default()
             }
         }));

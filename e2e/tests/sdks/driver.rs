@@ -1,5 +1,6 @@
 //! Runs an SDK's driver, and collects its events. `sdk/README.md` describes the protocol.
 
+use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
 use std::sync::{Arc, Mutex};
@@ -19,7 +20,7 @@ pub(crate) enum Sdk {
 }
 
 impl Sdk {
-    pub(crate) const ALL: [Sdk; 5] = [
+    const ALL: [Sdk; 5] = [
         Sdk::Rust,
         Sdk::Python,
         Sdk::Asyncio,
@@ -27,30 +28,55 @@ impl Sdk {
         Sdk::TypeScript,
     ];
 
+    /// Returns all, unless `HEADWATER_SDKS` lists some of their names.
+    pub(crate) fn selected() -> Vec<Sdk> {
+        let Ok(names) = std::env::var("HEADWATER_SDKS") else {
+            return Sdk::ALL.into();
+        };
+        let find = |name: &str| {
+            let sdk = Sdk::ALL.into_iter().find(|it| it.name() == name);
+            sdk.unwrap_or_else(|| panic!("HEADWATER_SDKS: no SDK has the name `{name}`"))
+        };
+        names.split(',').map(find).collect()
+    }
+
+    /// Returns the directories of the selected SDKs that are not in Rust.
+    pub(crate) fn directories() -> BTreeSet<&'static str> {
+        Sdk::selected()
+            .into_iter()
+            .filter_map(Sdk::directory)
+            .collect()
+    }
+
+    fn directory(self) -> Option<&'static str> {
+        match self {
+            Sdk::Rust => None,
+            Sdk::Python | Sdk::Asyncio => Some("sdk/python"),
+            Sdk::Go => Some("sdk/go"),
+            Sdk::TypeScript => Some("sdk/typescript"),
+        }
+    }
+
     /// The name of its topic and of its group.
     pub(crate) fn name(self) -> String {
         format!("{self:?}").to_lowercase()
     }
 
     fn command(self, site: &Site) -> Command {
-        let directory = match self {
-            Sdk::Rust => {
-                let mut command = Command::new(env!("CARGO_BIN_EXE_sdk-driver"));
-                command
-                    .env("HEADWATER_ENDPOINT", site.endpoints())
-                    .env("HEADWATER_CA_FILE", site.cluster.path("tls/ca.crt"))
-                    .env("HEADWATER_USER", USER)
-                    .env(
-                        "HEADWATER_PASSWORD_FILE",
-                        site.cluster.path(&format!("{USER}.password")),
-                    );
-                return command;
-            }
-            Sdk::Python | Sdk::Asyncio => "sdk/python",
-            Sdk::Go => "sdk/go",
-            Sdk::TypeScript => "sdk/typescript",
+        let Some(directory) = self.directory() else {
+            let mut command = Command::new(env!("CARGO_BIN_EXE_sdk-driver"));
+            command
+                .env("HEADWATER_ENDPOINT", site.endpoints())
+                .env("HEADWATER_CA_FILE", site.cluster.path("tls/ca.crt"))
+                .env("HEADWATER_USER", USER)
+                .env(
+                    "HEADWATER_PASSWORD_FILE",
+                    site.cluster.path(&format!("{USER}.password")),
+                );
+            return command;
         };
-        let mut command = Command::new(repository().join(directory).join("driver"));
+        let usual = repository().join(directory).join("driver");
+        let mut command = Command::new(site.drivers.get(directory).unwrap_or(&usual));
         command
             .args((self == Sdk::Asyncio).then_some("--asyncio"))
             .env_remove("HEADWATER_ENDPOINT")
@@ -87,6 +113,12 @@ impl Events {
             _ => None,
         };
         self.0.lock().unwrap().iter().filter_map(parse).collect()
+    }
+
+    /// Returns the rest of each line that starts with `kind`.
+    pub(crate) fn arguments(&self, kind: &str) -> Vec<String> {
+        let rest = |line: &String| Some(line.strip_prefix(kind)?.strip_prefix(' ')?.to_owned());
+        self.0.lock().unwrap().iter().filter_map(rest).collect()
     }
 
     pub(crate) fn take_errors(&self) -> Vec<String> {
@@ -138,6 +170,13 @@ impl Driver {
     /// Asks the driver to finish.
     pub(crate) fn close_input(&mut self) {
         drop(self.process.take_stdin());
+    }
+
+    /// Asks the driver to finish, and fails unless it succeeds.
+    #[track_caller]
+    pub(crate) fn finish(mut self, events: &Events) {
+        self.close_input();
+        assert!(self.wait(), "{:?}", events.take_errors());
     }
 
     /// Waits for the exit and the last line. Returns whether the driver has succeeded.

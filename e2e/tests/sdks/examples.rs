@@ -3,7 +3,9 @@
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
 
-use headwater_e2e::{Broker, Process, Tool, repository, require};
+use headwater_e2e::{Broker, Process, Program, Tool, repository, require};
+
+use crate::driver::Sdk;
 
 fn broker_with_orders() -> Broker {
     let broker = Broker::start();
@@ -12,7 +14,7 @@ fn broker_with_orders() -> Broker {
 }
 
 /// Returns the standard output of a command that must succeed.
-fn run(command: &mut Command) -> String {
+pub(crate) fn run(command: &mut Command) -> String {
     let output = command.stderr(Stdio::inherit()).output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
     assert!(output.status.success(), "{command:?}: {text}");
@@ -23,10 +25,19 @@ fn run(command: &mut Command) -> String {
 #[ignore = "needs Python, Go and Node.js"]
 fn each_package_installs_outside_the_clone_and_runs_its_example() {
     require(&[Tool::Git, Tool::Go, Tool::Node, Tool::Python]);
-    for language in ["go", "python", "typescript"] {
+    for directory in Sdk::directories() {
         let broker = broker_with_orders();
-        let script = repository().join("sdk").join(language).join("test-package");
+        let script = repository().join(directory).join("test-package");
         run(Command::new(script).env("HEADWATER_ENDPOINT", broker.endpoint()));
+    }
+}
+
+#[test]
+#[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
+fn each_sdk_passes_its_tests_with_real_brokers() {
+    for directory in Sdk::directories() {
+        let script = repository().join(directory).join("test-broker");
+        run(Command::new(script).env("HEADWATER_PROGRAM", Program::Cli.path()));
     }
 }
 

@@ -2,13 +2,17 @@
 //! require TLS and a login.
 #![allow(clippy::print_stderr, reason = "tests print diagnostics")]
 
+mod consumers;
 mod driver;
 mod examples;
+mod producers;
 mod queues;
 mod racks;
+mod released;
 mod workload;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use headwater_client::{Client, ClientConfig, Credentials};
@@ -16,7 +20,7 @@ use headwater_e2e::{AuthenticatedCluster, endpoints};
 use headwater_wait::{Wait, observe};
 
 use self::driver::Sdk;
-use self::workload::Workload;
+use self::workload::{Workload, read_log};
 
 const USER: &str = "app";
 const TIMEOUT: Duration = Duration::from_secs(150);
@@ -28,6 +32,8 @@ struct Site {
     cluster: AuthenticatedCluster,
     /// The clients' rack. Only the last broker is in it, and their endpoint omits that broker.
     rack: Option<&'static str>,
+    /// Programs that replace the `driver` of a language, by its directory.
+    drivers: BTreeMap<&'static str, PathBuf>,
 }
 
 impl Site {
@@ -35,15 +41,19 @@ impl Site {
         Site::in_racks([None; 3])
     }
 
-    /// Writes the files of a User's Secret.
     fn in_racks(racks: [Option<&'static str>; 3]) -> Site {
         let settings = racks.map(|rack| Vec::from_iter(rack.map(|it| format!("rack={it}"))));
-        let cluster = AuthenticatedCluster::start(settings);
+        Site::on(AuthenticatedCluster::start(settings), racks[2])
+    }
+
+    /// Writes the files of a User's Secret.
+    fn on(cluster: AuthenticatedCluster, rack: Option<&'static str>) -> Site {
         cluster.create_user("checker", "password", "--role admin --all");
         cluster.create_user(USER, "first password", "--role admin --all");
         let site = Site {
             cluster,
-            rack: racks[2],
+            rack,
+            drivers: BTreeMap::new(),
         };
         let context = format!(
             "current: test\ncontexts:\n- name: test\n  endpoint: {}\n  namespace: default\n  \
@@ -64,6 +74,15 @@ impl Site {
             .ca_file(self.cluster.path("tls/ca.crt"))
             .credentials(Credentials::password("checker", "password"));
         Client::connect(config).await.unwrap()
+    }
+
+    /// Creates each SDK's topic.
+    fn create_topics(&self, flags: &str) {
+        for sdk in Sdk::selected() {
+            let name = sdk.name();
+            self.cluster
+                .administer(&format!("topic create {name} {flags}"));
+        }
     }
 
     /// Waits until the cluster can lose another broker.
@@ -122,12 +141,8 @@ async fn wait_for_progress(workloads: &[Workload], partition_count: usize, situa
 #[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
 async fn no_sdk_loses_duplicates_or_skips_a_record() {
     let mut site = Site::start();
-    let mut workloads = Sdk::ALL.map(Workload::new);
-    for workload in &mut workloads {
-        let name = workload.sdk.name();
-        site.cluster
-            .administer(&format!("topic create {name} --partitions 3"));
-    }
+    let mut workloads = Workload::for_each_sdk();
+    site.create_topics("--partitions 3");
     site.wait_until_in_sync().await;
     workloads.iter_mut().for_each(|it| it.start(&site));
     wait_for_progress(&workloads, 3, "at the start").await;
@@ -170,10 +185,15 @@ async fn no_sdk_loses_duplicates_or_skips_a_record() {
     workloads.iter_mut().for_each(|it| it.start(&site));
     wait_for_progress(&workloads, 5, "with a new login").await;
 
+    finish(&site, &mut workloads, 5).await;
+}
+
+/// Stops the workloads, and compares what they report with their topics and groups.
+async fn finish(site: &Site, workloads: &mut [Workload], partition_count: usize) {
     let client = site.client().await;
     workloads.iter_mut().for_each(Workload::stop_producer);
-    for workload in &mut workloads {
-        let log = workload.log(&client).await;
+    for workload in workloads {
+        let log = read_log(&client, workload.sdk).await;
         let has_consumed_all = async || workload.consumed().len() >= log.len();
         WAIT.until(
             &format!("{:?} consumes all records", workload.sdk),
@@ -190,10 +210,10 @@ async fn no_sdk_loses_duplicates_or_skips_a_record() {
         let lags: Vec<_> = group.partitions.iter().map(|it| it.lag).collect();
         assert_eq!(
             lags,
-            [Some(0); 5],
+            vec![Some(0); partition_count],
             "{:?} has not committed on closing",
             workload.sdk
         );
-        workload.check_other_calls(&site, &log);
+        workload.check_other_calls(site, &log);
     }
 }

@@ -45,6 +45,11 @@ impl Queue {
         }
     }
 
+    fn restart(&mut self, site: &Site) {
+        let arguments = format!("work {} {HOUR_MS}", self.name);
+        self.worker = Some(Driver::start(self.sdk, site, &arguments, &self.events));
+    }
+
     async fn produce(&self, values: &[impl AsRef<str>]) {
         let producer = self.client.producer(ProducerConfig::new()).unwrap();
         let mut deliveries = Vec::new();
@@ -128,7 +133,7 @@ impl Queue {
 
 async fn start_all(site: &Site, case: &str, processing_ms_max: u64) -> Vec<Queue> {
     let mut queues = Vec::new();
-    for sdk in Sdk::ALL {
+    for sdk in Sdk::selected() {
         queues.push(Queue::start(sdk, site, case, processing_ms_max).await);
     }
     queues
@@ -183,9 +188,39 @@ async fn a_job_outlasts_its_lock_and_only_a_late_acknowledgement_fails() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
-async fn a_failing_job_becomes_a_dead_letter_with_its_reason() {
+async fn a_job_that_crashes_its_worker_is_the_only_dead_letter() {
     let site = Site::start();
-    let mut queues = start_all(&site, "failing", HOUR_MS).await;
+    let mut queues = start_all(&site, "crashing", HOUR_MS).await;
+    stop_all(&mut queues);
+    let mut jobs = ["wait"; 8];
+    jobs[3] = "crash";
+    join_all(queues.iter().map(|it| it.produce(&jobs))).await;
+    // One crash for each of the two deliveries.
+    for _ in 0..2 {
+        queues.iter_mut().for_each(|it| it.restart(&site));
+        for queue in &mut queues {
+            assert!(!queue.worker.take().unwrap().wait(), "{}", queue.name);
+        }
+    }
+    queues.iter_mut().for_each(|it| it.restart(&site));
+    join_all(queues.iter().map(|it| it.wait_for_backlog(0))).await;
+    stop_all(&mut queues);
+    for queue in &queues {
+        assert!(queue.count("started wait 2") > 0, "{}", queue.name);
+        let letters = Vec::from_iter(queue.dead_letters().await);
+        let is_alone = matches!(&letters[..], [only] if only.starts_with("crash 2"));
+        assert!(is_alone, "{}: {letters:?}", queue.name);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
+async fn a_failing_job_becomes_a_dead_letter_with_its_reason() {
+    check_failing_jobs(&Site::start()).await;
+}
+
+pub(crate) async fn check_failing_jobs(site: &Site) {
+    let mut queues = start_all(site, "failing", HOUR_MS).await;
     for queue in &queues {
         queue.produce(&["delay", "fail", "reject", "return"]).await;
         queue.wait_for_lines("started", 5).await;
@@ -214,7 +249,7 @@ async fn a_failing_job_becomes_a_dead_letter_with_its_reason() {
             "{name}"
         );
 
-        let lines = Driver::run(queue.sdk, &site, &format!("retire {name}")).lines();
+        let lines = Driver::run(queue.sdk, site, &format!("retire {name}")).lines();
         assert_eq!(
             lines,
             ["redriven 2", "backlog 3", "listed", "deleted"],

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use headwater_wait::observe;
 
 use crate::driver::Sdk;
-use crate::workload::Workload;
+use crate::workload::{Workload, read_log};
 use crate::{Site, WAIT};
 
 const RACK: &str = "zone-c";
@@ -64,8 +64,8 @@ async fn wait_until_in_rack(site: &Site, workloads: &[Workload]) {
 #[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
 async fn keyless_records_stay_in_their_rack_and_survive_its_loss() {
     let mut site = Site::in_racks(["zone-a", "zone-b", RACK].map(Some));
-    let mut workloads = Sdk::ALL.map(Workload::new);
-    for name in Sdk::ALL.map(Sdk::name) {
+    let mut workloads = Workload::for_each_sdk();
+    for name in Sdk::selected().into_iter().map(Sdk::name) {
         site.cluster
             .administer(&format!("topic create {name} --partitions 6"));
     }
@@ -91,7 +91,7 @@ async fn keyless_records_stay_in_their_rack_and_survive_its_loss() {
     for workload in &workloads {
         let mut acknowledged = workload.acknowledged();
         acknowledged.sort();
-        let stored = Vec::from_iter(workload.log(&client).await.into_keys());
+        let stored = Vec::from_iter(read_log(&client, workload.sdk).await.into_keys());
         assert_eq!(stored, acknowledged, "{:?}", workload.sdk);
     }
 }

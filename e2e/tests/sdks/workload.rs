@@ -18,14 +18,15 @@ pub(crate) struct Workload {
 }
 
 impl Workload {
-    pub(crate) fn new(sdk: Sdk) -> Workload {
-        Workload {
+    pub(crate) fn for_each_sdk() -> Vec<Workload> {
+        let workload = |sdk| Workload {
             sdk,
             events: Events::default(),
             producer: None,
             members: Vec::new(),
             start_count: 0,
-        }
+        };
+        Sdk::selected().into_iter().map(workload).collect()
     }
 
     /// Starts the processes that are not running.
@@ -90,24 +91,6 @@ impl Workload {
         self.events.records("record").into_iter().collect()
     }
 
-    /// Returns the topic's records with their timestamps, sorted.
-    pub(crate) async fn log(&self, client: &Client) -> BTreeMap<Stored, i64> {
-        let builder = client.consumer().topic(self.sdk.name(), Position::Earliest);
-        let mut consumer = builder.until_latest(true).build().await.unwrap();
-        let mut log = BTreeMap::new();
-        while let Some(batch) = consumer.next_batch().await.unwrap() {
-            for record in batch.records {
-                let stored = Stored {
-                    partition: record.partition,
-                    offset: record.offset,
-                    value: String::from_utf8(record.value.unwrap().to_vec()).unwrap(),
-                };
-                log.insert(stored, record.timestamp_ms);
-            }
-        }
-        log
-    }
-
     /// Checks that no record is lost, stored twice, reordered, skipped or invented.
     pub(crate) fn check(&self, log: &BTreeMap<Stored, i64>) {
         let (sdk, acknowledged) = (self.sdk, self.acknowledged());
@@ -167,4 +150,22 @@ impl Workload {
         let expected = ["created 2", "grown 3", "found 3", "listed", "deleted"];
         assert_eq!(run(format!("topics {name}-temporary")).lines(), expected);
     }
+}
+
+/// Returns the records of the SDK's topic with their timestamps, sorted.
+pub(crate) async fn read_log(client: &Client, sdk: Sdk) -> BTreeMap<Stored, i64> {
+    let builder = client.consumer().topic(sdk.name(), Position::Earliest);
+    let mut consumer = builder.until_latest(true).build().await.unwrap();
+    let mut log = BTreeMap::new();
+    while let Some(batch) = consumer.next_batch().await.unwrap() {
+        for record in batch.records {
+            let stored = Stored {
+                partition: record.partition,
+                offset: record.offset,
+                value: String::from_utf8(record.value.unwrap().to_vec()).unwrap(),
+            };
+            log.insert(stored, record.timestamp_ms);
+        }
+    }
+    log
 }

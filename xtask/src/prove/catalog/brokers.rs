@@ -157,11 +157,11 @@ fn applications() -> Vec<Unit> {
         unit("examples/spring-boot", 5, example_tools)
             .reads(&["sdk"])
             .tests(e2e("spring_boot", 3).rest()),
-        // `examples::` needs the examples of the debug build, so `.ci/run` runs it.
+        // `examples::` and `released::` need debug builds, so `.ci/run` runs them.
         unit("examples/sdks", 5, example_tools)
             .builds("sdk/check")
             .reads(&["sdk", "bench/sdk"])
-            .tests(e2e("sdks", 1).rest().skip("examples::")),
+            .tests(e2e("sdks", 1).rest().skip("examples::").skip("released::")),
         with_programs("console/flights", 2)
             .needs(&[Flights])
             .tests(console.take("long::searches_of_all_flights")),

@@ -95,7 +95,9 @@ fn every_end_to_end_test_and_every_test_of_the_storage_and_the_model_has_a_unit(
                 .filter(|it| package.name == it.package && it.is(target));
             let taken: Vec<_> = parts.clone().flat_map(|it| it.filters.clone()).collect();
             let is_covered = |skip: &&str| {
-                taken.contains(skip) || (target.name == "sdks" && *skip == "examples::")
+                let runs_in_ci =
+                    target.name == "sdks" && ["examples::", "released::"].contains(skip);
+                taken.contains(skip) || runs_in_ci
             };
             let mut rests = parts.filter(|it| it.filters.is_empty());
             assert!(
@@ -128,6 +130,7 @@ fn a_file_is_an_input_of_the_units_that_compile_start_or_read_it() {
         ("examples/data/flights-2013-01-01.ndjson", "chaos", true),
         ("charts/headwater/values.yaml", "operator", true),
         ("docs/operations/disaster-recovery.md", "kubernetes", true),
+        ("docs/operations/production.md", "operator", true),
         (".ci/install", "tier", true),
         ("Cargo.lock", "instructions", true),
     ] {

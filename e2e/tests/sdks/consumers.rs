@@ -1,0 +1,161 @@
+//! A group commits what its members have processed, and nothing else.
+
+use std::collections::BTreeSet;
+
+use headwater_client::{ProducerConfig, ProducerRecord};
+use headwater_wait::observe;
+
+use crate::driver::{Driver, Events, Sdk};
+use crate::{Site, WAIT};
+
+/// A running driver, whose group and topic have the SDK's name.
+struct Member {
+    sdk: Sdk,
+    events: Events,
+    driver: Driver,
+}
+
+impl Member {
+    /// `rest` follows the group and the topic in the driver's arguments.
+    fn start_all(site: &Site, command: &str, rest: &str) -> Vec<Member> {
+        let start = |sdk: Sdk| {
+            let events = Events::default();
+            let arguments = format!("{command} {0} {0} {rest}", sdk.name());
+            let driver = Driver::start(sdk, site, arguments.trim_end(), &events);
+            Member {
+                sdk,
+                events,
+                driver,
+            }
+        };
+        Sdk::selected().into_iter().map(start).collect()
+    }
+
+    /// Waits for `count` different lines of one kind.
+    async fn wait_for(&self, kind: &str, count: usize) {
+        let has_lines = async || {
+            assert_eq!(self.events.take_errors(), [""; 0], "{:?}", self.sdk);
+            let lines = BTreeSet::from_iter(self.events.arguments(kind));
+            observe(lines.len(), |it| *it >= count)
+        };
+        let event = format!("{:?} prints `{kind}` {count} times", self.sdk);
+        WAIT.until(&event, has_lines).await;
+    }
+
+    fn finish(self) {
+        self.driver.finish(&self.events);
+    }
+}
+
+/// Appends the values to one partition of each SDK's topic.
+async fn produce(site: &Site, partition: u32, values: &[String]) {
+    let client = site.client().await;
+    let producer = client.producer(ProducerConfig::new()).unwrap();
+    for sdk in Sdk::selected() {
+        for value in values {
+            let record = ProducerRecord::new(sdk.name(), value.clone()).partition(partition);
+            drop(producer.send(record).await.unwrap());
+        }
+    }
+    producer.flush().await.unwrap();
+}
+
+fn numbers(count: usize) -> Vec<String> {
+    (0..count).map(|it| it.to_string()).collect()
+}
+
+async fn committed(site: &Site, sdk: Sdk) -> Vec<i64> {
+    let admin = site.client().await.admin();
+    let group = admin.get_group(&sdk.name()).await.unwrap();
+    let offsets = group.partitions.into_iter().map(|it| it.committed);
+    offsets.map(|it| it.map_or(0, |it| it.offset)).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
+async fn a_batch_that_outlasts_the_processing_timeout_still_advances_the_group() {
+    const COUNT: usize = 120;
+    let site = Site::start();
+    site.create_topics("--partitions 1");
+    produce(&site, 0, &numbers(COUNT)).await;
+    // The first batch holds all records, and takes twice the timeout.
+    let members = Member::start_all(&site, "slow", "50 3000");
+    for member in &members {
+        member.wait_for("record", COUNT).await;
+    }
+    produce(&site, 0, &numbers(COUNT)).await;
+    for member in members {
+        let sdk = member.sdk;
+        member.wait_for("record", 2 * COUNT).await;
+        assert_eq!(member.events.records("record").len(), 2 * COUNT, "{sdk:?}");
+        member.finish();
+        assert_eq!(committed(&site, sdk).await, [2 * COUNT as i64], "{sdk:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
+async fn a_failing_handler_commits_exactly_the_records_before_it() {
+    let site = Site::start();
+    site.create_topics("--partitions 1");
+    let mut values = numbers(100);
+    values[10] = "fail".to_owned();
+    produce(&site, 0, &values).await;
+    for processed in [10, 0] {
+        for member in Member::start_all(&site, "each", "") {
+            let sdk = member.sdk;
+            assert!(!member.driver.wait(), "{sdk:?}");
+            assert_eq!(member.events.take_errors(), ["error HANDLER"], "{sdk:?}");
+            assert_eq!(member.events.records("record").len(), processed, "{sdk:?}");
+            assert_eq!(committed(&site, sdk).await, [10], "{sdk:?}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
+async fn without_automatic_commits_a_successor_starts_after_the_last_manual_one() {
+    let site = Site::start();
+    site.create_topics("--partitions 2");
+    for partition in 0..2 {
+        produce(&site, partition, &["a", "commit", "b"].map(str::to_owned)).await;
+    }
+    let first = Member::start_all(&site, "manual", "");
+    for member in &first {
+        member.wait_for("record", 6).await;
+    }
+    let second = Member::start_all(&site, "manual", "");
+    for (first, second) in first.into_iter().zip(second) {
+        let sdk = first.sdk;
+        second.wait_for("record", 1).await;
+        let moved = second.events.arguments("assigned");
+        assert_eq!(first.events.arguments("revoked"), moved, "{sdk:?}");
+        let expected = format!("b {} 2", moved.concat());
+        assert_eq!(second.events.arguments("record"), [expected], "{sdk:?}");
+        assert_eq!(first.events.arguments("committed").len(), 2, "{sdk:?}");
+        first.finish();
+        second.finish();
+        assert_eq!(committed(&site, sdk).await, [2, 2], "{sdk:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
+async fn a_killed_member_is_replaced_after_a_session_of_ten_seconds() {
+    let site = Site::start();
+    site.create_topics("--partitions 1");
+    produce(&site, 0, &numbers(1)).await;
+    let admin = site.client().await.admin();
+    for member in Member::start_all(&site, "each", "") {
+        member.wait_for("record", 1).await;
+        let group = admin.get_group(&member.sdk.name()).await.unwrap();
+        assert_eq!(group.members[0].session_timeout_ms, 10_000, "{group:?}");
+        assert_ne!(group.members[0].client_id, "", "{group:?}");
+        member.driver.kill();
+    }
+    produce(&site, 0, &["later".to_owned()]).await;
+    for member in Member::start_all(&site, "each", "") {
+        member.wait_for("record later", 1).await;
+        member.finish();
+    }
+}
