@@ -16,6 +16,7 @@ macro_rules! implements {
 
 mod client;
 mod records;
+mod release_17bcac56;
 mod release_7ea6e5f8;
 mod types;
 
