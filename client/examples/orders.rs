@@ -10,7 +10,9 @@ async fn main() -> Result<(), Error> {
     producer.send(record).await?.await?;
     let group = client.group("billing").topic("orders");
     let mut consumer = group.start(Position::Earliest).build().await?;
-    loop {
-        println!("{:?}", consumer.next_batch().await?.records);
-    }
+    let print = async |record| {
+        println!("{record:?}");
+        Ok(())
+    };
+    consumer.each(print).await
 }

@@ -11,7 +11,7 @@ use crate::config::ClientConfig;
 use crate::consumer::ConsumerBuilder;
 use crate::error::Error;
 use crate::group::GroupBuilder;
-use crate::producer::{Producer, ProducerConfig};
+use crate::producer::{Pipelines, Producer, ProducerConfig};
 use crate::queue::WorkerBuilder;
 use crate::record::BatchAck;
 use crate::table::TableBuilder;
@@ -43,6 +43,7 @@ pub struct Client {
 struct Inner {
     config: ClientConfig,
     brokers: Brokers,
+    pipelines: Pipelines,
 }
 
 impl Client {
@@ -54,9 +55,7 @@ impl Client {
     /// if the endpoint is invalid.
     pub async fn connect(config: ClientConfig) -> Result<Client, Error> {
         let brokers = Brokers::connect(&config).await?;
-        Ok(Client {
-            inner: Arc::new(Inner { config, brokers }),
-        })
+        Ok(Client::new(config, brokers))
     }
 
     /// Creates a client that connects on first use. Must be called within a Tokio runtime.
@@ -66,9 +65,18 @@ impl Client {
     /// Returns [`Error::InvalidConfig`] if the endpoint is invalid.
     pub fn connect_lazy(config: ClientConfig) -> Result<Client, Error> {
         let brokers = Brokers::lazy(&config)?;
-        Ok(Client {
-            inner: Arc::new(Inner { config, brokers }),
-        })
+        Ok(Client::new(config, brokers))
+    }
+
+    fn new(config: ClientConfig, brokers: Brokers) -> Client {
+        let inner = Inner {
+            config,
+            brokers,
+            pipelines: Pipelines::default(),
+        };
+        Client {
+            inner: Arc::new(inner),
+        }
     }
 
     /// Returns the configuration this client was created with.
@@ -89,11 +97,16 @@ impl Client {
     /// Creates a [`Producer`] with its own connections, which it opens when the first record is
     /// sent. Must be called within a Tokio runtime.
     ///
+    /// Create one producer and clone it: records keep their order only within a producer. A loop
+    /// that creates and drops one for each record keeps it too, because a new producer takes over
+    /// the buffer, connections and producer id of the last dropped one with equal settings, unless
+    /// those have a `name` or `stop_on_failure`.
+    ///
     /// # Errors
     ///
     /// Returns [`Error::InvalidConfig`] if `config` is invalid.
     pub fn producer(&self, config: ProducerConfig) -> Result<Producer, Error> {
-        Producer::start(&self.inner.config, config)
+        Producer::start(&self.inner.config, &self.inner.pipelines, config)
     }
 
     /// Starts a [`TransactionalProducer`]. Earlier producers with the same id are fenced, and their

@@ -8,6 +8,7 @@ use http::uri::Authority;
 
 use crate::credentials::Credentials;
 use crate::error::Error;
+use crate::trace::Injector;
 
 /// The environment variable that holds the endpoint: `host:port` or a URL, or a comma-separated
 /// list of them.
@@ -81,6 +82,7 @@ pub struct ClientConfig {
     pub backoff_initial: Duration,
     /// Maximum delay before reconnecting. Default: 2 s.
     pub backoff_max: Duration,
+    pub(crate) trace_injector: Option<Injector>,
 }
 
 impl ClientConfig {
@@ -102,6 +104,7 @@ impl ClientConfig {
             keepalive_interval: Duration::from_secs(15),
             backoff_initial: Duration::from_millis(50),
             backoff_max: Duration::from_secs(2),
+            trace_injector: None,
         }
     }
 

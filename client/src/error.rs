@@ -5,6 +5,8 @@ use std::time::Duration;
 
 pub use tonic::Code;
 
+use crate::producer::FailedRecords;
+
 /// The error type of all client operations.
 ///
 /// The `Display` text describes the problem and, where possible, the remedy. Programs should match
@@ -183,6 +185,47 @@ pub enum Error {
         /// The error of the earlier batch.
         cause: String,
     },
+    /// Records that [`flush_within`](crate::Producer::flush_within) covers have failed. The
+    /// [`reason`](Error::reason) is that of the first failure.
+    #[error("records have failed, {records} in all{}", first_failure(failures))]
+    #[non_exhaustive]
+    RecordsFailed {
+        /// The number of failed records, including those that are not listed.
+        records: u64,
+        /// The first failures, at most 100.
+        failures: Vec<FailedRecords>,
+    },
+    /// [`flush_within`](crate::Producer::flush_within) has reached its deadline.
+    #[error(
+        "records are pending after {after:?}, {pending} in all; they are still being sent, so flush \
+         again instead of sending them again"
+    )]
+    #[non_exhaustive]
+    FlushTimeout {
+        /// The timeout that expired.
+        after: Duration,
+        /// The number of records without an outcome.
+        pending: u64,
+    },
+    /// A group member cannot commit, because it no longer has the partition.
+    #[error(
+        "{topic}/{partition}: the offset is not committed, because the partition is no longer \
+         assigned to this member; its next owner receives the records again"
+    )]
+    #[non_exhaustive]
+    PartitionLost {
+        /// The full topic name.
+        topic: String,
+        /// The partition number.
+        partition: u32,
+    },
+    /// A value cannot be encoded as JSON, or decoded from it.
+    #[error("{message}")]
+    #[non_exhaustive]
+    InvalidJson {
+        /// The record and the problem.
+        message: String,
+    },
     /// Another producer has taken over this producer's name. This producer has stopped permanently.
     #[error(
         "this producer was fenced: another producer took the name {name}; give each producer a \
@@ -282,6 +325,15 @@ fn connect_hint(cause: &str) -> &'static str {
     }
 }
 
+fn first_failure(failures: &[FailedRecords]) -> String {
+    failures.first().map_or_else(String::new, |it| {
+        format!(
+            "; the first for {}/{}: {}",
+            it.topic, it.partition, it.error
+        )
+    })
+}
+
 /// Describes the location of damaged records, for the error message.
 fn damage_location(object: Option<&str>) -> String {
     match object {
@@ -323,6 +375,12 @@ impl Error {
             Error::OutcomeUnknown { .. } => "OUTCOME_UNKNOWN",
             Error::DeliveryTimeout { .. } => "DELIVERY_TIMEOUT",
             Error::NotSent { .. } => "NOT_SENT",
+            Error::RecordsFailed { failures, .. } => {
+                failures.first().map_or("", |it| it.error.reason())
+            }
+            Error::FlushTimeout { .. } => "FLUSH_TIMEOUT",
+            Error::PartitionLost { .. } => "NOT_ASSIGNED",
+            Error::InvalidJson { .. } => "INVALID_JSON",
             Error::Fenced { .. } => "FENCED",
             Error::LockLost { .. } => "RECORD_NOT_LOCKED",
             Error::RecordTooLarge { .. } => "RECORD_TOO_LARGE",

@@ -28,7 +28,7 @@
 //! ```
 //!
 //! To avoid waiting for each record, drop the deliveries and call [`Producer::flush`], which
-//! returns the first failure.
+//! returns the first failure, or [`Producer::flush_within`], which has a deadline and counts them.
 //!
 //! # Consuming
 //!
@@ -91,16 +91,27 @@
 //! ```no_run
 //! # async fn example(client: headwater_client::Client) -> Result<(), headwater_client::Error> {
 //! let mut consumer = client.group("billing").topic("orders").build().await?;
-//! for _ in 0..100 {
-//!     let batch = consumer.next_batch().await?; // marks the previous batch as processed
-//!     for record in &batch.records {
-//!         println!("{}/{}: {:?}", record.partition, record.offset, record.value);
-//!     }
-//! }
-//! consumer.close().await?; // commits the last batch; after a failure, call `abort`
+//! let stop = async { drop(tokio::signal::ctrl_c().await) };
+//! consumer
+//!     .each_until(stop, async |record| {
+//!         let order: serde_json::Value = record.json()?;
+//!         println!("{}: {order}", record.topic_name());
+//!         Ok::<_, headwater_client::Error>(()) // only now the record may be committed
+//!     })
+//!     .await?;
+//! consumer.close().await?; // the other members take over at once
 //! # Ok(())
 //! # }
 //! ```
+//!
+//! For whole batches and changes of the assignment, see [`GroupConsumer::next_event`].
+//!
+//! # JSON, tracing and tests
+//!
+//! - [`ProducerRecord::json`] and [`ConsumerRecord::json`] encode and decode values with `serde`.
+//! - [`ClientConfig::trace_context`] and [`ConsumerRecord::trace_context`] carry an OpenTelemetry
+//!   context in the headers.
+//! - [`testing::TestBroker`] starts a real broker for a test.
 //!
 //! # Queues
 //!
@@ -146,7 +157,9 @@ mod credentials;
 mod dial;
 mod error;
 mod group;
+mod json;
 mod limits;
+mod log;
 mod producer;
 mod queue;
 mod rack;
@@ -154,6 +167,8 @@ mod record;
 mod status;
 mod table;
 mod task;
+pub mod testing;
+mod trace;
 mod transaction;
 mod transport;
 mod wire;
@@ -177,7 +192,7 @@ pub use credentials::Credentials;
 pub use error::{BrokerError, Code, Error};
 pub use group::{GroupBuilder, GroupConsumer, GroupEvent, GroupPartition};
 pub use headwater_record::{Batch, BatchBuilder, Compression, Header, Record, RecordError};
-pub use producer::{Acks, BatchDelivery, Delivery, Producer, ProducerConfig};
+pub use producer::{Acks, BatchDelivery, Delivery, FailedRecords, Producer, ProducerConfig};
 pub use queue::{Confirmation, Job, Worker, WorkerBuilder};
 pub use record::{BatchAck, ConsumerRecord, Position, ProducerRecord, RecordMetadata};
 pub use table::{Table, TableBuilder};

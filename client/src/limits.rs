@@ -38,6 +38,24 @@ pub(crate) const BUFFER_BYTES_DEFAULT: usize = 32 << 20;
 /// Maximum size of a producer's buffer.
 pub(crate) const BUFFER_BYTES_MAX: usize = 2 << 30;
 
+/// A partition gets no more records while it holds this multiple of the buffer's free space. So `n`
+/// stalled partitions leave about `1 / (4n + 1)` of the buffer to the others.
+pub(crate) const PARTITION_BUFFER_RATIO: usize = 4;
+
+/// Time for which the pipeline of a dropped producer waits for a new one. It spans the iterations of
+/// a loop, and keeps unused connections only briefly.
+pub(crate) const PRODUCER_REUSE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Maximum failures that a flush lists. Further ones are only counted.
+pub(crate) const FAILURES_LISTED_MAX: usize = 100;
+
+/// Maximum tasks whose failures a producer keeps for their own flush. A task that never flushes
+/// leaves an entry of a few hundred bytes.
+pub(crate) const FAILED_CALLERS_MAX: usize = 10_000;
+
+/// Minimum interval between a producer's log lines for one topic and reason.
+pub(crate) const FAILURE_LOG_INTERVAL: Duration = Duration::from_secs(1);
+
 /// Maximum unacknowledged batches per partition. A leader remembers this many batches per producer,
 /// which lets it distinguish a retried batch from a gap in the sequence.
 pub(crate) const BATCHES_IN_FLIGHT_MAX: usize = 16;

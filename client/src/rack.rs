@@ -15,7 +15,7 @@ pub(crate) fn validate(client: &ClientConfig, rack_aware: bool) -> Result<(), Er
     Ok(())
 }
 
-/// With a rack, prefers the partitions whose leader is there, and then those that have a leader.
+/// Prefers the partitions whose leader is in `rack`, and then those that have a leader.
 pub(crate) fn keyless_partitions(
     brokers: &[Broker],
     topic: &TopicMetadata,
@@ -23,7 +23,7 @@ pub(crate) fn keyless_partitions(
 ) -> Vec<u32> {
     let racks: HashMap<_, _> = brokers.iter().map(|it| (it.broker_id, &*it.rack)).collect();
     let distance = |leader| match (rack, racks.get(&leader)) {
-        (Some(_), None) => 2,
+        (_, None) => 2,
         (Some(own), Some(other)) if own != *other => 1,
         _ => 0,
     };
@@ -58,7 +58,7 @@ mod tests {
         };
         assert_eq!(chosen([1, 2, -1, 1], Some("a")), [0, 3]);
         assert_eq!(chosen([1, 2, -1, 1], Some("c")), [0, 1, 3]);
-        assert_eq!(chosen([1, 2, -1, 1], None), [0, 1, 2, 3]);
+        assert_eq!(chosen([1, 2, -1, 1], None), [0, 1, 3]);
         assert_eq!(chosen([-1; 4], Some("a")), [0, 1, 2, 3]);
     }
 }

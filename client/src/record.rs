@@ -121,7 +121,8 @@ impl BatchAck {
 /// them for long, so that the buffer can be freed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsumerRecord {
-    /// The topic name, as given in the subscription.
+    /// The topic name: for a [`Consumer`](crate::Consumer) as given in the subscription, and for a
+    /// group or a queue as `namespace/name`. See [`topic_name`](ConsumerRecord::topic_name).
     pub topic: Arc<str>,
     /// The partition that the record was read from.
     pub partition: u32,
@@ -138,6 +139,14 @@ pub struct ConsumerRecord {
 }
 
 impl ConsumerRecord {
+    /// Returns the topic's name without its namespace: `orders` for `default/orders`. To tell equal
+    /// names in several namespaces apart, use [`topic`](ConsumerRecord#structfield.topic).
+    pub fn topic_name(&self) -> &str {
+        self.topic
+            .split_once('/')
+            .map_or(&self.topic, |(_, name)| name)
+    }
+
     pub(crate) fn new(topic: Arc<str>, partition: u32, offset: u64, record: Record) -> Self {
         ConsumerRecord {
             topic,

@@ -12,6 +12,9 @@ use crate::error::Error;
 use crate::limits;
 use crate::record::Position;
 
+/// The broker's default.
+const REBALANCE_TIMEOUT_DEFAULT: Duration = Duration::from_secs(60);
+
 /// A builder for a [`GroupConsumer`], created by [`Client::group`].
 ///
 /// Call at least one of [`topic`](GroupBuilder::topic) and [`pattern`](GroupBuilder::pattern)
@@ -44,6 +47,7 @@ impl GroupBuilder {
             settings: MemberSettings {
                 auto_commit: Some(Duration::from_secs(5)),
                 processing_max: Duration::from_secs(300),
+                rebalance_timeout: REBALANCE_TIMEOUT_DEFAULT,
                 decoded_bytes_max: limits::DECODED_BYTES_DEFAULT,
             },
         }
@@ -95,6 +99,11 @@ impl GroupBuilder {
     ///
     /// Default: 60 s.
     pub fn rebalance_timeout(mut self, timeout: Duration) -> GroupBuilder {
+        self.settings.rebalance_timeout = if timeout.is_zero() {
+            REBALANCE_TIMEOUT_DEFAULT
+        } else {
+            timeout
+        };
         self.open_message.rebalance_timeout_ms =
             i32::try_from(timeout.as_millis()).unwrap_or(i32::MAX);
         self
@@ -110,7 +119,9 @@ impl GroupBuilder {
     }
 
     /// Sets the maximum time between calls for more records, like Kafka's `max.poll.interval.ms`.
-    /// If it is exceeded, the member leaves the group and rejoins on the next call.
+    /// If it is exceeded, the member leaves the group and rejoins on the next call. It then
+    /// continues after its batch, unless another member has got further. Later batches are sized to
+    /// take a quarter of this time or of the rebalance timeout, whichever is shorter.
     ///
     /// Default: 5 min.
     pub fn processing_max(mut self, time: Duration) -> GroupBuilder {
@@ -146,6 +157,7 @@ impl GroupBuilder {
         let shared = Shared::start(member, self.client.clone(), decoded_bytes_max);
         let consumer = GroupConsumer {
             shared,
+            transport: self.client.brokers().bootstrap().clone(),
             batch_epoch: 0,
             uses_marks: false,
         };

@@ -1,6 +1,10 @@
 //! The state machine of a group member. It takes the time as an argument and does no I/O; the I/O
 //! is done by the [`task`](super::task) module.
 
+mod commits;
+mod lost;
+mod seeks;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
@@ -10,16 +14,19 @@ use headwater_proto::v1::consume_request::Message as RequestMessage;
 use headwater_proto::v1::consume_response::Message as ResponseMessage;
 use tokio::time::Instant;
 
+use self::lost::LostPartition;
+use super::pace::Pace;
 use super::partition::{AssignedPartition, RemoteFetch};
 use super::reader::ReaderCommand;
 use super::{GroupEvent, GroupPartition};
 use crate::consumer::{ConsumerBatch, PartitionCursor};
 use crate::error::Error;
-use crate::record::Position;
+use crate::record::{ConsumerRecord, Position};
 use crate::wire::{partition_number, wire_offset};
 
-/// Backoff before a failed commit is retried.
-const COMMIT_RETRY_BACKOFF: Duration = Duration::from_millis(100);
+/// The reason and the remedy for a member that leaves after `processing_max`.
+const OVERDUE: &str = "the application has not polled within processing_max; raise that, or use \
+    GroupConsumer::each, which applies it to single records";
 
 /// Client-side settings of a member.
 #[derive(Clone, Copy, Debug)]
@@ -27,6 +34,7 @@ pub(super) struct MemberSettings {
     /// The auto-commit interval, or `None` if disabled.
     pub(super) auto_commit: Option<Duration>,
     pub(super) processing_max: Duration,
+    pub(super) rebalance_timeout: Duration,
     pub(super) decoded_bytes_max: usize,
 }
 
@@ -35,9 +43,31 @@ pub(super) struct MemberSettings {
 pub(super) enum Queued {
     Event(GroupEvent),
     Data(GroupPartition, Box<v1::PartitionData>),
-    /// A batch fetched from a partition leader other than the group's coordinator.
-    RemoteBatch(ConsumerBatch),
+    Decoded(Decoded),
     Failed(Error),
+}
+
+/// Records that are decoded but not yet delivered.
+#[derive(Debug)]
+pub(super) struct Decoded {
+    pub(super) partition: GroupPartition,
+    pub(super) records: VecDeque<ConsumerRecord>,
+    /// The offset after the records, and after the offsets without records that follow them.
+    pub(super) next_offset: u64,
+    pub(super) high_watermark: u64,
+    /// Fetched from a partition leader other than the group's coordinator.
+    pub(super) is_remote: bool,
+}
+
+impl Queued {
+    /// The partition whose records these are.
+    fn partition(&self) -> Option<&GroupPartition> {
+        match self {
+            Queued::Data(partition, _) => Some(partition),
+            Queued::Decoded(decoded) => Some(&decoded.partition),
+            Queued::Event(_) | Queued::Failed(_) => None,
+        }
+    }
 }
 
 /// The item that the application is currently processing.
@@ -71,7 +101,9 @@ pub(super) struct Member {
     settings: MemberSettings,
     state: MemberState,
     pub(super) partitions: BTreeMap<GroupPartition, AssignedPartition>,
+    lost: BTreeMap<GroupPartition, LostPartition>,
     pub(super) queue: VecDeque<Queued>,
+    pace: Pace,
     in_progress: Option<InProgress>,
     /// The time at which the application received its current item. `None` once it has polled
     /// again.
@@ -85,6 +117,8 @@ pub(super) struct Member {
     revocation_processed: bool,
     /// The current stream has delivered its first assignment.
     has_assignment: bool,
+    /// The broker's read positions are ahead of the member's, which a new stream corrects.
+    pub(super) needs_new_stream: bool,
     /// A leave request was sent on the current stream.
     leave_sent: bool,
     heartbeat_interval: Duration,
@@ -95,6 +129,10 @@ pub(super) struct Member {
     /// The offsets of the commit in flight.
     commit_in_flight: Option<BTreeMap<GroupPartition, u64>>,
     commit_requested: bool,
+    /// The only partition that the application's last commit has named.
+    commit_scope: Option<GroupPartition>,
+    /// Whether the application waits for the result of a commit.
+    is_commit_awaited: bool,
     commit_error: Option<Error>,
     /// Seek requests still to be sent to the broker. `seek_error` holds the error of the most
     /// recent seek.
@@ -120,13 +158,16 @@ impl Member {
             settings,
             state: MemberState::New,
             partitions: BTreeMap::new(),
+            lost: BTreeMap::new(),
             queue: VecDeque::new(),
+            pace: Pace::new(settings.processing_max.min(settings.rebalance_timeout)),
             in_progress: None,
             busy_since: None,
             assigned_epoch: 0,
             acked_epoch: 0,
             revocation_processed: false,
             has_assignment: false,
+            needs_new_stream: false,
             leave_sent: false,
             heartbeat_interval: Duration::MAX,
             heartbeat_at: now,
@@ -134,6 +175,8 @@ impl Member {
             commit_after: now,
             commit_in_flight: None,
             commit_requested: false,
+            commit_scope: None,
+            is_commit_awaited: false,
             commit_error: None,
             seeks: Vec::new(),
             seek_error: None,
@@ -169,9 +212,9 @@ impl Member {
     /// Marks the current item as processed.
     pub(super) fn finish_current(&mut self) {
         self.busy_since = None;
-        if matches!(self.state, MemberState::Idle) {
-            self.state = MemberState::Joining;
-        }
+        self.is_commit_awaited = false;
+        self.pace.finish(Instant::now());
+        self.rejoin_if_idle();
         match self.in_progress.take() {
             Some(InProgress::Batch(partition, next_offset)) => {
                 if let Some(owned) = self.partitions.get_mut(&partition) {
@@ -181,10 +224,42 @@ impl Member {
             Some(InProgress::Revoked) => self.revocation_processed = true,
             None => {}
         }
+        for lost in self.lost.values_mut() {
+            lost.processed_offset = lost.batch_end.take().unwrap_or(lost.processed_offset);
+        }
+        self.resume_lost();
+    }
+
+    /// Delivers the current item, a record at `offset`, again instead of marking it as processed.
+    pub(super) fn repeat_current(&mut self, offset: u64) {
+        for lost in self.lost.values_mut() {
+            lost.batch_end = None;
+        }
+        if let Some(InProgress::Batch(partition, _)) = self.in_progress.take()
+            && let Some(owned) = self.partitions.get_mut(&partition)
+        {
+            owned.cursor.position = offset;
+            self.drop_queued(|item| *item == partition);
+            self.needs_new_stream = true;
+        }
+    }
+
+    fn rejoin_if_idle(&mut self) {
+        if matches!(self.state, MemberState::Idle) {
+            self.state = MemberState::Joining;
+        }
     }
 
     /// Returns the next event for the application, if one is queued.
     pub(super) fn poll_event(&mut self) -> Option<Result<GroupEvent, Error>> {
+        self.poll_event_with(self.pace.records_max())
+    }
+
+    /// Like [`poll_event`](Member::poll_event), with a limit on the size of a batch.
+    pub(super) fn poll_event_with(
+        &mut self,
+        records_max: usize,
+    ) -> Option<Result<GroupEvent, Error>> {
         if let MemberState::Ended(error) = &self.state {
             return Some(Err(error.clone().unwrap_or(Error::Closed)));
         }
@@ -192,36 +267,34 @@ impl Member {
             match self.queue.pop_front()? {
                 Queued::Event(event) => break Ok(event),
                 Queued::Failed(error) => break Err(error),
-                Queued::RemoteBatch(batch) => {
-                    if let Some(event) = self.deliver_remote_batch(batch) {
-                        break Ok(event);
+                Queued::Decoded(decoded) => {
+                    if let Some(batch) = self.deliver(decoded, records_max) {
+                        break Ok(GroupEvent::Batch(batch));
                     }
                 }
                 Queued::Data(partition, data) => {
-                    if let Some(batch) = self.decode(partition, *data).transpose() {
-                        break batch.map(GroupEvent::Batch);
+                    if let Err(error) = self.decode(partition, *data) {
+                        break Err(error);
                     }
                 }
             }
         };
-        if let Ok(GroupEvent::Revoked(_)) = &next {
-            self.in_progress = Some(InProgress::Revoked);
+        match &next {
+            Ok(GroupEvent::Revoked(_)) => self.in_progress = Some(InProgress::Revoked),
+            // An application that commits by itself may now discard the records that it has buffered.
+            Ok(GroupEvent::Lost(_)) if !self.has_auto_commit() => self.lost.clear(),
+            _ => {}
         }
         self.busy_since = Some(Instant::now());
         Some(next)
     }
 
-    /// Decodes a response's records, up to the decoding limit. Returns `None` if the response has
-    /// no records at or after the current position.
-    fn decode(
-        &mut self,
-        partition: GroupPartition,
-        data: v1::PartitionData,
-    ) -> Result<Option<ConsumerBatch>, Error> {
+    /// Decodes a response's records, up to the decoding limit, and queues them first.
+    fn decode(&mut self, partition: GroupPartition, data: v1::PartitionData) -> Result<(), Error> {
         let Some(owned) = self.partitions.get_mut(&partition) else {
-            return Ok(None);
+            return Ok(());
         };
-        let cursor = &mut owned.cursor;
+        let cursor = &owned.cursor;
         let decoded =
             cursor.decode_unread_records(data.batches.clone(), self.settings.decoded_bytes_max);
         let decoded = match decoded {
@@ -243,20 +316,46 @@ impl Member {
                 .push_front(Queued::Data(partition.clone(), Box::new(data))),
             None => self.credit_bytes += data.batches.len() as i64,
         }
+        self.queue.push_front(Queued::Decoded(Decoded {
+            partition,
+            records: decoded.records.into(),
+            next_offset,
+            high_watermark,
+            is_remote: false,
+        }));
+        Ok(())
+    }
+
+    /// Starts a batch of up to `records_max` records, and queues the others first. Returns `None`
+    /// if there are no records, or the partition is no longer assigned.
+    fn deliver(&mut self, mut decoded: Decoded, records_max: usize) -> Option<ConsumerBatch> {
+        let partition = decoded.partition.clone();
+        let owned = self.partitions.get_mut(&partition)?;
         if decoded.records.is_empty() {
-            owned.skip_to(next_offset);
-            return Ok(None);
+            owned.skip_to(decoded.next_offset);
+            return None;
         }
-        cursor.advance(next_offset);
-        let position = cursor.position;
-        self.in_progress = Some(InProgress::Batch(partition.clone(), position));
-        Ok(Some(ConsumerBatch {
+        let high_watermark = decoded.high_watermark;
+        let records = if let Some(first_withheld) = decoded.records.get(records_max) {
+            owned.cursor.advance(first_withheld.offset);
+            let records = decoded.records.drain(..records_max).collect();
+            self.queue.push_front(Queued::Decoded(decoded));
+            records
+        } else {
+            owned.cursor.advance(decoded.next_offset);
+            Vec::from(decoded.records)
+        };
+        let next_offset = owned.cursor.position;
+        self.in_progress = Some(InProgress::Batch(partition.clone(), next_offset));
+        self.pace.start(records.len(), Instant::now());
+        self.lost.clear();
+        Some(ConsumerBatch {
             topic: partition.topic,
             partition: partition.partition,
-            records: decoded.records,
-            next_offset: position,
+            records,
+            next_offset,
             high_watermark,
-        }))
+        })
     }
 
     pub(super) fn assigned_epoch(&self) -> i64 {
@@ -280,7 +379,11 @@ impl Member {
     /// partition, it is no longer marked as processed automatically.
     pub(super) fn mark_processed(&mut self, partition: &GroupPartition, next_offset: u64) {
         self.forget_batch_of(partition);
-        if let Some(owned) = self.partitions.get_mut(partition) {
+        if let Some(lost) = self.lost.get_mut(partition) {
+            lost.batch_end = None;
+            lost.processed_offset = next_offset;
+            self.resume_lost();
+        } else if let Some(owned) = self.partitions.get_mut(partition) {
             owned.processed_offset = next_offset;
         }
     }
@@ -291,99 +394,36 @@ impl Member {
             .take_if(|item| matches!(item, InProgress::Batch(taken, _) if taken == partition));
     }
 
-    pub(super) fn begin_commit(&mut self) {
-        self.commit_requested = true;
-        self.commit_error = None;
-    }
-
-    /// Returns the result of the commit, or `None` while it is pending.
-    pub(super) fn poll_commit(&mut self) -> Option<Result<(), Error>> {
-        if let MemberState::Ended(error) = &self.state {
-            return Some(Err(error.clone().unwrap_or(Error::Closed)));
-        }
-        if self.commit_requested || self.commit_in_flight.is_some() {
-            return None;
-        }
-        Some(self.commit_error.take().map_or(Ok(()), Err))
-    }
-
-    pub(super) fn begin_seek(&mut self, partition: GroupPartition, position: Position) {
-        self.seek_error = None;
-        let Some(owned) = self.partitions.get_mut(&partition) else {
-            let topic = &partition.topic;
-            self.seek_error = Some(Error::invalid_config(format!(
-                "partition {} of {topic} is not assigned to this member; see \
-                 GroupConsumer::partitions",
-                partition.partition
-            )));
-            return;
-        };
-        (owned.is_stopped, owned.seek) = (true, Some(position));
-        let is_remote = owned.remote.is_some();
-        self.forget_batch_of(&partition);
-        self.drop_queued(|item| *item == partition);
-        if is_remote {
-            self.start_remote(&partition, position)
-        } else {
-            self.seeks.push((partition, position))
-        }
-    }
-
-    /// Returns the result of the seek, or `None` while it is pending.
-    pub(super) fn poll_seek(&mut self, partition: &GroupPartition) -> Option<Result<(), Error>> {
-        if let MemberState::Ended(error) = &self.state {
-            return Some(Err(error.clone().unwrap_or(Error::Closed)));
-        }
-        if self
-            .partitions
-            .get(partition)
-            .is_some_and(|owned| owned.is_stopped)
-        {
-            return None;
-        }
-        Some(self.seek_error.take().map_or(Ok(()), Err))
-    }
-
-    pub(super) fn set_paused(&mut self, partitions: Vec<GroupPartition>) {
-        self.paused = partitions.into_iter().collect();
-        self.pause_update_pending = true;
-        self.reconcile_remote();
-    }
-
     pub(super) fn leave(&mut self) {
         match self.state {
-            MemberState::Ended(_) => {}
+            MemberState::Ended(_) | MemberState::Leaving => return,
             MemberState::Idle => self.state = MemberState::Ended(None),
             _ => self.state = MemberState::Leaving,
         }
+        self.forget_rejected_commits();
     }
 
     /// Returns the result of leaving, or `None` while it is pending.
     pub(super) fn poll_leave(&mut self) -> Option<Result<(), Error>> {
         match &self.state {
-            MemberState::Ended(error) => Some(error.clone().map_or(Ok(()), Err)),
+            MemberState::Ended(error) => {
+                let error = error.clone().or(self.commit_error.take());
+                Some(error.map_or(Ok(()), Err))
+            }
             _ => None,
         }
-    }
-
-    pub(super) fn set_in_progress(&mut self, partition: GroupPartition, next_offset: u64) {
-        self.in_progress = Some(InProgress::Batch(partition, next_offset));
     }
 
     /// Drops queued data of the matching partitions. The dropped bytes are added to the
     /// flow-control credit that is returned to the broker.
     pub(super) fn drop_queued(&mut self, should_drop: impl Fn(&GroupPartition) -> bool) {
         let mut dropped_bytes = 0;
-        self.queue.retain(|item| match item {
-            Queued::RemoteBatch(batch) => !should_drop(&GroupPartition {
-                topic: batch.topic.clone(),
-                partition: batch.partition,
-            }),
-            Queued::Data(partition, data) if should_drop(partition) => {
+        self.queue.retain(|item| {
+            let is_dropped = item.partition().is_some_and(&should_drop);
+            if is_dropped && let Queued::Data(_, data) = item {
                 dropped_bytes += data.batches.len() as i64;
-                false
             }
-            _ => true,
+            !is_dropped
         });
         self.credit_bytes += dropped_bytes;
     }
@@ -417,7 +457,9 @@ impl Member {
         self.drop_queued(|_| true);
         self.credit_bytes = 0;
         self.has_assignment = false;
+        self.needs_new_stream = false;
         self.leave_sent = false;
+        self.forget_sent_seeks();
         self.commit_requested |= self.commit_in_flight.take().is_some();
         self.pause_update_pending = !self.paused.is_empty();
         // Each stream gets a new reader, so commands and start offsets that belong to the previous
@@ -452,6 +494,9 @@ impl Member {
         message: ResponseMessage,
         now: Instant,
     ) -> Result<(), Error> {
+        if self.needs_new_stream {
+            return Ok(());
+        }
         match message {
             ResponseMessage::Opened(opened) => {
                 self.open_message.member_id = opened.member_id;
@@ -465,21 +510,7 @@ impl Member {
             ResponseMessage::Assignment(assignment) => self.on_assignment(assignment),
             ResponseMessage::Data(data) => self.on_data(data),
             ResponseMessage::Committed(committed) => self.on_committed(committed, now),
-            ResponseMessage::Sought(response) => {
-                let partition = group_partition(&response.topic, response.partition);
-                let Some(owned) = self.partitions.get_mut(&partition) else {
-                    return Ok(());
-                };
-                (owned.is_stopped, owned.seek) = (false, None);
-                match response.error {
-                    Some(error) => self.seek_error = Some(error.into()),
-                    None => {
-                        let offset = u64::try_from(response.next_offset).unwrap_or_default();
-                        owned.cursor.position = offset;
-                        owned.processed_offset = offset;
-                    }
-                }
-            }
+            ResponseMessage::Sought(sought) => self.on_sought(sought),
             ResponseMessage::Heartbeat(_) | ResponseMessage::Draining(_) => {}
         }
         Ok(())
@@ -511,7 +542,10 @@ impl Member {
                     PartitionCursor::new(topic.clone(), topic, partition.partition, offset);
                 if self
                     .partitions
-                    .insert(partition.clone(), AssignedPartition::new(cursor))
+                    .insert(
+                        partition.clone(),
+                        AssignedPartition::new(cursor, entry.topic_id),
+                    )
                     .is_none()
                 {
                     added.push(partition.clone());
@@ -542,16 +576,23 @@ impl Member {
             }
         }
         self.drop_queued(|partition| !assigned.contains(partition));
+        self.resume_lost();
         self.reconcile_remote();
         if !revoked.is_empty() {
             self.revocation_processed = false;
-            let event = GroupEvent::Revoked(revoked);
-            self.queue.push_back(Queued::Event(event));
+            self.push_event(GroupEvent::Revoked(revoked));
         }
         if !added.is_empty() {
-            let event = GroupEvent::Assigned(added);
-            self.queue.push_back(Queued::Event(event));
+            self.push_event(GroupEvent::Assigned(added));
         }
+    }
+
+    /// Queues a change of the assignment before all records. Otherwise a rebalance would wait until
+    /// the application has processed everything that was prefetched.
+    fn push_event(&mut self, event: GroupEvent) {
+        let is_event = |item: &&Queued| matches!(item, Queued::Event(_));
+        let index = self.queue.iter().take_while(is_event).count();
+        self.queue.insert(index, Queued::Event(event));
     }
 
     fn on_data(&mut self, mut data: v1::PartitionData) {
@@ -574,35 +615,16 @@ impl Member {
             self.drop_queued(|item| *item == partition);
             return self.start_remote(&partition, position);
         }
-        let item = match data.error.take() {
-            Some(error) => Queued::Failed(error.into()),
-            None => Queued::Data(partition, Box::new(data)),
-        };
-        self.queue.push_back(item);
-    }
-
-    fn on_committed(&mut self, committed: v1::ConsumeCommitted, now: Instant) {
-        let is_leaving = self.is_leaving();
-        let Some(mut offsets) = self.commit_in_flight.take() else {
-            return;
-        };
-        for result in committed.offsets {
-            let partition = group_partition(&result.topic, result.partition);
-            let offset = offsets.remove(&partition);
-            let (Some(owned), Some(offset)) = (self.partitions.get_mut(&partition), offset) else {
-                continue;
-            };
-            match result.error.map(Error::from) {
-                None => owned.committed_offset = offset,
-                Some(error) if error.retriable() && !is_leaving => {
-                    self.commit_requested = true;
-                    self.commit_after = now + COMMIT_RETRY_BACKOFF;
-                }
-                Some(error) => {
-                    owned.committed_offset = offset;
-                    self.commit_error = Some(error);
-                }
-            }
+        if let Some(error) = data.error.take() {
+            return self.queue.push_back(Queued::Failed(error.into()));
+        }
+        let is_paused = self.paused.contains(&partition);
+        self.queue
+            .push_back(Queued::Data(partition, Box::new(data)));
+        if is_paused {
+            // The broker has sent this before it has learnt of the pause.
+            self.pause_update_pending = true;
+            self.return_paused_records();
         }
     }
 
@@ -616,38 +638,28 @@ impl Member {
             let bytes = std::mem::take(&mut self.credit_bytes);
             messages.push(RequestMessage::Credit(v1::ConsumeCredit { bytes }));
         }
-        for (partition, position) in self.seeks.drain(..) {
-            messages.push(RequestMessage::Seek(v1::ConsumeSeek {
-                topic: partition.topic.to_string(),
-                partition: partition_number(partition.partition),
-                position: Some(position.into()),
-            }));
+        messages.extend(self.take_pause_and_seeks());
+        let is_overdue = self
+            .busy_since
+            .is_some_and(|since| now >= since + self.settings.processing_max);
+        if let Some(commit) = self.take_due_commit(now, is_overdue) {
+            // The broker accepts offsets of new partitions only after their acknowledgement.
+            let has_revoked = self.partitions.values().any(|owned| owned.is_revoked);
+            if self.assigned_epoch > self.acked_epoch && !has_revoked {
+                self.acked_epoch = self.assigned_epoch;
+                let epoch = self.acked_epoch;
+                messages.push(RequestMessage::Heartbeat(v1::ConsumeHeartbeat { epoch }));
+            }
+            messages.push(commit);
         }
-        if std::mem::take(&mut self.pause_update_pending) {
-            let paused = self
-                .paused
-                .iter()
-                .filter(|paused| self.partitions.contains_key(paused));
-            let partitions = paused
-                .map(|partition| v1::TopicPartitions {
-                    topic: partition.topic.to_string(),
-                    partitions: vec![partition_number(partition.partition)],
-                })
-                .collect();
-            messages.push(RequestMessage::Pause(v1::ConsumePause { partitions }));
-        }
-        messages.extend(self.take_due_commit(now));
         if self.is_done_with_revoked() {
             self.partitions.retain(|_, owned| !owned.is_revoked);
             self.revocation_processed = false;
             self.acked_epoch = self.assigned_epoch;
             self.heartbeat_at = now;
         }
-        if self
-            .busy_since
-            .is_some_and(|since| now >= since + self.settings.processing_max)
-        {
-            self.lose_partitions("the application has not polled for too long");
+        if is_overdue && !self.is_leaving() {
+            self.lose_partitions(OVERDUE);
             self.state = MemberState::Idle;
             self.leave_sent = true;
         } else if self.is_leaving() && self.commit_in_flight.is_none() {
@@ -673,48 +685,6 @@ impl Member {
         messages.into_iter().map(request).collect()
     }
 
-    /// Returns a commit request if one is due.
-    fn take_due_commit(&mut self, now: Instant) -> Option<RequestMessage> {
-        if self.commit_in_flight.is_some() || now < self.commit_after {
-            return None;
-        }
-        let is_final_commit =
-            self.revocation_processed || matches!(self.state, MemberState::Leaving);
-        let is_due = match self.settings.auto_commit {
-            Some(_) => is_final_commit || self.next_auto_commit_at.is_some_and(|at| now >= at),
-            None => false,
-        };
-        if !std::mem::take(&mut self.commit_requested) && !is_due {
-            return None;
-        }
-        self.next_auto_commit_at = self.settings.auto_commit.map(|interval| now + interval);
-        let owned = self.partitions.iter();
-        let uncommitted =
-            owned.filter(|(_, owned)| owned.processed_offset != owned.committed_offset);
-        let offsets: BTreeMap<_, _> = uncommitted
-            .map(|(partition, owned)| (partition.clone(), owned.processed_offset))
-            .collect();
-        self.commit_offsets(offsets)
-    }
-
-    fn commit_offsets(&mut self, offsets: BTreeMap<GroupPartition, u64>) -> Option<RequestMessage> {
-        if offsets.is_empty() {
-            return None;
-        }
-        let wire = offsets.iter().map(|(partition, offset)| v1::GroupOffset {
-            topic: partition.topic.to_string(),
-            partition: partition_number(partition.partition),
-            offset: wire_offset(*offset),
-            ..v1::GroupOffset::default()
-        });
-        let commit = v1::ConsumeCommit {
-            request_seq: 0,
-            offsets: wire.collect(),
-        };
-        self.commit_in_flight = Some(offsets);
-        Some(RequestMessage::Commit(commit))
-    }
-
     /// Whether the revoked partitions can be released to other members.
     fn is_done_with_revoked(&self) -> bool {
         // A busy member always has a commit of its other partitions in flight.
@@ -731,6 +701,7 @@ impl Member {
     pub(super) fn next_deadline(&self) -> Instant {
         let processing_deadline = self
             .busy_since
+            .filter(|_| !self.is_leaving())
             .map(|since| since + self.settings.processing_max);
         let commit = if self.commit_requested {
             Some(self.commit_after)
@@ -743,21 +714,6 @@ impl Member {
             .flatten()
             .min()
             .unwrap_or(self.heartbeat_at)
-    }
-
-    /// Drops all partitions after losing the membership. Other members may already be reading them.
-    pub(super) fn lose_partitions(&mut self, why: &str) {
-        self.drop_queued(|_| true);
-        let lost: Vec<_> = std::mem::take(&mut self.partitions).into_keys().collect();
-        (self.assigned_epoch, self.acked_epoch, self.commit_in_flight) = (0, 0, None);
-        if !lost.is_empty() {
-            tracing::warn!(
-                group = self.open_message.group,
-                why,
-                "this member's partitions were reassigned"
-            );
-            self.queue.push_back(Queued::Event(GroupEvent::Lost(lost)));
-        }
     }
 
     /// Ends the membership permanently.

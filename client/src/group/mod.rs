@@ -1,7 +1,9 @@
 //! The consumer for consumer groups.
 
 mod config;
+mod each;
 mod member;
+mod pace;
 mod partition;
 mod reader;
 mod remote;
@@ -19,6 +21,7 @@ use self::task::Shared;
 use crate::consumer::ConsumerBatch;
 use crate::error::Error;
 use crate::record::{ConsumerRecord, Position};
+use crate::transport::Transport;
 
 /// An event returned by [`GroupConsumer::next_event`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,6 +47,22 @@ pub struct GroupPartition {
     pub partition: u32,
 }
 
+impl GroupPartition {
+    fn of(record: &ConsumerRecord) -> GroupPartition {
+        GroupPartition {
+            topic: Arc::clone(&record.topic),
+            partition: record.partition,
+        }
+    }
+
+    fn lost_error(&self) -> Error {
+        Error::PartitionLost {
+            topic: self.topic.to_string(),
+            partition: self.partition,
+        }
+    }
+}
+
 /// A member of a consumer group. The broker distributes the subscribed partitions among the group's
 /// members.
 ///
@@ -51,6 +70,7 @@ pub struct GroupPartition {
 ///
 /// # Offset commits
 ///
+/// With [`each`](GroupConsumer::each), a record counts as processed when its handler has succeeded.
 /// A returned batch counts as processed when you request the next one. By default, processed
 /// offsets are committed every few seconds, when a partition is revoked, and when the consumer
 /// closes. After a crash, the records since the last commit are delivered again, so delivery is at
@@ -82,6 +102,8 @@ pub struct GroupPartition {
 #[derive(Debug)]
 pub struct GroupConsumer {
     shared: Arc<Shared>,
+    /// Has the request timeout and its error.
+    transport: Transport,
     /// The assignment epoch under which the last batch was read.
     batch_epoch: i64,
     /// Whether the application has ever called `mark`.
@@ -147,11 +169,7 @@ impl GroupConsumer {
     /// automatically. Mark them as you process them. From then on,
     /// [`close`](GroupConsumer::close) commits only the marked records of the last batch.
     pub fn mark(&mut self, record: &ConsumerRecord) {
-        let partition = GroupPartition {
-            topic: Arc::clone(&record.topic),
-            partition: record.partition,
-        };
-        self.mark_before(&partition, record.offset + 1);
+        self.mark_before(&GroupPartition::of(record), record.offset + 1);
     }
 
     /// Like [`mark`](GroupConsumer::mark), for the records of a partition below `offset`.
@@ -184,6 +202,22 @@ impl GroupConsumer {
         self.shared.wait(|member| member.poll_commit()).await
     }
 
+    /// [Marks](GroupConsumer::mark) a record, commits it and all earlier records of its partition,
+    /// and waits until that is stored. With [`auto_commit`](GroupBuilder::auto_commit) off, it
+    /// commits no other partition.
+    ///
+    /// # Errors
+    ///
+    /// Fails with [`Error::PartitionLost`] if this member no longer has the partition, and if the
+    /// broker rejects the commit.
+    pub async fn commit_record(&mut self, record: &ConsumerRecord) -> Result<(), Error> {
+        self.uses_marks = true;
+        let partition = GroupPartition::of(record);
+        self.shared
+            .update(|member| member.begin_commit_of(partition, record.offset + 1))?;
+        self.shared.wait(|member| member.poll_commit()).await
+    }
+
     /// Moves one of this member's partitions to a new position. `topic` must be the full name,
     /// `namespace/name`. The next commit stores that position, so a seek to a failed record retries it.
     ///
@@ -210,7 +244,7 @@ impl GroupConsumer {
     }
 
     /// Pauses the given partitions and resumes all others. Paused partitions stay assigned to this
-    /// member.
+    /// member, and deliver no records, not even prefetched ones.
     ///
     /// Pass an empty list to resume all partitions.
     pub fn pause(&mut self, partitions: Vec<GroupPartition>) {
@@ -235,8 +269,8 @@ impl GroupConsumer {
     ///
     /// # Errors
     ///
-    /// Fails if the broker cannot be notified. Other members then take over after this member's
-    /// session timeout.
+    /// Fails if the broker rejects the commit, or cannot be notified. In the latter case, other
+    /// members take over after this member's session timeout.
     pub async fn close(self) -> Result<(), Error> {
         self.shared.update(|member| {
             // A batch without a mark may have failed at its first record.

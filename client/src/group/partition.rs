@@ -8,10 +8,13 @@ use crate::record::Position;
 pub(super) struct AssignedPartition {
     /// The application's read position, and the decoder of responses.
     pub(super) cursor: PartitionCursor,
+    pub(super) topic_id: String,
     /// All records below this offset were processed.
     pub(super) processed_offset: u64,
-    /// The group's committed offset.
+    /// The group's committed offset, or a rejected one, which automatic commits do not repeat.
     pub(super) committed_offset: u64,
+    /// The group's committed offset, if `committed_offset` was rejected.
+    offset_before_rejection: Option<u64>,
     /// The partition is being reassigned to another member.
     pub(super) is_revoked: bool,
     /// Whether incoming data is discarded. Set while a seek is pending and after a decoding error,
@@ -19,6 +22,8 @@ pub(super) struct AssignedPartition {
     pub(super) is_stopped: bool,
     /// The target of the pending seek, which a new stream or reader must repeat.
     pub(super) seek: Option<Position>,
+    /// The seeks on the current stream that have no response yet.
+    pub(super) seeks_in_flight: u32,
     /// Set if the partition's leader is not the coordinator's broker, so that its records must be
     /// fetched separately.
     pub(super) remote: Option<RemoteFetch>,
@@ -36,15 +41,35 @@ pub(super) struct RemoteFetch {
 }
 
 impl AssignedPartition {
-    pub(super) fn new(cursor: PartitionCursor) -> AssignedPartition {
+    pub(super) fn new(cursor: PartitionCursor, topic_id: String) -> AssignedPartition {
         AssignedPartition {
             processed_offset: cursor.position,
             committed_offset: cursor.position,
+            offset_before_rejection: None,
             cursor,
+            topic_id,
             is_revoked: false,
             is_stopped: false,
             seek: None,
+            seeks_in_flight: 0,
             remote: None,
+        }
+    }
+
+    pub(super) fn on_committed(&mut self, offset: u64) {
+        self.committed_offset = offset;
+        self.offset_before_rejection = None;
+    }
+
+    pub(super) fn on_commit_rejected(&mut self, offset: u64) {
+        self.offset_before_rejection
+            .get_or_insert(self.committed_offset);
+        self.committed_offset = offset;
+    }
+
+    pub(super) fn forget_rejected_commit(&mut self) {
+        if let Some(offset) = self.offset_before_rejection.take() {
+            self.committed_offset = offset;
         }
     }
 

@@ -2,11 +2,10 @@
 //! Their records do not arrive on the member's stream, but are fetched from the leaders by the
 //! [`reader`](super::reader).
 
-use super::member::{Member, Queued};
+use super::GroupPartition;
+use super::member::{Decoded, Member, Queued};
 use super::partition::{AssignedPartition, RemoteFetch};
 use super::reader::{ReadEvent, ReadResult, ReaderCommand};
-use super::{GroupEvent, GroupPartition};
-use crate::consumer::ConsumerBatch;
 use crate::record::Position;
 
 impl Member {
@@ -42,7 +41,8 @@ impl Member {
         let is_remote = |(_, owned): &(&GroupPartition, &AssignedPartition)| owned.remote.is_some();
         let owned = self.partitions.iter().filter(is_remote);
         let changed = owned.filter_map(|(partition, owned)| {
-            let is_suspended = owned.is_revoked || self.paused.contains(partition);
+            let is_paused = self.paused.contains(partition) && owned.seek.is_none();
+            let is_suspended = owned.is_revoked || is_paused;
             let remote = owned.remote.as_ref()?;
             let position = Position::Offset(owned.cursor.position);
             let position = remote.start.unwrap_or(position);
@@ -66,7 +66,7 @@ impl Member {
 
     /// Whether the member can accept a batch from the reader. It buffers at most one.
     pub(super) fn can_accept_batch(&self) -> bool {
-        let is_batch = |item: &Queued| matches!(item, Queued::RemoteBatch(_));
+        let is_batch = |item: &Queued| matches!(item, Queued::Decoded(it) if it.is_remote);
         !self.queue.iter().any(is_batch)
     }
 
@@ -77,6 +77,9 @@ impl Member {
             partition,
             event,
         } = result;
+        if self.needs_new_stream {
+            return;
+        }
         let Some(owned) = self.partitions.get_mut(&partition) else {
             return;
         };
@@ -101,29 +104,23 @@ impl Member {
                     // different offset.
                     self.start_offsets.insert(partition, offset);
                 }
+                // A seek also starts a partition that is paused.
+                self.reconcile_remote();
             }
-            ReadEvent::Batch(batch) => self.queue.push_back(Queued::RemoteBatch(batch)),
+            ReadEvent::Batch(batch) => self.queue.push_back(Queued::Decoded(Decoded {
+                partition,
+                records: batch.records.into(),
+                next_offset: batch.next_offset,
+                high_watermark: batch.high_watermark,
+                is_remote: true,
+            })),
             ReadEvent::Failed(error) if owned.is_stopped => {
                 (owned.is_stopped, owned.seek) = (false, None);
                 self.seek_error = Some(error);
+                // The reader would continue after the records that the seek has dropped.
+                self.needs_new_stream = true;
             }
             ReadEvent::Failed(error) => self.queue.push_back(Queued::Failed(error)),
         }
-    }
-
-    /// Delivers a remotely fetched batch, unless the partition is no longer assigned.
-    pub(super) fn deliver_remote_batch(&mut self, batch: ConsumerBatch) -> Option<GroupEvent> {
-        let partition = GroupPartition {
-            topic: batch.topic.clone(),
-            partition: batch.partition,
-        };
-        let owned = self.partitions.get_mut(&partition)?;
-        if batch.records.is_empty() {
-            owned.skip_to(batch.next_offset);
-            return None;
-        }
-        owned.cursor.position = batch.next_offset;
-        self.set_in_progress(partition, batch.next_offset);
-        Some(GroupEvent::Batch(batch))
     }
 }

@@ -37,6 +37,8 @@ pub(super) struct Shared {
 enum StreamEnd {
     /// The member has left, permanently or until the application polls again.
     Left,
+    /// The member needs a new stream, which starts at its positions.
+    Repositioned,
     /// The broker is shutting down. Reconnect after this delay.
     Draining(Duration),
 }
@@ -54,9 +56,10 @@ impl Shared {
     }
 
     /// Mutates the member and wakes the task.
-    pub(super) fn update(&self, update: impl FnOnce(&mut Member)) {
-        update(&mut self.member.lock());
+    pub(super) fn update<T>(&self, update: impl FnOnce(&mut Member) -> T) -> T {
+        let result = update(&mut self.member.lock());
         self.wake_task.notify_one();
+        result
     }
 
     /// Reads the member's state.
@@ -103,7 +106,7 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
         };
         let reader = Reader::new(client.clone(), decoded_bytes_max);
         let delay = match run_stream(&shared, &transport, reader, &mut backoff).await {
-            Ok(StreamEnd::Left) => Duration::ZERO,
+            Ok(StreamEnd::Left | StreamEnd::Repositioned) => Duration::ZERO,
             Ok(StreamEnd::Draining(delay)) => {
                 coordinator = None;
                 delay
@@ -178,6 +181,9 @@ async fn run_stream(
     loop {
         let (wake_at, can_accept) = {
             let mut member = shared.member.lock();
+            if member.needs_new_stream {
+                return Ok(StreamEnd::Repositioned);
+            }
             for request in member.take_requests(Instant::now()) {
                 drop(request_tx.send(request));
             }

@@ -2,6 +2,7 @@
 //! message.
 
 mod failures;
+mod progress;
 
 use std::time::Duration;
 
@@ -21,8 +22,13 @@ use crate::record::{ConsumerRecord, Position};
 const MINUTE: Duration = Duration::from_secs(60);
 
 fn member() -> Member {
+    member_with(Some(Duration::from_secs(5)))
+}
+
+fn member_with(auto_commit: Option<Duration>) -> Member {
     let settings = MemberSettings {
-        auto_commit: Some(Duration::from_secs(5)),
+        auto_commit,
+        rebalance_timeout: MINUTE,
         processing_max: 5 * MINUTE,
         decoded_bytes_max: 1 << 20,
     };

@@ -1,15 +1,21 @@
 //! Accumulates records into batches. `send` fills it and the driver drains it.
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
+mod outcomes;
+mod owner;
+
+use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use headwater_record::{Batch, BatchBuilder, Compression, Record, partition_for_key};
+use tokio::sync::futures::OwnedNotified;
 use tokio::sync::{Notify, Semaphore, SemaphorePermit};
 
 use super::config::ProducerConfig;
-use super::delivery::{BatchDelivery, Delivery, Outcome};
+use super::delivery::{BatchDelivery, Delivery};
+use super::failures::{Caller, Failures};
+use super::pending::PendingBatch;
 use super::queue::{
     BatchContent, OpenBatch, Queue, Ticket, TopicState, UnsentBatch, encoded_size_max,
 };
@@ -57,12 +63,17 @@ struct State {
     newly_active: Vec<usize>,
     next_ticket: u64,
     /// All batches without an outcome, by ticket id.
-    unresolved: BTreeMap<u64, BatchDelivery>,
+    pending: BTreeMap<u64, PendingBatch>,
+    /// The buffer space of all pending batches.
+    held_bytes: usize,
     /// Batches with a ticket id below this one are being flushed, so they are sent without
     /// lingering.
     flush_before_ticket: u64,
-    /// First failure since the last flush.
-    failure: Option<Error>,
+    failures: Failures,
+    /// The number of producers that have used this accumulator before the current one.
+    owner: u64,
+    /// Set while the producer is dropped, and another can take over.
+    released_at: Option<BootTime>,
     /// Once set, new records are rejected with this error.
     close_error: Option<Error>,
 }
@@ -81,6 +92,8 @@ pub(super) enum NextBatch {
 pub(super) enum PushError {
     /// The topic must be looked up first.
     UnknownTopic,
+    /// The partition has used its share of the buffer. Try again after this notification.
+    PartitionFull(OwnedNotified),
     /// The record is rejected with this error.
     Rejected(Error),
 }
@@ -131,6 +144,13 @@ impl Accumulator {
             .map_err(|_closed| self.state().close_error.clone().unwrap_or(Error::Closed))
     }
 
+    /// Waits after [`PushError::PartitionFull`].
+    pub(super) async fn wait_for_partition(&self, notified: OwnedNotified) {
+        let _waiting = WaiterGuard::count(&self.waiter_count);
+        self.wake_driver.notify_one();
+        notified.await;
+    }
+
     /// Adds a record to the open batch of its partition. The caller has reserved `held_bytes` of
     /// buffer space for the record.
     pub(super) fn push(
@@ -150,25 +170,24 @@ impl Accumulator {
             open.builder.size_bytes() + size_max <= limit(topic_limit)
         };
         let key = record.key.as_deref();
-        let (queue, topic_limit) = state.route(topic, partition, key, fits)?;
+        let (queue, topic_limit) = state.route(topic, partition, key, &self.config, fits)?;
         let open = state.queues[queue].open_batch.as_ref();
         if !open.is_some_and(|open| fits(open, topic_limit)) {
             state.queues[queue].close_open_batch();
         }
         if let Some(open) = &mut state.queues[queue].open_batch {
             open.builder.push(record).map_err(Error::from)?;
-            open.ticket.reserved_bytes += held_bytes;
         } else {
             let mut builder = BatchBuilder::new(self.config.compression);
             builder.push(record).map_err(Error::from)?;
             if self.config.compression == Compression::None {
                 check_size(builder.size_bytes(), topic_limit)?;
             }
-            let ticket = state.new_ticket(held_bytes);
+            let ticket_id = state.new_batch(queue);
             state.mark_active(queue);
             let created = BootTime::now();
             state.queues[queue].open_batch = Some(OpenBatch {
-                ticket,
+                ticket_id,
                 builder,
                 created_at: created,
             });
@@ -178,8 +197,8 @@ impl Accumulator {
             .as_ref()
             .expect("was opened above");
         let index = u32::try_from(open.builder.len() - 1).expect("2 GiB hold fewer records");
-        let batch = state.unresolved[&open.ticket.id].clone();
         let full = open.builder.size_bytes() >= limit(topic_limit);
+        let batch = state.add_records(open.ticket_id, 1, held_bytes);
         if full {
             state.queues[queue].close_open_batch();
         }
@@ -203,10 +222,14 @@ impl Accumulator {
     ) -> Result<BatchDelivery, PushError> {
         let state = &mut *self.state();
         let bytes = batch.bytes().len();
-        let (queue, topic_limit) = state.route(topic, Some(partition), None, |_, _| true)?;
+        let (queue, topic_limit) =
+            state.route(topic, Some(partition), None, &self.config, |_, _| true)?;
         check_size(bytes, topic_limit)?;
-        let ticket = state.new_ticket(bytes);
-        let delivery = state.unresolved[&ticket.id].clone();
+        let ticket = Ticket {
+            id: state.new_batch(queue),
+            records: 0..batch.header().record_count,
+        };
+        let delivery = state.add_records(ticket.id, ticket.records.end, bytes);
         state.mark_active(queue);
         state.queues[queue].close_open_batch();
         let unsent = UnsentBatch {
@@ -337,7 +360,7 @@ impl Accumulator {
         };
         let due = open.created_at.after(self.config.linger.max(linger_min));
         let skip_linger =
-            open.ticket.id < flush_before || self.waiter_count.load(Ordering::Relaxed) > 0;
+            open.ticket_id < flush_before || self.waiter_count.load(Ordering::Relaxed) > 0;
         if due > now && !skip_linger {
             return NextBatch::Lingering(due);
         }
@@ -377,38 +400,15 @@ impl Accumulator {
         queue.open_batch.is_none() && queue.closed_batches.is_empty()
     }
 
-    /// Completes a batch's deliveries and releases its buffer space.
-    pub(super) fn resolve(&self, ticket: Ticket, outcome: Outcome) {
-        {
-            let state = &mut *self.state();
-            state.unresolved.remove(&ticket.id);
-            if let Err(error) = &outcome {
-                state.failure.get_or_insert_with(|| error.clone());
-            }
-        }
-        // The send fails if all deliveries were dropped. In that case `flush` reports any failure.
-        let _ = ticket.outcome_sender.send(outcome);
-        self.free_bytes.add_permits(ticket.reserved_bytes);
-    }
-
-    /// Ends lingering for all current batches and returns their deliveries.
-    pub(super) fn start_flush(&self) -> Vec<BatchDelivery> {
-        let state = &mut *self.state();
-        state.flush_before_ticket = state.next_ticket;
-        self.wake_driver.notify_one();
-        state.unresolved.values().cloned().collect()
-    }
-
-    /// Takes the first failure since the previous call.
-    pub(super) fn take_failure(&self) -> Option<Error> {
-        self.state().failure.take()
-    }
-
     /// Rejects further records with `error`. Buffered records are still sent.
     pub(super) fn close(&self, error: Error) {
         let state = &mut *self.state();
         state.close_error.get_or_insert(error);
         state.flush_before_ticket = u64::MAX;
+        state.released_at = None;
+        for queue in &state.queues {
+            queue.wake_senders.notify_waiters();
+        }
         self.free_bytes.close();
         self.wake_driver.notify_one();
     }
@@ -432,8 +432,11 @@ impl State {
         topic: &Arc<str>,
         partition: Option<u32>,
         key: Option<&[u8]>,
+        config: &ProducerConfig,
         fits: impl Fn(&OpenBatch, usize) -> bool,
     ) -> Result<(usize, usize), PushError> {
+        let free_bytes = config.buffer_bytes_max - self.held_bytes;
+        let has_choice = partition.is_none() && key.is_none();
         let State {
             topics,
             queues,
@@ -458,33 +461,41 @@ impl State {
                 }));
             }
             (None, Some(key)) => partition_for_key(key, topic_state.partition_count),
-            (None, None) => topic_state.sticky_partition(queues, |open| fits(open, limit)),
+            (None, None) => {
+                topic_state.sticky_partition(queues, free_bytes, |open| fits(open, limit))
+            }
         };
-        let queue = topic_state
+        let queue = *topic_state
             .queue_index_mut(partition)
             .get_or_insert_with(|| {
-                let topic = Arc::clone(topic);
-                queues.push(Queue {
-                    topic,
-                    partition,
-                    closed_batches: VecDeque::new(),
-                    open_batch: None,
-                });
+                queues.push(Queue::new(Arc::clone(topic), partition));
                 queues.len() - 1
             });
-        Ok((*queue, limit))
+        if !has_choice && queues.len() > 1 && queues[queue].is_full(free_bytes) {
+            let notified = Arc::clone(&queues[queue].wake_senders).notified_owned();
+            return Err(PushError::PartitionFull(notified));
+        }
+        Ok((queue, limit))
     }
 
-    fn new_ticket(&mut self, held_bytes: usize) -> Ticket {
+    /// Returns the ticket id of a new batch without records.
+    fn new_batch(&mut self, queue: usize) -> u64 {
         let id = self.next_ticket;
         self.next_ticket += 1;
-        let (outcome, delivery) = BatchDelivery::channel();
-        self.unresolved.insert(id, delivery);
-        Ticket {
-            id,
-            reserved_bytes: held_bytes,
-            outcome_sender: outcome,
-        }
+        self.pending.insert(id, PendingBatch::new(queue));
+        id
+    }
+
+    /// Accounts for records of the current caller, which has reserved `bytes` for them.
+    fn add_records(&mut self, ticket_id: u64, count: u32, bytes: usize) -> BatchDelivery {
+        let batch = self.pending.get_mut(&ticket_id);
+        let batch = batch.expect("an unsent batch is pending");
+        batch.add_records(count, Caller::current());
+        batch.owner = self.owner;
+        batch.reserved_bytes += bytes;
+        self.queues[batch.queue].held_bytes += bytes;
+        self.held_bytes += bytes;
+        batch.delivery.clone()
     }
 
     /// Reports the queue to the driver if it is currently empty. Must be called before a batch is

@@ -41,7 +41,8 @@ pub struct ProducerConfig {
     /// sixteenth of that time, and at most 20 ms.
     pub linger: Duration,
     /// Maximum bytes of records that are buffered or awaiting acknowledgement. Beyond this, `send`
-    /// waits. Default: 32 MiB.
+    /// waits. It also waits for one of several partitions that holds four times the free space, so
+    /// that an offline partition cannot fill the buffer. Default: 32 MiB.
     pub buffer_bytes_max: usize,
     /// Maximum time from `send` to acknowledgement, including retries. Older records are never
     /// resent. Default and maximum: 2 minutes.

@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::future::Future;
+use std::ops::Range;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
@@ -16,6 +17,16 @@ use crate::record::{BatchAck, RecordMetadata};
 /// The result of sending a batch.
 pub(crate) type Outcome = Result<BatchAck, Error>;
 
+/// The parts of a batch, in order. There are several only if the batch was split after a rejection.
+pub(super) type Outcomes = Arc<[Part]>;
+
+/// Consecutive records of a batch that were stored or have failed together.
+#[derive(Debug)]
+pub(super) struct Part {
+    pub(super) records: Range<u32>,
+    pub(super) outcome: Outcome,
+}
+
 /// A future that resolves when a batch is acknowledged or has failed. Returned by
 /// [`Producer::send_batch`](crate::Producer::send_batch).
 ///
@@ -23,12 +34,12 @@ pub(crate) type Outcome = Result<BatchAck, Error>;
 #[derive(Clone)]
 #[must_use = "await the delivery, or drop it explicitly and call flush"]
 pub struct BatchDelivery {
-    outcome: Shared<oneshot::Receiver<Outcome>>,
+    outcome: Shared<oneshot::Receiver<Outcomes>>,
 }
 
 impl BatchDelivery {
     /// Creates a delivery and the sender that completes it.
-    pub(crate) fn channel() -> (oneshot::Sender<Outcome>, BatchDelivery) {
+    pub(super) fn channel() -> (oneshot::Sender<Outcomes>, BatchDelivery) {
         let (sender, receiver) = oneshot::channel();
         (
             sender,
@@ -37,15 +48,23 @@ impl BatchDelivery {
             },
         )
     }
+
+    pub(super) fn has_clones(&self) -> bool {
+        self.outcome.strong_count().is_some_and(|count| count > 1)
+    }
+
+    pub(super) fn poll_outcomes(&mut self, cx: &mut Context<'_>) -> Poll<Outcomes> {
+        let outcomes = ready!(self.outcome.poll_unpin(cx));
+        Poll::Ready(outcomes.expect("the driver completes each batch, at the latest on its drop"))
+    }
 }
 
 impl Future for BatchDelivery {
     type Output = Outcome;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Outcome> {
-        // The sender is dropped without a result only if the runtime stops the driver task.
-        let outcome = ready!(self.outcome.poll_unpin(cx));
-        Poll::Ready(outcome.unwrap_or(Err(Error::Closed)))
+        // A batch that the caller has built is never split.
+        Poll::Ready(ready!(self.poll_outcomes(cx))[0].outcome.clone())
     }
 }
 
@@ -74,11 +93,14 @@ impl Future for Delivery {
     type Output = Result<RecordMetadata, Error>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        let ack = ready!(self.batch.poll_unpin(cx))?;
+        let parts = ready!(self.batch.poll_outcomes(cx));
+        let part = &parts[parts.partition_point(|part| part.records.end <= self.index)];
+        let ack = part.outcome.clone()?;
+        let index = self.index - part.records.start;
         Poll::Ready(Ok(RecordMetadata {
             topic: Arc::clone(&self.topic),
             partition: ack.partition,
-            offset: ack.base_offset.map(|base| base + u64::from(self.index)),
+            offset: ack.base_offset.map(|base| base + u64::from(index)),
             append_time_ms: ack.append_time_ms,
             duplicate: ack.duplicate,
         }))

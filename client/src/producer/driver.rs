@@ -9,6 +9,7 @@ use std::time::Duration;
 use headwater_proto::v1;
 
 use super::accumulator::{Accumulator, NextBatch};
+use super::failure_log::FailureLog;
 use super::identity::{Identity, IdentityGrant, init_producer};
 use super::link::{Link, LinkEvent};
 use super::partition_sender::{PartitionSender, Resolved};
@@ -19,6 +20,7 @@ use crate::brokers::{Brokers, Leader};
 use crate::clock::BootTime;
 use crate::config::ClientConfig;
 use crate::error::Error;
+use crate::log;
 use crate::task::{Task, await_if_some};
 
 /// Maximum interval between checks for expired batches.
@@ -55,6 +57,20 @@ pub(super) struct Driver {
     expiry_checked_at: BootTime,
     /// With `stop_on_failure`, the error with which all batches fail after the first failure.
     stop_error: Option<Error>,
+    failure_log: FailureLog,
+}
+
+/// The driver is dropped with pending records if its runtime shuts down.
+impl Drop for Driver {
+    fn drop(&mut self) {
+        let records = self.accumulator.abandon();
+        if records > 0 {
+            log::warn(format_args!(
+                "the runtime has ended with records that may not be stored, {records} in all; \
+                 await Producer::close before the program ends"
+            ));
+        }
+    }
 }
 
 /// The link over which a partition's batches are sent.
@@ -100,6 +116,7 @@ impl Driver {
             is_leader_unknown: false,
             expiry_checked_at: now,
             stop_error: None,
+            failure_log: FailureLog::default(),
         }
     }
 
@@ -108,6 +125,7 @@ impl Driver {
         let mut last_timer_deadline = BootTime::now();
         loop {
             let now = BootTime::now().max(last_timer_deadline);
+            let unused_at = self.accumulator.close_if_unused(now);
             // Read the closed flag before activating queues. No records are added after a close, so
             // if the flag is set, `activate` is certain to see every non-empty queue.
             let closed = self.accumulator.is_closed();
@@ -115,7 +133,9 @@ impl Driver {
             self.expire(now);
             self.disconnect_silent_links(now);
             self.abort_unstored();
-            let due = self.send_ready(now);
+            let send_at = self.send_ready(now);
+            let log_at = self.failure_log.write_if_due(now);
+            let due = [send_at, log_at, unused_at].into_iter().flatten().min();
             if closed && self.active.is_empty() {
                 return;
             }
@@ -206,7 +226,6 @@ impl Driver {
         if self.senders[index].needs_identity() && !self.adopt_identity(index) {
             return SendOutcome::IdleUntil(None);
         }
-        let in_flight_max = self.accumulator.config().batches_in_flight_max;
         loop {
             let sender = &mut self.senders[index];
             if let Some(batch) = sender.next_to_send(now) {
@@ -229,7 +248,7 @@ impl Driver {
                 link.on_sent(request_seq, index, now);
                 continue;
             }
-            if !sender.has_capacity(in_flight_max, now) {
+            if !sender.has_capacity(now) {
                 return SendOutcome::IdleUntil(sender.backoff_deadline(now));
             }
             match self
@@ -567,7 +586,9 @@ impl Driver {
                 self.accumulator.close(error.clone());
                 self.stop_error = Some(error);
             }
-            self.accumulator.resolve(ticket, outcome);
+            if let Some(failed) = self.accumulator.resolve(ticket, outcome) {
+                self.failure_log.add(failed);
+            }
         }
     }
 }

@@ -4,26 +4,33 @@ mod accumulator;
 mod config;
 mod delivery;
 mod driver;
+mod failure_log;
+mod failures;
 mod identity;
 mod leaders;
 mod link;
 mod partition_sender;
+mod pending;
+mod pipeline;
 mod queue;
+mod split;
 mod stream;
 mod topics;
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use headwater_record::{Batch, Record};
-use tokio::sync::SemaphorePermit;
 
 pub use config::{Acks, ProducerConfig};
 pub use delivery::{BatchDelivery, Delivery};
+pub use failures::FailedRecords;
+pub(crate) use pipeline::Pipelines;
 
-use self::accumulator::{Accumulator, PushError};
-use self::driver::Driver;
+use self::accumulator::PushError;
+use self::failures::Report;
+use self::pipeline::Pipeline;
 use crate::backoff::Backoff;
-use crate::brokers::Brokers;
 use crate::clock::wall_clock_ms;
 use crate::config::ClientConfig;
 use crate::error::Error;
@@ -39,6 +46,17 @@ use crate::record::ProducerRecord;
 /// one buffer and one stream to each broker. After the last clone is dropped, buffered records are
 /// still sent in the background for as long as the runtime lives. Call [`close`](Producer::close)
 /// to wait for them.
+///
+/// # Failures
+///
+/// A record's [`Delivery`] has its outcome, so await that in a request handler. Failed records are
+/// also logged, as are those that are pending when the runtime ends: through `tracing`, or to
+/// standard error if the program has no subscriber. `std::process::exit` loses them without a
+/// warning.
+///
+/// A record that the broker rejects for its key, timestamp or size fails alone, unless
+/// [`stop_on_failure`](ProducerConfig#structfield.stop_on_failure) is set. A partition without a
+/// leader delays only its own records, and gets no new ones without a key.
 ///
 /// # Examples
 ///
@@ -62,32 +80,26 @@ pub struct Producer {
 
 #[derive(Debug)]
 struct Inner {
-    accumulator: Arc<Accumulator>,
-    brokers: Brokers,
-    client_config: ClientConfig,
+    pipeline: Arc<Pipeline>,
 }
 
 impl Drop for Inner {
     fn drop(&mut self) {
-        self.accumulator.close(Error::Closed);
+        self.pipeline.accumulator.release();
     }
 }
 
 impl Producer {
-    pub(crate) fn start(client: &ClientConfig, config: ProducerConfig) -> Result<Producer, Error> {
+    pub(crate) fn start(
+        client: &ClientConfig,
+        pipelines: &Pipelines,
+        config: ProducerConfig,
+    ) -> Result<Producer, Error> {
         config.validate()?;
         rack::validate(client, config.rack_aware)?;
-        let brokers = Brokers::lazy(client)?;
-        let accumulator = Arc::new(Accumulator::new(config));
-        let driver = Driver::new(Arc::clone(&accumulator), brokers.clone(), client.clone());
-        tokio::spawn(driver.run());
-        let inner = Inner {
-            accumulator,
-            brokers,
-            client_config: client.clone(),
-        };
+        let pipeline = pipelines.acquire(client, config)?;
         Ok(Producer {
-            inner: Arc::new(inner),
+            inner: Arc::new(Inner { pipeline }),
         })
     }
 
@@ -101,7 +113,13 @@ impl Producer {
     /// Returns the errors that are known before sending: the topic or partition does not exist, the
     /// record is too large, or the producer is closed. Later failures are returned by the
     /// [`Delivery`].
-    pub async fn send(&self, record: ProducerRecord) -> Result<Delivery, Error> {
+    pub async fn send(&self, mut record: ProducerRecord) -> Result<Delivery, Error> {
+        let Pipeline {
+            accumulator,
+            brokers,
+            ..
+        } = &*self.inner.pipeline;
+        brokers.config().inject_trace_context(&mut record);
         let ProducerRecord {
             topic,
             partition,
@@ -118,9 +136,7 @@ impl Producer {
             timestamp_ms,
         };
         let bytes = queue::encoded_size_max(&record);
-        let accumulator = &self.inner.accumulator;
-        let permit = accumulator.reserve(bytes).await?;
-        self.enqueue(&topic, permit, || {
+        self.enqueue(&topic, bytes, || {
             accumulator.push(&topic, partition, &record, bytes)
         })
         .await
@@ -141,26 +157,58 @@ impl Producer {
         batch: Batch,
     ) -> Result<BatchDelivery, Error> {
         let topic = Arc::from(topic);
-        let accumulator = &self.inner.accumulator;
-        let permit = accumulator.reserve(batch.bytes().len()).await?;
+        let accumulator = &self.inner.pipeline.accumulator;
         let push = || accumulator.push_batch(&topic, partition, batch.clone());
-        self.enqueue(&topic, permit, push).await
+        self.enqueue(&topic, batch.bytes().len(), push).await
     }
 
     /// Sends all buffered records immediately, and waits until each record submitted before this
-    /// call is acknowledged or has failed.
+    /// call, through any clone, is acknowledged or has failed. That takes at most the delivery
+    /// timeout.
     ///
     /// # Errors
     ///
-    /// Returns the first failure of any batch since the previous flush.
+    /// Returns the error of the first of these records that has failed. Concurrent flushes all
+    /// report it. After them, only the next flush of the task that has sent the record does. So a
+    /// task that sends and then flushes learns of its own failures, and may fail for those of
+    /// others. The producer remembers up to 10,000 such tasks.
     pub async fn flush(&self) -> Result<(), Error> {
-        let accumulator = &self.inner.accumulator;
-        let mut outcome = Ok(());
-        for delivery in accumulator.start_flush() {
-            outcome = outcome.and(delivery.await.map(drop));
+        let accumulator = &self.inner.pipeline.accumulator;
+        let mut flush = accumulator.start_flush();
+        flush.wait().await;
+        let first = accumulator.finish_flush(flush).listed.into_iter().next();
+        first.map_or(Ok(()), |failed| Err(failed.error))
+    }
+
+    /// Like [`flush`](Producer::flush), with a deadline, and with an error that counts the records.
+    ///
+    /// # Errors
+    ///
+    /// Returns [`Error::FlushTimeout`] if records are pending after `timeout`. They are still sent,
+    /// and the next flush covers the same records. Otherwise returns [`Error::RecordsFailed`] if any
+    /// have failed.
+    pub async fn flush_within(&self, timeout: Duration) -> Result<(), Error> {
+        let accumulator = &self.inner.pipeline.accumulator;
+        let mut flush = accumulator.start_flush();
+        if tokio::time::timeout(timeout, flush.wait()).await.is_err() {
+            let pending = accumulator.pending_records(&flush);
+            if pending > 0 {
+                return Err(Error::FlushTimeout {
+                    after: timeout,
+                    pending,
+                });
+            }
+            // The last outcome has arrived just in time.
+            flush.wait().await;
         }
-        // The accumulator also remembers failures of batches that completed earlier.
-        accumulator.take_failure().map_or(outcome, Err)
+        let Report { records, listed } = accumulator.finish_flush(flush);
+        if listed.is_empty() {
+            return Ok(());
+        }
+        Err(Error::RecordsFailed {
+            records,
+            failures: listed,
+        })
     }
 
     /// Flushes the producer and closes it. All clones reject further records.
@@ -169,23 +217,24 @@ impl Producer {
     ///
     /// The same as for [`flush`](Producer::flush).
     pub async fn close(self) -> Result<(), Error> {
-        self.inner.accumulator.close(Error::Closed);
+        self.inner.pipeline.accumulator.close(Error::Closed);
         self.flush().await
     }
 
-    /// Calls `push`, looking up the topic first if necessary. On success, the buffer space in
-    /// `reserved` stays reserved until the batch is acknowledged or fails.
+    /// Reserves `bytes` of buffer space and calls `push`, looking up the topic first if necessary.
+    /// On success, the space stays reserved until the batch is acknowledged or fails.
     async fn enqueue<T>(
         &self,
         topic: &Arc<str>,
-        reserved: SemaphorePermit<'_>,
+        bytes: usize,
         push: impl Fn() -> Result<T, PushError>,
     ) -> Result<T, Error> {
-        let Inner {
+        let Pipeline {
             accumulator,
             brokers,
-            client_config: client,
-        } = &*self.inner;
+            ..
+        } = &*self.inner.pipeline;
+        let mut reserved = accumulator.reserve(bytes).await?;
         let mut looked_up = false;
         loop {
             match push() {
@@ -193,12 +242,19 @@ impl Producer {
                     reserved.forget();
                     return Ok(delivery);
                 }
+                Err(PushError::PartitionFull(notified)) => {
+                    drop(reserved);
+                    accumulator.wait_for_partition(notified).await;
+                    reserved = accumulator.reserve(bytes).await?;
+                    continue;
+                }
                 Err(PushError::UnknownTopic) => {}
                 // The partition may have been added since the last lookup.
                 Err(PushError::Rejected(Error::NoSuchPartition { .. })) if !looked_up => {}
                 Err(PushError::Rejected(error)) => return Err(error),
             }
-            topics::look_up_topic(brokers, Backoff::new(client), accumulator, topic).await?;
+            let backoff = Backoff::new(brokers.config());
+            topics::look_up_topic(brokers, backoff, accumulator, topic).await?;
             looked_up = true;
         }
     }

@@ -15,6 +15,8 @@
 //!
 //! A batch is *in doubt* if it may or may not be stored. Such a batch is resent unchanged, so that
 //! the broker can detect a duplicate. Any other batch gets a new sequence number if necessary.
+//!
+//! A batch that is rejected for the content of some records is replaced by its pieces.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -27,6 +29,7 @@ use super::config::ProducerConfig;
 use super::delivery::Outcome;
 use super::identity::Identity;
 use super::queue::{BatchContent, Ticket, UnsentBatch};
+use super::split::{Piece, split};
 use crate::backoff::Backoff;
 use crate::clock::BootTime;
 use crate::error::Error;
@@ -42,6 +45,9 @@ pub(super) struct PartitionSender {
     topic: Arc<str>,
     partition: u32,
     idempotent: bool,
+    stop_on_failure: bool,
+    /// Maximum unacknowledged batches. After a split, `in_flight` may hold more, which then wait.
+    batches_max: usize,
     /// The delivery timeout. Older batches are not sent.
     timeout: Duration,
     in_flight: VecDeque<InFlightBatch>,
@@ -91,6 +97,16 @@ struct InFlightBatch {
     state: SendState,
     /// A response was lost, so the batch may be stored. It is resent unchanged or not at all.
     maybe_stored: bool,
+    origin: Origin,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Origin {
+    /// Built by the caller, and so stored whole or not at all.
+    Caller,
+    Accumulator,
+    /// A piece of a rejected batch.
+    Split,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -114,6 +130,8 @@ impl PartitionSender {
             topic,
             partition,
             idempotent: config.idempotent,
+            stop_on_failure: config.stop_on_failure,
+            batches_max: config.batches_in_flight_max,
             timeout: config.delivery_timeout,
             in_flight: VecDeque::new(),
             identity: None,
@@ -177,8 +195,8 @@ impl PartitionSender {
     }
 
     /// Whether another batch may be added.
-    pub(super) fn has_capacity(&self, batches_max: usize, now: BootTime) -> bool {
-        self.may_send(now) && self.in_flight.len() < batches_max
+    pub(super) fn has_capacity(&self, now: BootTime) -> bool {
+        self.may_send(now) && self.in_flight.len() < self.batches_max
     }
 
     /// Returns the linger that spreads the batches in flight over a slow commit. Tiny batches would
@@ -194,6 +212,10 @@ impl PartitionSender {
     pub(super) fn push(&mut self, unsent: UnsentBatch) -> Result<(), Resolved> {
         assert!(!self.needs_identity());
         let producer = self.producer(self.next_sequence);
+        let origin = match unsent.content {
+            BatchContent::Records(_) => Origin::Accumulator,
+            BatchContent::Batch(_) => Origin::Caller,
+        };
         let built = match (unsent.content, producer) {
             (BatchContent::Records(builder), Some(producer)) => builder.producer(producer).build(),
             (BatchContent::Records(builder), None) => builder.build(),
@@ -211,6 +233,7 @@ impl PartitionSender {
             created: unsent.created_at,
             state: SendState::Queued,
             maybe_stored: false,
+            origin,
         });
         Ok(())
     }
@@ -220,8 +243,13 @@ impl PartitionSender {
         if !self.may_send(now) {
             return None;
         }
-        let mut sent = self.in_flight.iter();
+        let mut sent = self.in_flight.iter().take(self.batches_max);
         let next = sent.find(|sent| sent.state == SendState::Queued)?;
+        // A piece may be rejected again, and each time all later batches would be resent.
+        let front = &self.in_flight[0];
+        if front.origin == Origin::Split && front.ticket.id != next.ticket.id {
+            return None;
+        }
         (now.since(next.created) < self.timeout).then_some(&next.batch)
     }
 
@@ -408,12 +436,48 @@ impl PartitionSender {
             .remove(index)
             .expect("the caller has found it");
         self.repair = self.repair.max(Repair::Renumber);
-        let error = if sent.maybe_stored {
-            self.outcome_unknown(&sent.batch, &error.to_string())
+        if sent.maybe_stored {
+            let error = self.outcome_unknown(&sent.batch, &error.to_string());
+            resolved.push((sent.ticket, Err(error)));
         } else {
-            error
+            self.split_or_fail(index, sent, error, resolved);
+        }
+    }
+
+    /// Fails the records of a rejected batch that have caused the error. The others take the
+    /// batch's position, `index`, and get their sequence numbers with the repair.
+    fn split_or_fail(
+        &mut self,
+        index: usize,
+        sent: InFlightBatch,
+        error: Error,
+        resolved: &mut Vec<Resolved>,
+    ) {
+        let may_split = sent.origin != Origin::Caller && !self.stop_on_failure;
+        let pieces = may_split.then(|| split(&sent.batch, error.reason()));
+        let Some(pieces) = pieces.flatten() else {
+            return resolved.push((sent.ticket, Err(error)));
         };
-        resolved.push((sent.ticket, Err(error)));
+        let first = sent.ticket.records.start;
+        for Piece { records, batch } in pieces.into_iter().rev() {
+            let ticket = Ticket {
+                id: sent.ticket.id,
+                records: first + records.start..first + records.end,
+            };
+            let Some(batch) = batch else {
+                resolved.push((ticket, Err(error.clone())));
+                continue;
+            };
+            let piece = InFlightBatch {
+                ticket,
+                batch,
+                created: sent.created,
+                state: SendState::Rejected,
+                maybe_stored: false,
+                origin: Origin::Split,
+            };
+            self.in_flight.insert(index, piece);
+        }
     }
 
     /// Marks all outstanding batches for resending. They count as possibly stored, unless the

@@ -4,7 +4,6 @@ use headwater_record::{BatchBuilder, Compression, Record};
 
 use super::*;
 use crate::config::ClientConfig;
-use crate::producer::delivery::BatchDelivery;
 
 const START: BootTime = BootTime(Duration::from_secs(1000));
 
@@ -20,11 +19,9 @@ fn unsent_batch(records: u32, created: BootTime) -> UnsentBatch {
     for _ in 0..records {
         builder.push(&Record::default()).expect("it is small");
     }
-    let (outcome, _delivery) = BatchDelivery::channel();
     let ticket = Ticket {
         id: 0,
-        reserved_bytes: 0,
-        outcome_sender: outcome,
+        records: 0..records,
     };
     UnsentBatch {
         ticket,

@@ -1,14 +1,15 @@
 //! Unsent batches, by partition.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_record::{Batch, BatchBuilder, Record};
-use tokio::sync::oneshot;
+use tokio::sync::Notify;
 
-use super::delivery::Outcome;
 use crate::brokers::Leader;
 use crate::clock::BootTime;
+use crate::limits::PARTITION_BUFFER_RATIO;
 
 /// Maximum encoding overhead of a record, excluding that of its headers: three lengths, two deltas,
 /// a count and the attributes.
@@ -24,12 +25,16 @@ pub(super) struct Queue {
     pub(super) partition: u32,
     pub(super) closed_batches: VecDeque<UnsentBatch>,
     pub(super) open_batch: Option<OpenBatch>,
+    /// The buffer space of the partition's batches, including those in flight.
+    pub(super) held_bytes: usize,
+    /// Wakes the callers that wait because the partition has used its share of the buffer.
+    pub(super) wake_senders: Arc<Notify>,
 }
 
 /// A batch that still accepts records.
 #[derive(Debug)]
 pub(super) struct OpenBatch {
-    pub(super) ticket: Ticket,
+    pub(super) ticket_id: u64,
     pub(super) builder: BatchBuilder,
     pub(super) created_at: BootTime,
 }
@@ -50,14 +55,14 @@ pub(super) enum BatchContent {
     Batch(Batch),
 }
 
-/// Tracks one batch until its outcome is known. It must be passed to `Accumulator::resolve`, which
-/// notifies the callers that wait for the batch's records and releases its buffer space.
+/// Tracks the records of one batch until their outcome is known. It must be passed to
+/// `Accumulator::resolve`, which notifies their callers and releases their buffer space.
 #[derive(Debug)]
 #[must_use = "callers wait for the outcome"]
 pub(super) struct Ticket {
     pub(super) id: u64,
-    pub(super) reserved_bytes: usize,
-    pub(super) outcome_sender: oneshot::Sender<Outcome>,
+    /// Indexes in the batch as it was accumulated: all, unless it was split.
+    pub(super) records: Range<u32>,
 }
 
 /// Cached metadata and queues of a topic.
@@ -83,9 +88,11 @@ pub(super) struct TopicState {
 impl TopicState {
     /// Sticky partitioner for records without a key: keeps the current partition while the record
     /// fits its open batch, then moves to the next. Batches stay large and are spread evenly.
+    /// A partition that has used its share of the buffer is skipped.
     pub(super) fn sticky_partition(
         &mut self,
         queues: &[Queue],
+        free_bytes: usize,
         fits: impl Fn(&OpenBatch) -> bool,
     ) -> u32 {
         let queue = *self.queue_index_mut(self.sticky_partition);
@@ -93,7 +100,16 @@ impl TopicState {
         if !open.is_some_and(fits) {
             let candidates = &self.keyless_partitions;
             let next = candidates.partition_point(|it| *it <= self.sticky_partition);
-            self.sticky_partition = candidates[next % candidates.len()];
+            let in_turn = candidates[next..].iter().chain(&candidates[..next]);
+            let queue_of = |partition: &u32| {
+                let index = self.queue_indexes.get(*partition as usize)?;
+                Some(&queues[(*index)?])
+            };
+            let has_capacity = |it: &&u32| !queue_of(it).is_some_and(|it| it.is_full(free_bytes));
+            let held_bytes = |it: &&u32| queue_of(it).map_or(0, |it| it.held_bytes);
+            let chosen = in_turn.clone().find(has_capacity);
+            let chosen = chosen.or_else(|| in_turn.min_by_key(held_bytes));
+            self.sticky_partition = *chosen.expect("there is a candidate");
         }
         self.sticky_partition
     }
@@ -117,11 +133,30 @@ impl TopicState {
 }
 
 impl Queue {
+    pub(super) fn new(topic: Arc<str>, partition: u32) -> Queue {
+        Queue {
+            topic,
+            partition,
+            closed_batches: VecDeque::new(),
+            open_batch: None,
+            held_bytes: 0,
+            wake_senders: Arc::default(),
+        }
+    }
+
+    /// Whether the partition has used its share of a buffer with this much free space.
+    pub(super) fn is_full(&self, free_bytes: usize) -> bool {
+        self.held_bytes > free_bytes.saturating_mul(PARTITION_BUFFER_RATIO)
+    }
+
     /// Closes the open batch, if any.
     pub(super) fn close_open_batch(&mut self) {
         self.closed_batches
             .extend(self.open_batch.take().map(|open| UnsentBatch {
-                ticket: open.ticket,
+                ticket: Ticket {
+                    id: open.ticket_id,
+                    records: 0..open.builder.len() as u32,
+                },
                 content: BatchContent::Records(open.builder),
                 created_at: open.created_at,
             }));

@@ -34,6 +34,9 @@ pub(super) async fn run(shared: &Shared, mut backoff: Backoff) {
                     calls.push(send(shared, call));
                 }
             }
+            if state.is_isolated() {
+                shared.wake_app.notify_one();
+            }
             if state.is_closed() && state.is_flushed() {
                 shared.wake_app.notify_one();
                 if state.is_idle() {

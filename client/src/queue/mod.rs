@@ -53,6 +53,10 @@ pub struct Worker {
 impl Worker {
     /// Waits for a job. Cancelling the call loses none.
     ///
+    /// A record that has failed so often that it may crash the process runs alone: it is returned
+    /// once all held jobs are acknowledged, and no job follows until it is. So do not hold a job
+    /// while you wait for another without a timeout. This needs a broker of version 0.3.0.
+    ///
     /// # Errors
     ///
     /// An error is permanent, such as a deleted queue or a missing permission. After any other

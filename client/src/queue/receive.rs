@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout};
 use tokio_stream::wrappers::UnboundedReceiverStream;
 
-use super::state::{Lock, Prefetched};
+use super::state::{Lock, Prefetched, State};
 use super::task::Shared;
 use crate::backoff::Backoff;
 use crate::clock::BootTime;
@@ -118,6 +118,8 @@ impl Stream {
         loop {
             if !is_draining {
                 is_draining = self.send_credit_or_drain(shared);
+            } else if shared.state.lock().needs_deliveries() {
+                return Ok(());
             }
             let response = tokio::select! {
                 response = self.responses.message() => response,
@@ -134,14 +136,17 @@ impl Stream {
             if !deliveries.is_empty() {
                 backoff.reset();
             }
-            shared.update(|state| state.on_deliveries(deliveries, response.drained))?;
+            shared.update(|state| state.on_deliveries(deliveries, response.run_alone))?;
+            if response.drained {
+                shared.update(State::on_drained);
+            }
         }
     }
 
     /// Returns whether the stream is draining.
     fn send_credit_or_drain(&self, shared: &Shared) -> bool {
         let mut state = shared.state.lock();
-        let drain = state.is_closed();
+        let drain = state.needs_drain();
         let credit = if drain { 0 } else { state.take_credit() };
         drop(state);
         if drain || credit > 0 {

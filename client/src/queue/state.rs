@@ -1,7 +1,12 @@
 //! A worker's deliveries. Each is prefetched, then held by the application, then acknowledged.
+//!
+//! A crash fails all deliveries that the worker has locked. A delivery that must run alone therefore
+//! starts only once no other is locked or can arrive. The worker returns its other prefetched
+//! deliveries, withdraws its credit by draining the stream, and waits for the held jobs.
 
 mod calls;
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
@@ -33,6 +38,10 @@ pub(super) struct State {
     credit_unsent: u32,
     /// Whether a stream is open and not drained.
     is_receiving: bool,
+    /// From the arrival of a delivery that must run alone until its outcome is confirmed.
+    is_isolating: bool,
+    /// The last delivery had to run alone, and so may the next. A credit of 1 then saves the drain.
+    is_cautious: bool,
     is_closed: bool,
     failure: Option<Error>,
     warnings: VecDeque<Error>,
@@ -106,6 +115,9 @@ impl State {
     /// Hands the oldest prefetched delivery to the application.
     pub(super) fn start(&mut self, now: BootTime) -> Option<Started> {
         self.return_stale(now);
+        if self.is_isolating && !self.is_isolated() {
+            return None;
+        }
         let Prefetched {
             record,
             delivery_count,
@@ -129,7 +141,14 @@ impl State {
     /// Refills the prefetch once half of it is used. Only a call for a job grants credit, so a stuck
     /// application stops taking records. Returns whether credit was added.
     pub(super) fn grant_credit(&mut self, is_waiting: bool) -> bool {
-        let target = self.prefetch.max(is_waiting.into());
+        if self.is_isolated() && self.prefetched.is_empty() {
+            self.is_isolating = false;
+        }
+        if self.is_isolating {
+            return false;
+        }
+        let prefetch_max = if self.is_cautious { 1 } else { u32::MAX };
+        let target = self.prefetch.min(prefetch_max).max(is_waiting.into());
         let missing = target.saturating_sub(self.credit + self.prefetched.len() as u32);
         let is_due = missing > 0 && missing >= target / 2;
         if is_due {
@@ -164,24 +183,65 @@ impl State {
 
     pub(super) fn on_deliveries(
         &mut self,
-        deliveries: Vec<Prefetched>,
-        is_drained: bool,
+        mut deliveries: Vec<Prefetched>,
+        run_alone: bool,
     ) -> Result<(), Error> {
         if deliveries.len() > self.credit as usize {
             return Err(Error::protocol("the deliveries exceed the worker's credit"));
         }
         self.credit -= deliveries.len() as u32;
-        self.prefetched.extend(deliveries);
+        if deliveries.is_empty() {
+            return Ok(());
+        }
+        if run_alone && !self.is_isolating {
+            self.is_isolating = true;
+            self.credit -= std::mem::take(&mut self.credit_unsent).min(self.credit);
+            self.return_prefetched();
+            // The response may also have records of other partitions, which have never failed.
+            deliveries.sort_by_key(|it| Reverse(it.delivery_count));
+            self.prefetched.push_back(deliveries.remove(0));
+        }
+        self.is_cautious = self.is_isolating;
+        if self.is_isolating {
+            let returned = deliveries.into_iter().map(Prefetched::returned);
+            self.unsent.extend(returned);
+        } else {
+            self.prefetched.extend(deliveries);
+        }
         if self.is_closed {
-            self.is_receiving &= !is_drained;
             self.return_prefetched();
         }
         Ok(())
     }
 
+    /// Whether the stream's credit must be withdrawn.
+    pub(super) fn needs_drain(&self) -> bool {
+        self.is_closed || (self.is_isolating && self.credit > 0)
+    }
+
+    pub(super) fn on_drained(&mut self) {
+        self.is_receiving = false;
+        self.credit = 0;
+        self.credit_unsent = 0;
+    }
+
+    /// Whether a drained stream must be replaced. It then holds no locks.
+    pub(super) fn needs_deliveries(&self) -> bool {
+        !self.is_closed && !self.is_isolating
+    }
+
+    /// Whether a delivery that must run alone may start, or has ended.
+    pub(super) fn is_isolated(&self) -> bool {
+        self.is_isolating
+            && self.credit == 0
+            && self.held.is_empty()
+            && self.unsent.is_empty()
+            && self.calls_in_flight == 0
+    }
+
     /// The stream's locks are released, unless its broker has ended it or died. A renewal finds out.
     pub(super) fn on_stream_end(&mut self, now: BootTime) {
-        (self.is_receiving, self.credit, self.credit_unsent) = (false, 0, 0);
+        self.on_drained();
         self.return_prefetched();
         for held in self.held.values_mut() {
             held.renew_at = held.renew_at.and(Some(now));
@@ -229,10 +289,8 @@ impl State {
     }
 
     fn return_oldest(&mut self, count: usize) {
-        self.unsent.extend(self.prefetched.drain(..count).map(|it| {
-            let message = acknowledgement(DeliveryOutcome::Return, "");
-            it.lock.pending(message, Purpose::Finish(None))
-        }));
+        let oldest = self.prefetched.drain(..count);
+        self.unsent.extend(oldest.map(Prefetched::returned));
     }
 
     pub(super) fn warn(&mut self, error: Error) {
@@ -283,6 +341,13 @@ impl State {
     /// Whether the passing of time requires no action.
     pub(super) fn is_idle(&self) -> bool {
         self.prefetched.is_empty() && self.held.is_empty() && self.unsent.is_empty()
+    }
+}
+
+impl Prefetched {
+    fn returned(self) -> Pending {
+        let message = acknowledgement(DeliveryOutcome::Return, "");
+        self.lock.pending(message, Purpose::Finish(None))
     }
 }
 

@@ -220,10 +220,48 @@ fn deliveries_that_cross_a_close_are_returned() {
     state.grant_credit(true);
     state.close();
     assert!(!state.is_flushed());
-    state.on_deliveries(deliveries(0..1), true).unwrap();
+    state.on_deliveries(deliveries(0..1), false).unwrap();
+    state.on_drained();
     assert!(!state.is_flushed());
     assert_eq!(call(&mut state, 0, &[]), [Return]);
     assert!(state.is_flushed());
+}
+
+#[test]
+fn a_suspect_starts_only_when_no_other_record_is_locked_or_can_arrive() {
+    let mut state = State::new(8, Duration::from_secs(20));
+    state.grant_credit(true);
+    state.take_credit();
+    state.on_deliveries(deliveries(0..2), false).unwrap();
+    let held = start(&mut state);
+    let mut mixed = deliveries(2..4);
+    mixed[1].delivery_count = 5;
+    state.on_deliveries(mixed, true).unwrap();
+    state.on_deliveries(deliveries(4..5), true).unwrap();
+    assert_eq!(call(&mut state, 0, &[]), [Return; 3]);
+    assert!(state.start(at(0)).is_none(), "a job is held");
+    drop(accept(&mut state, held));
+    assert_eq!(call(&mut state, 0, &[]), [Accept]);
+    assert!(state.start(at(0)).is_none(), "credit is left");
+    assert!(state.needs_drain());
+    state.on_drained();
+
+    let suspect = state.start(at(0)).unwrap();
+    assert_eq!(suspect.record.offset, 3);
+    drop(accept(&mut state, suspect.id));
+    assert!(!state.grant_credit(true), "the accept is not confirmed");
+    call(&mut state, 0, &[]);
+    assert!(state.grant_credit(true) && state.needs_deliveries());
+    assert_eq!(state.take_credit(), 1);
+
+    state.on_deliveries(deliveries(5..6), false).unwrap();
+    start(&mut state);
+    state.grant_credit(false);
+    assert_eq!(
+        state.take_credit(),
+        8,
+        "a normal delivery restores the prefetch"
+    );
 }
 
 #[test]

@@ -16,7 +16,7 @@ use crate::wire::partition_number;
 
 #[derive(Clone, Debug)]
 pub(super) struct Calls {
-    brokers: Brokers,
+    pub(super) brokers: Brokers,
     pub(super) config: Arc<TransactionConfig>,
 }
 

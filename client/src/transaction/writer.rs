@@ -112,8 +112,12 @@ impl Writer {
     pub(super) async fn push(
         &mut self,
         topics: &mut Topics,
-        record: ProducerRecord,
+        mut record: ProducerRecord,
     ) -> Result<(), Error> {
+        self.calls
+            .brokers
+            .config()
+            .inject_trace_context(&mut record);
         topics.look_up(&self.calls, &record.topic).await?;
         let topic = &topics.topics[&record.topic];
         let count = topic.leaders.len() as u32;

@@ -6,3 +6,4 @@ mod consumer;
 mod fake;
 mod producer;
 mod queue;
+mod values;

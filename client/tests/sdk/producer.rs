@@ -1,5 +1,7 @@
 //! The producer against a broker that rejects batches, drops streams and stalls.
 
+mod deadline;
+mod isolation;
 mod random_faults;
 
 use std::time::Duration;

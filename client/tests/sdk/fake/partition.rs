@@ -10,6 +10,8 @@ use headwater_record::{Batch, LeaderEpoch, Offset};
 pub(crate) struct FakePartition {
     /// Zero-based index of the leader.
     pub(crate) leader: usize,
+    /// While set, the partition has no leader and rejects batches.
+    pub(crate) is_offline: bool,
     pub(crate) batches: Vec<Batch>,
     pub(crate) log_start: u64,
     pub(crate) damaged: Option<(u64, u64)>,
@@ -73,6 +75,9 @@ impl FakePartition {
         if order.1 {
             return Err(rejection("ORDER_BROKEN", false));
         }
+        let reject = reject.or(self
+            .is_offline
+            .then(|| rejection("PARTITION_OFFLINE", true)));
         let result = reject.map_or_else(|| self.store(batch), Err);
         if result.is_err() {
             self.windows.insert(stream, (window, true));

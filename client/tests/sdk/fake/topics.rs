@@ -137,7 +137,11 @@ impl ClusterService for Cluster {
             };
             let partition = |(partition, log): (usize, &FakePartition)| v1::PartitionMetadata {
                 partition: partition as i32,
-                leader: log.leader as i32 + 1,
+                leader: if log.is_offline {
+                    -1
+                } else {
+                    log.leader as i32 + 1
+                },
                 ..v1::PartitionMetadata::default()
             };
             metadata.topics.push(v1::TopicMetadata {

@@ -16,6 +16,7 @@ mod queue_worker;
 mod queues;
 mod restore;
 mod round_trip;
+mod sdk;
 mod security;
 mod tasks;
 mod terminal;

@@ -1,0 +1,105 @@
+//! The progress in partitions that a member has lost, usually because its application was too slow.
+//!
+//! If the member gets such a partition back, and the group's offset is still among the records that
+//! the application has processed, it continues after them. Otherwise a slow application would
+//! repeat its first batch forever.
+
+use super::{InProgress, Member};
+use crate::error::Error;
+use crate::group::{GroupEvent, GroupPartition};
+use crate::log;
+use crate::record::Position;
+
+/// Kept until the next batch is delivered.
+#[derive(Debug)]
+pub(super) struct LostPartition {
+    topic_id: String,
+    /// The group's offset was at least this when the partition was lost.
+    committed_offset: u64,
+    pub(super) processed_offset: u64,
+    /// The offset after the batch that the application is still processing.
+    pub(super) batch_end: Option<u64>,
+}
+
+impl Member {
+    /// Drops all partitions after losing the membership. Other members may already be reading them.
+    pub(in crate::group) fn lose_partitions(&mut self, why: &str) {
+        self.drop_queued(|_| true);
+        self.assigned_epoch = 0;
+        self.acked_epoch = 0;
+        self.commit_requested |= self.commit_in_flight.take().is_some();
+        let partitions = std::mem::take(&mut self.partitions);
+        if partitions.is_empty() {
+            return;
+        }
+        log::warn(format_args!(
+            "a member of the group {} has lost its partitions: {why}",
+            self.open_message.group
+        ));
+        self.push_event(GroupEvent::Lost(partitions.keys().cloned().collect()));
+        for (partition, mut owned) in partitions {
+            let batch_end = match &self.in_progress {
+                Some(InProgress::Batch(current, end)) if *current == partition => Some(*end),
+                _ => None,
+            };
+            self.forget_batch_of(&partition);
+            owned.forget_rejected_commit();
+            // After a second loss during one batch, the first entry has the progress.
+            self.lost.entry(partition).or_insert(LostPartition {
+                topic_id: owned.topic_id,
+                committed_offset: owned.committed_offset,
+                processed_offset: owned.processed_offset,
+                batch_end,
+            });
+        }
+    }
+
+    /// Skips and commits the processed records of lost partitions that are assigned again.
+    pub(super) fn resume_lost(&mut self) {
+        // Without automatic commits, only a commit declares that the records are done with.
+        if !self.has_auto_commit() && !self.is_commit_awaited {
+            return;
+        }
+        let mut remote = Vec::new();
+        for (partition, lost) in &self.lost {
+            if !self.is_in_commit_scope(partition) {
+                continue;
+            }
+            let Some(owned) = self.partitions.get_mut(partition) else {
+                continue;
+            };
+            let processed = lost.committed_offset..lost.processed_offset;
+            let is_within = owned.position().is_some_and(|it| processed.contains(&it));
+            if is_within && owned.topic_id == lost.topic_id {
+                // The decoder skips the records below the position that the stream delivers.
+                owned.cursor.position = processed.end;
+                owned.processed_offset = processed.end;
+                self.commit_requested = true;
+                if owned.remote.is_some() {
+                    remote.push((partition.clone(), processed.end));
+                }
+            }
+        }
+        for (partition, offset) in remote {
+            self.drop_queued(|item| *item == partition);
+            self.start_remote(&partition, Position::Offset(offset));
+            self.reconcile_remote();
+        }
+    }
+
+    /// Returns the error of a commit that has omitted processed records of a lost partition.
+    pub(super) fn take_lost_error(&mut self) -> Option<Error> {
+        let is_omitted = |(partition, lost): &(&GroupPartition, &LostPartition)| {
+            let owned = self.partitions.get(partition);
+            self.is_in_commit_scope(partition)
+                && lost.processed_offset > lost.committed_offset
+                && owned.is_none_or(|it| it.processed_offset < lost.processed_offset)
+        };
+        let omitted = self.lost.iter().filter(is_omitted);
+        let omitted: Vec<_> = omitted.map(|(partition, _)| partition.clone()).collect();
+        for partition in &omitted {
+            self.lost.remove(partition);
+        }
+        omitted.first().map(GroupPartition::lost_error)
+    }
+}

@@ -1,0 +1,161 @@
+//! The outcomes of batches, and the flushes that wait for them.
+
+use std::collections::VecDeque;
+use std::future::poll_fn;
+use std::sync::Arc;
+
+use super::{Accumulator, State};
+use crate::error::Error;
+use crate::producer::delivery::{BatchDelivery, Outcome, Part};
+use crate::producer::failures::{Caller, FailedRecords, Report};
+use crate::producer::pending::PendingBatch;
+use crate::producer::queue::Ticket;
+
+/// A flush in progress. It covers the tickets below `before`.
+#[derive(Debug)]
+pub(in crate::producer) struct Flush {
+    caller: Caller,
+    before: u64,
+    batches: VecDeque<CoveredBatch>,
+    report: Report,
+}
+
+#[derive(Debug)]
+struct CoveredBatch {
+    topic: Arc<str>,
+    partition: u32,
+    delivery: BatchDelivery,
+}
+
+impl Flush {
+    /// Waits until each covered record has an outcome. Cancel safe.
+    pub(in crate::producer) async fn wait(&mut self) {
+        while let Some(batch) = self.batches.front_mut() {
+            let outcomes = poll_fn(|cx| batch.delivery.poll_outcomes(cx)).await;
+            for part in outcomes.iter() {
+                if let Some(failed) = failed_records(&batch.topic, batch.partition, part) {
+                    self.report.add(failed);
+                }
+            }
+            self.batches.pop_front();
+        }
+    }
+}
+
+impl Accumulator {
+    /// Stores the outcome of a ticket's records. Once all records of their batch have one, completes
+    /// its deliveries and releases its buffer space. Returns the failure to log, if there is one.
+    pub(in crate::producer) fn resolve(
+        &self,
+        ticket: Ticket,
+        outcome: Outcome,
+    ) -> Option<FailedRecords> {
+        let mut state = self.state();
+        let batch = state.pending.get_mut(&ticket.id);
+        let batch = batch.expect("a ticket's batch is pending");
+        // Such a producer has stopped, which the holder of a delivery cannot miss.
+        let is_known = self.config.stop_on_failure && batch.delivery.has_clones();
+        let is_complete = batch.resolve(ticket.records, outcome);
+        if !is_complete {
+            let batch = &state.pending[&ticket.id];
+            return state.last_failure(batch);
+        }
+        let batch = state.pending.remove(&ticket.id).expect("found above");
+        let failed = state.last_failure(&batch);
+        state.remove_batch(ticket.id, &batch);
+        drop(state);
+        self.free_bytes.add_permits(batch.reserved_bytes);
+        batch.complete();
+        failed.filter(|_| !is_known)
+    }
+
+    /// Closes the accumulator, and fails all pending records because their driver has ended.
+    /// Returns their number.
+    pub(in crate::producer) fn abandon(&self) -> u64 {
+        self.close(Error::Closed);
+        let state = &mut *self.state();
+        let mut count = 0;
+        while let Some((id, mut batch)) = state.pending.pop_first() {
+            count += u64::from(batch.abandon());
+            state.remove_batch(id, &batch);
+            batch.complete();
+        }
+        count
+    }
+
+    /// Ends lingering for all current batches.
+    pub(in crate::producer) fn start_flush(&self) -> Flush {
+        let caller = Caller::current();
+        let state = &mut *self.state();
+        state.flush_before_ticket = state.flush_before_ticket.max(state.next_ticket);
+        self.wake_driver.notify_one();
+        let batches = state.owned_batches(state.next_ticket).map(|batch| {
+            let queue = &state.queues[batch.queue];
+            CoveredBatch {
+                topic: Arc::clone(&queue.topic),
+                partition: queue.partition,
+                delivery: batch.delivery.clone(),
+            }
+        });
+        Flush {
+            caller,
+            before: state.next_ticket,
+            batches: batches.collect(),
+            report: state.failures.start_flush(caller),
+        }
+    }
+
+    /// Returns the failures of a flush that has waited. Later flushes do not repeat them.
+    pub(in crate::producer) fn finish_flush(&self, flush: Flush) -> Report {
+        let failures = &mut self.state().failures;
+        failures.finish_flush(flush.caller, flush.before);
+        flush.report
+    }
+
+    /// Returns the number of records for which a flush still waits.
+    pub(in crate::producer) fn pending_records(&self, flush: &Flush) -> u64 {
+        let state = self.state();
+        let batches = state.owned_batches(flush.before);
+        batches.map(|batch| u64::from(batch.records())).sum()
+    }
+}
+
+impl State {
+    /// The pending batches of the current producer, below a ticket id.
+    fn owned_batches(&self, before: u64) -> impl Iterator<Item = &PendingBatch> {
+        let batches = self.pending.range(..before).map(|(_, batch)| batch);
+        batches.filter(|batch| batch.owner == self.owner)
+    }
+
+    fn last_failure(&self, batch: &PendingBatch) -> Option<FailedRecords> {
+        let queue = &self.queues[batch.queue];
+        failed_records(&queue.topic, queue.partition, batch.parts().last()?)
+    }
+
+    /// Accounts for a batch that is no longer pending.
+    fn remove_batch(&mut self, id: u64, batch: &PendingBatch) {
+        let queue = &mut self.queues[batch.queue];
+        self.held_bytes -= batch.reserved_bytes;
+        queue.held_bytes -= batch.reserved_bytes;
+        queue.wake_senders.notify_waiters();
+        if batch.owner != self.owner {
+            return;
+        }
+        for part in batch.parts() {
+            if let Some(failed) = failed_records(&queue.topic, queue.partition, part) {
+                let callers = batch.callers(part.records.clone());
+                self.failures.add(id, &failed, callers);
+            }
+        }
+    }
+}
+
+fn failed_records(topic: &Arc<str>, partition: u32, part: &Part) -> Option<FailedRecords> {
+    let error = part.outcome.as_ref().err()?;
+    Some(FailedRecords {
+        topic: Arc::clone(topic),
+        partition,
+        records: part.records.len() as u64,
+        error: error.clone(),
+    })
+}
