@@ -1,6 +1,9 @@
 //! The Rust SDK as a client of the conformance suite. `sdk/README.md` describes its arguments and output.
 #![allow(clippy::print_stdout, reason = "the events are the program's output")]
 
+mod consumers;
+mod producers;
+
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -8,16 +11,21 @@ use anyhow::{Result, bail};
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
 use headwater_client::{
-    Client, ClientConfig, ConsumerBatch, ConsumerBuilder, Error, Job, Position, ProducerConfig,
-    ProducerRecord, QueueSettings, RedriveOptions,
+    Client, ClientConfig, ConsumerBatch, ConsumerBuilder, ConsumerRecord, Error, Job, Position,
+    ProducerConfig, ProducerRecord, QueueSettings, RedriveOptions,
 };
 use tokio::task::JoinSet;
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::time::{MissedTickBehavior, interval, sleep};
+
+use self::consumers::HandlerFailure;
 
 const SEND_INTERVAL: Duration = Duration::from_millis(20);
 const OUTSTANDING_MAX: usize = 500;
 const CONCURRENCY: usize = 16;
 const RELEASE_DELAY: Duration = Duration::from_secs(3600);
+const CRASH_DELAY: Duration = Duration::from_millis(200);
+const CRASH_STATUS: i32 = 3;
+const WAIT_DELAY: Duration = Duration::from_millis(500);
 
 fn main() -> Result<ExitCode> {
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -29,7 +37,11 @@ fn main() -> Result<ExitCode> {
     let Err(error) = result else {
         return Ok(ExitCode::SUCCESS);
     };
-    println!("error {}", error.downcast_ref().map_or("", Error::reason));
+    if error.is::<HandlerFailure>() {
+        println!("error HANDLER");
+    } else {
+        println!("error {}", error.downcast_ref().map_or("", Error::reason));
+    }
     Err(error)
 }
 
@@ -41,6 +53,15 @@ async fn run() -> Result<()> {
         ["produce", topic, prefix] => produce(&client, topic, prefix, false).await,
         ["produce-in-rack", topic, prefix] => produce(&client, topic, prefix, true).await,
         ["consume", group, topic] => consume(&client, group, topic).await,
+        ["flushers", topic, count] => producers::flushers(&client, topic, count.parse()?).await,
+        ["mixed", topic, count] => producers::mixed(&client, topic, count.parse()?).await,
+        ["idiom", topic, count] => producers::idiom(&client, topic, count.parse()?).await,
+        ["burst", topic, count] => producers::burst(&client, topic, count.parse()?).await,
+        ["slow", group, topic, handler_ms, ms] => {
+            consumers::slow(&client, group, topic, handler_ms.parse()?, ms.parse()?).await
+        }
+        ["each", group, topic] => consumers::each(&client, group, topic).await,
+        ["manual", group, topic] => consumers::manual(&client, group, topic).await,
         ["read", topic, "offset", partition, offset] => {
             let start = Position::Offset(offset.parse()?);
             read(
@@ -86,8 +107,7 @@ async fn produce(client: &Client, topic: &str, prefix: &str, in_rack: bool) -> R
                 let record = if in_rack { record } else { record.key(format!("k{}", number % 32)) };
                 let delivery = producer.send(record).await;
                 outstanding.push(async move {
-                    let stored = delivery?.await?;
-                    println!("ack {value} {} {}", stored.partition, stored.offset.unwrap_or(u64::MAX));
+                    producers::print_ack(&value, &delivery?.await?);
                     Ok::<_, Error>(())
                 });
                 number += 1;
@@ -120,15 +140,12 @@ async fn read(builder: ConsumerBuilder) -> Result<()> {
 }
 
 fn print_records(batch: ConsumerBatch) {
-    for record in batch.records {
-        let value = record.value.unwrap_or_default();
-        println!(
-            "record {} {} {}",
-            value.escape_ascii(),
-            record.partition,
-            record.offset
-        );
-    }
+    batch.records.iter().for_each(print_record);
+}
+
+fn print_record(record: &ConsumerRecord) {
+    let value = record.value.as_deref().unwrap_or_default().escape_ascii();
+    println!("record {value} {} {}", record.partition, record.offset);
 }
 
 async fn declare(client: &Client, queue: &str, topic: &str, lock_ms: u64) -> Result<()> {
@@ -173,6 +190,14 @@ async fn handle(job: Job, ended: impl Future<Output = ()>) -> Result<(), Error> 
         "fail" => return job.release("out of tea").await,
         "reject" => return job.reject("not an order").await,
         "delay" => return job.release_after(RELEASE_DELAY, "").await,
+        "wait" => {
+            sleep(WAIT_DELAY).await;
+            return job.accept().await;
+        }
+        "crash" => {
+            sleep(CRASH_DELAY).await;
+            std::process::exit(CRASH_STATUS);
+        }
         "hold" => ended.await,
         _ => {}
     }
