@@ -26,7 +26,7 @@ func run(ctx context.Context) (err error) {
 	}
 
 	return client.Group("billing", []string{"orders"}, nil).Each(ctx, func(record headwater.Record) error {
-		_, err := fmt.Printf("%d %d %s %s\n", record.Partition, record.Offset, record.Key, record.Value)
+		_, err := fmt.Printf("%s %d %d %s %s\n", record.TopicName, record.Partition, record.Offset, record.Key, record.Value)
 		return err
 	})
 }

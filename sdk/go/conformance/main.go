@@ -23,7 +23,8 @@ const (
 	outstandingMax = 500
 )
 
-var errUsage = errors.New("usage: driver produce[-in-rack] TOPIC PREFIX | consume GROUP TOPIC | " +
+var errUsage = errors.New("usage: driver produce[-in-rack] TOPIC PREFIX | (consume|each|manual) GROUP TOPIC | " +
+	"slow GROUP TOPIC HANDLER_MS PROCESSING_MS | (flushers|mixed|idiom|burst) TOPIC COUNT | " +
 	"read TOPIC offset PARTITION OFFSET | read TOPIC time UNIX_MS | topics NAME | " +
 	"declare QUEUE TOPIC LOCK_MS | work QUEUE MAX_PROCESSING_MS | retire QUEUE")
 
@@ -48,7 +49,23 @@ func run(args []string) (err error) {
 	case len(args) == 3 && args[0] == "produce-in-rack":
 		return produce(client, args[1], args[2], true)
 	case len(args) == 3 && args[0] == "consume":
-		return consume(client, args[1], args[2])
+		return consume(client, args[1], args[2], 0, 20*time.Second)
+	case len(args) == 5 && args[0] == "slow":
+		return consume(client, args[1], args[2], milliseconds(args[3]), milliseconds(args[4]))
+	case len(args) == 3 && args[0] == "each":
+		return each(client, args[1], args[2])
+	case len(args) == 3 && args[0] == "manual":
+		return manual(client, args[1], args[2])
+	case len(args) == 3 && args[0] == "flushers":
+		return flushers(client, args[1], int(number(args[2])))
+	case len(args) == 3 && args[0] == "mixed":
+		return mixed(client, args[1], int(number(args[2])))
+	case len(args) == 3 && args[0] == "idiom":
+		return idiom(client, args[1], int(number(args[2])))
+	case len(args) == 3 && args[0] == "burst":
+		burst(client, args[1], int(number(args[2])))
+		// Closing the client would flush.
+		os.Exit(0)
 	case len(args) == 5 && args[0] == "read" && args[2] == "offset":
 		options := headwater.ReadOptions{Partition: new(int32(number(args[3]))), Start: headwater.AtOffset(number(args[4]))}
 		return read(client, args[1], options)
@@ -57,9 +74,9 @@ func run(args []string) (err error) {
 	case len(args) == 2 && args[0] == "topics":
 		return topics(client, args[1])
 	case len(args) == 4 && args[0] == "declare":
-		return declare(client, args[1], args[2], time.Duration(number(args[3]))*time.Millisecond)
+		return declare(client, args[1], args[2], milliseconds(args[3]))
 	case len(args) == 3 && args[0] == "work":
-		return work(client, args[1], time.Duration(number(args[2]))*time.Millisecond)
+		return work(client, args[1], milliseconds(args[2]))
 	case len(args) == 2 && args[0] == "retire":
 		return retire(client, args[1])
 	}
@@ -96,21 +113,6 @@ func produce(client *headwater.Client, topic, prefix string, inRack bool) (failu
 		n++
 	}
 	return failure
-}
-
-func consume(client *headwater.Client, name, topic string) error {
-	ctx, stop := untilEndOfInput()
-	defer stop()
-	group := client.Group(name, []string{topic}, &headwater.GroupOptions{ProcessingTimeout: 20 * time.Second})
-	for batch, err := range group.Batches(ctx) {
-		if err != nil && !errors.Is(err, context.Canceled) {
-			return err
-		}
-		for _, record := range batch {
-			printRecord(record)
-		}
-	}
-	return group.Close()
 }
 
 func read(client *headwater.Client, topic string, options headwater.ReadOptions) error {
@@ -180,9 +182,19 @@ func printRecord(record headwater.Record) {
 type printedError struct{ error }
 
 func printError(err error) {
-	name := code.Code_UNKNOWN.String()
-	if failure, ok := errors.AsType[*headwater.Error](err); ok {
-		name = cmp.Or(failure.Reason, code.Code(failure.Code).String())
+	fmt.Println("error", errorName(err))
+}
+
+func errorName(err error) string {
+	if errors.Is(err, errHandler) {
+		return "HANDLER"
 	}
-	fmt.Println("error", name)
+	if failure, ok := errors.AsType[*headwater.Error](err); ok {
+		return cmp.Or(failure.Reason, code.Code(failure.Code).String())
+	}
+	return code.Code_UNKNOWN.String()
+}
+
+func milliseconds(argument string) time.Duration {
+	return time.Duration(number(argument)) * time.Millisecond
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
@@ -31,6 +32,12 @@ func work(client *headwater.Client, queue string, maxProcessingTime time.Duratio
 		switch value {
 		case "return":
 			return nil
+		case "wait":
+			time.Sleep(500 * time.Millisecond)
+			return nil
+		case "crash":
+			time.Sleep(200 * time.Millisecond)
+			os.Exit(3)
 		case "fail":
 			return errors.New("out of tea")
 		case "reject":

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"path"
 	"reflect"
 	"slices"
 	"strings"
@@ -30,17 +31,22 @@ const (
 	firstBroker  = "127.0.0.1:1"
 	secondBroker = "127.0.0.1:2"
 	downBroker   = "127.0.0.1:3"
+
+	topicBatchBytesMax = 1000
 )
 
 // fakeCluster serves all addresses in memory. The test receives each call, and decides its result.
 type fakeCluster struct {
 	*testing.T
-	client *Client
-	calls  chan *fakeCall
+	client  *Client
+	calls   chan *fakeCall
+	streams chan *fakeStream
 
 	mu     sync.Mutex
 	dialed []string
 	logged strings.Builder
+	// The methods that need no decision, by their last name.
+	automatic map[string]func() any
 }
 
 type fakeCall struct {
@@ -54,7 +60,7 @@ type fakeCall struct {
 func withCluster(t *testing.T, config Config, test func(*fakeCluster), options ...grpc.ServerOption) {
 	clearEnvironment(t)
 	synctest.Test(t, func(t *testing.T) {
-		f := &fakeCluster{T: t, calls: make(chan *fakeCall)}
+		f := &fakeCluster{T: t, calls: make(chan *fakeCall), streams: make(chan *fakeStream), automatic: map[string]func() any{}}
 		listener := bufconn.Listen(1 << 20)
 		server := grpc.NewServer(append(options, grpc.UnknownServiceHandler(f.serve))...)
 		go server.Serve(listener)
@@ -81,14 +87,25 @@ func withCluster(t *testing.T, config Config, test func(*fakeCluster), options .
 }
 
 func (f *fakeCluster) serve(_ any, stream grpc.ServerStream) error {
+	method, _ := grpc.MethodFromServerStream(stream)
+	if name := path.Base(method); name == "ProduceStream" || name == "Consume" {
+		return f.serveStream(stream)
+	}
 	var request emptypb.Empty
 	if err := stream.RecvMsg(&request); err != nil {
 		return err
 	}
 	call := &fakeCall{body: request.ProtoReflect().GetUnknown(), result: make(chan any, 1)}
-	call.method, _ = grpc.MethodFromServerStream(stream)
+	call.method = method
 	call.headers, _ = metadata.FromIncomingContext(stream.Context())
-	for calls := f.calls; ; calls = nil {
+	calls := f.calls
+	f.mu.Lock()
+	if result := f.automatic[path.Base(method)]; result != nil {
+		call.result <- result()
+		calls = nil
+	}
+	f.mu.Unlock()
+	for ; ; calls = nil {
 		select {
 		case calls <- call:
 		case result := <-call.result:
@@ -100,6 +117,63 @@ func (f *fakeCluster) serve(_ any, stream grpc.ServerStream) error {
 			return stream.Context().Err()
 		}
 	}
+}
+
+// fakeStream is the broker's side of a bidirectional call.
+type fakeStream struct {
+	grpc.ServerStream
+	requests chan []byte
+	end      chan error
+}
+
+func (f *fakeCluster) serveStream(stream grpc.ServerStream) error {
+	fake := &fakeStream{stream, make(chan []byte, 1000), make(chan error, 1)}
+	go func() {
+		for request := new(emptypb.Empty); stream.RecvMsg(request) == nil; {
+			fake.requests <- request.ProtoReflect().GetUnknown()
+		}
+	}()
+	for streams := f.streams; ; streams = nil {
+		select {
+		case streams <- fake:
+		case err := <-fake.end:
+			return err
+		case <-stream.Context().Done():
+			return stream.Context().Err()
+		}
+	}
+}
+
+func within[T any](f *fakeCluster, events <-chan T) T {
+	f.Helper()
+	select {
+	case event := <-events:
+		return event
+	case <-time.After(time.Hour):
+		f.Fatal("received nothing")
+		panic("unreachable")
+	}
+}
+
+func (f *fakeCluster) next(stream *fakeStream, request proto.Message) {
+	f.Helper()
+	equal(f, proto.Unmarshal(within(f, stream.requests), request), nil)
+}
+
+func (f *fakeCluster) automate(method string, result func() any) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.automatic[method] = result
+}
+
+// describe makes the topic orders exist, with one live broker.
+func (f *fakeCluster) describe(topicID string, partitions int32) {
+	topic := &v1.TopicMetadata{Name: "default/orders", TopicId: topicID, MessageBytesMax: topicBatchBytesMax}
+	for partition := range partitions {
+		topic.Partitions = append(topic.Partitions, &v1.PartitionMetadata{Partition: partition, Leader: 1})
+	}
+	response := &v1.GetMetadataResponse{Metadata: &v1.Metadata{Topics: []*v1.TopicMetadata{topic}, Brokers: []*v1.Broker{{BrokerId: 1}}}}
+	f.automate("GetMetadata", func() any { return response })
 }
 
 func (f *fakeCluster) Write(line []byte) (int, error) {

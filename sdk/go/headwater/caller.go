@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"time"
 
@@ -48,21 +47,24 @@ func newCaller(pool *pool, config Config) caller {
 	}
 }
 
+// once returns a caller that makes one attempt, for loops that have their own retries.
+func (c caller) once() caller {
+	c.retryTimeout = 0
+	return c
+}
+
 // Invoke repeats the identical request until it succeeds, fails for good, or the retry timeout passes.
 func (c caller) Invoke(ctx context.Context, method string, request, response any, _ ...grpc.CallOption) error {
 	deadline := time.Now().Add(c.retryTimeout)
 	wasReceived := false
-	for backoff := 2 * backoffMin; ; backoff = min(2*backoff, backoffMax) {
-		authorization, err := c.authorization(ctx, false)
-		if err != nil {
-			return err
-		}
-		conn, err := c.pool.get()
+	var backoff retryBackoff
+	for {
+		route, err := c.route(ctx)
 		if err != nil {
 			return err
 		}
 		var broker peer.Peer
-		failure := c.attempt(c.withHeaders(ctx, authorization), conn, method, request, response, &broker)
+		failure := c.attempt(c.withHeaders(ctx, route.authorization), route.conn, method, request, response, &broker)
 		if failure == nil {
 			return nil
 		}
@@ -72,16 +74,12 @@ func (c caller) Invoke(ctx context.Context, method string, request, response any
 		failure.isRepeat = wasReceived
 		wasReceived = wasReceived || broker.Addr != nil
 
-		if failure.retriable {
-			c.pool.failOver(conn, failure.Reason == "" || failure.Code == codes.DeadlineExceeded)
-		} else if failure.Code != codes.Unauthenticated || !c.hasNewCredentials(ctx, authorization) {
+		c.prepareRetry(ctx, route, failure)
+		delay := backoff.next(failure)
+		if !failure.retriable || delay > time.Until(deadline) {
 			return failure
 		}
-		delay := max(backoff/2+rand.N(backoff/2), failure.retryDelay)
-		if delay > time.Until(deadline) {
-			return failure
-		}
-		c.log.warn("headwater: retrying", "method", method, "address", strings.TrimPrefix(conn.Target(), targetPrefix), "error", failure)
+		c.log.warn("headwater: retrying", "method", method, "address", route.conn.address(), "error", failure)
 		select {
 		case <-time.After(delay):
 		case <-c.pool.closed:
@@ -92,9 +90,34 @@ func (c caller) Invoke(ctx context.Context, method string, request, response any
 	}
 }
 
-// NewStream completes the interface. The SDK makes only unary calls.
+// NewStream completes the interface. The SDK opens its streams with [openStream].
 func (caller) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.CallOption) (grpc.ClientStream, error) {
 	return nil, errors.ErrUnsupported
+}
+
+// route is the connection and the login of one attempt.
+type route struct {
+	conn          connection
+	authorization string
+}
+
+func (c caller) route(ctx context.Context) (route, error) {
+	authorization, err := c.authorization(ctx, false)
+	if err != nil {
+		return route{}, err
+	}
+	conn, err := c.pool.get()
+	return route{conn, authorization}, err
+}
+
+// prepareRetry selects the next address after a transient failure. A rejected login becomes
+// retriable if its secret has changed since.
+func (c caller) prepareRetry(ctx context.Context, failed route, failure *Error) {
+	if failure.retriable {
+		c.pool.failOver(failed.conn, failure.Reason == "" || failure.Code == codes.DeadlineExceeded)
+	} else if failure.Code == codes.Unauthenticated {
+		failure.retriable = c.hasNewCredentials(ctx, failed.authorization)
+	}
 }
 
 // attempt sets broker only if the request was sent.
@@ -138,6 +161,17 @@ func (c caller) authorization(ctx context.Context, reread bool) (string, error) 
 func (c caller) hasNewCredentials(ctx context.Context, rejected string) bool {
 	current, err := c.authorization(ctx, true)
 	return err == nil && current != rejected
+}
+
+// retryBackoff doubles a jittered delay. The zero value starts at backoffMin.
+type retryBackoff struct {
+	limit time.Duration
+}
+
+// next returns at least the delay that the broker has requested with the failure.
+func (b *retryBackoff) next(failure *Error) time.Duration {
+	b.limit = min(2*max(b.limit, backoffMin), backoffMax)
+	return max(b.limit/2+rand.N(b.limit/2), failure.retryDelay)
 }
 
 // warningLog drops the warnings that follow another within warningInterval.

@@ -17,11 +17,13 @@ const Version = "0.2.0"
 
 // Client is a connection to a cluster. It is safe for concurrent use.
 type Client struct {
-	caller    caller
-	namespace string
-	producers closerSet
-	groups    closerSet
-	workers   closerSet
+	caller     caller
+	namespace  string
+	propagator Propagator
+	pipelines  pipelineSet
+	failures   *clientFailures
+	groups     closerSet
+	workers    closerSet
 }
 
 // NewClient validates the configuration, which may be nil. The first call connects.
@@ -34,14 +36,23 @@ func NewClient(config *Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{caller: newCaller(pool, resolved), namespace: resolved.Namespace}, nil
+	return &Client{
+		caller:     newCaller(pool, resolved),
+		namespace:  resolved.Namespace,
+		propagator: resolved.Propagator,
+		failures:   &clientFailures{log: failureLog{logger: resolved.Logger}},
+	}, nil
 }
 
-// Close closes the client's workers, producers, groups and connections, in that order. It returns the
-// errors of [Producer.Close] and [Group.Close].
+// Close closes the client's workers, producers, groups and connections, in that order. It returns a
+// [FlushError] for the failed records that no flush has reported, and the errors of [Group.Close].
+// A program that exits without it loses the records that are still queued.
 func (c *Client) Close() error {
 	defer c.caller.pool.close()
-	return errors.Join(c.workers.closeAll(), c.producers.closeAll(), c.groups.closeAll())
+	workersErr := c.workers.closeAll()
+	c.pipelines.closeAll()
+	groupsErr := c.groups.closeAll()
+	return errors.Join(workersErr, c.failures.close(), groupsErr)
 }
 
 func (c *Client) qualify(topic string) string {

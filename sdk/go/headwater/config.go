@@ -48,8 +48,10 @@ type Config struct {
 	RequestTimeout time.Duration
 	// RetryTimeout is the time after which a failing call starts no further attempt. Default: 2 min.
 	RetryTimeout time.Duration
-	// Logger receives warnings about retries and groups. Default: [slog.Default].
+	// Logger receives failed records, and warnings about retries and groups. Default: [slog.Default].
 	Logger *slog.Logger
+	// Propagator carries a trace context in the headers of records; see [OpenTelemetry]. Default: none.
+	Propagator Propagator
 }
 
 type contextsFile struct {

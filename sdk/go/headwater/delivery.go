@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	v1 "headwater.dev/sdk/gen/headwater/v1"
@@ -31,6 +32,11 @@ type Delivery struct {
 	ending  sync.Once
 	ended   chan struct{}
 	outcome *confirmation
+	// The handler's context, which ends if the lock is lost.
+	lock   context.Context
+	unlock context.CancelCauseFunc
+	// Nil while the delivery waits for its turn.
+	startedAt atomic.Pointer[time.Time]
 }
 
 // Accept marks the record as done. A handler needs this only to wait for the confirmation.
@@ -83,7 +89,6 @@ func (d *Delivery) end(entry *v1.Acknowledgement) *confirmation {
 
 // renew returns when the delivery has an outcome, or its lock is lost.
 func (d *Delivery) renew(lockDuration time.Duration) (isLost bool) {
-	startedAt := time.Now()
 	due, expiry := time.After(lockDuration/3), time.After(lockDuration)
 	renewal := &confirmation{} // Its nil channel blocks while no renewal is in flight.
 	for !isLost {
@@ -93,7 +98,7 @@ func (d *Delivery) renew(lockDuration time.Duration) (isLost bool) {
 		case <-expiry:
 			isLost = true
 		case <-due:
-			if time.Since(startedAt) < d.worker.options.MaxProcessingTime {
+			if startedAt := d.startedAt.Load(); startedAt == nil || time.Since(*startedAt) < d.worker.options.MaxProcessingTime {
 				entry := &v1.Acknowledgement{Receipt: d.receipt, Outcome: v1.DeliveryOutcome_DELIVERY_OUTCOME_RENEW}
 				renewal = d.worker.renewals.send(entry)
 			}

@@ -21,6 +21,10 @@ var ErrClosed = errors.New("headwater: the client, producer or group is closed")
 // of the call has taken effect. Test for it with [errors.Is].
 var ErrLockLost = errors.New("headwater: the delivery's lock is lost")
 
+// ErrMayBeStored marks a failed record that was sent, and whose acknowledgement is missing. Sending
+// it again can store it twice. Any other failed record is not stored. Test for it with [errors.Is].
+var ErrMayBeStored = errors.New("the record may be stored")
+
 // Error is the failure of a call or of one partition. It may be wrapped, so use [errors.As].
 type Error struct {
 	// Code is the gRPC status code.
@@ -54,6 +58,20 @@ func Reason(err error) string {
 		return failure.Reason
 	}
 	return ""
+}
+
+// asRetriable returns the [Error] in err's tree if another attempt may succeed.
+func asRetriable(err error) (*Error, bool) {
+	failure, ok := errors.AsType[*Error](err)
+	return failure, ok && failure.retriable
+}
+
+func timeoutError(format string, arguments ...any) *Error {
+	return &Error{Code: codes.DeadlineExceeded, Message: fmt.Sprintf(format, arguments...), retriable: true}
+}
+
+func invalidField(format string, arguments ...any) *Error {
+	return &Error{Code: codes.InvalidArgument, Reason: "INVALID_FIELD", Message: fmt.Sprintf(format, arguments...)}
 }
 
 func isRepeat(err error) bool {

@@ -1,6 +1,11 @@
 package headwater
 
-import "context"
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sort"
+)
 
 // RecordMetadata is the location of a stored record.
 type RecordMetadata struct {
@@ -10,32 +15,84 @@ type RecordMetadata struct {
 
 // Future is the result of [Producer.Send].
 type Future struct {
-	done     chan struct{}
-	metadata RecordMetadata
-	err      error
+	result *batchResult
+	index  int
 }
 
 // Done is closed once the record is stored or has failed.
 func (f *Future) Done() <-chan struct{} {
-	return f.done
+	return f.result.done
 }
 
 // Wait returns the record's location or its failure. Ending ctx stops the wait, but not the delivery.
 func (f *Future) Wait(ctx context.Context) (RecordMetadata, error) {
-	select {
-	case <-f.done:
-	case <-ctx.Done():
-	}
 	// A result takes precedence over the context's error.
 	select {
-	case <-f.done:
-		return f.metadata, f.err
+	case <-f.result.done:
+		return f.result.of(f.index)
 	default:
+	}
+	select {
+	case <-f.result.done:
+		return f.result.of(f.index)
+	case <-ctx.Done():
 		return RecordMetadata{}, ctx.Err()
 	}
 }
 
-func (f *Future) complete(metadata RecordMetadata, err error) {
-	f.metadata, f.err = metadata, err
-	close(f.done)
+// batchResult is shared by the futures of a batch. The pipeline's mutex guards it until done is closed.
+type batchResult struct {
+	done       chan struct{}
+	unresolved int
+	// One range, unless the batch was split or its records have moved to other batches.
+	ranges []resultRange
+	// The records that have moved here from another batch.
+	moved []movedRecord
+}
+
+// resultRange holds the outcome of consecutive records, from the index first up to the next range.
+type resultRange struct {
+	first    int
+	location RecordMetadata
+	err      error
+}
+
+type movedRecord struct {
+	index int
+	// The future that the application holds.
+	original Future
+}
+
+func newBatchResult() *batchResult {
+	return &batchResult{done: make(chan struct{})}
+}
+
+func failedFuture(err error) Future {
+	result := newBatchResult()
+	result.unresolved = 1
+	result.resolve(resultRange{err: err}, 1)
+	return Future{result: result}
+}
+
+func (r *batchResult) resolve(outcome resultRange, count int) {
+	r.ranges = append(r.ranges, outcome)
+	if r.unresolved -= count; r.unresolved > 0 {
+		return
+	}
+	slices.SortFunc(r.ranges, func(a, b resultRange) int { return cmp.Compare(a.first, b.first) })
+	for _, moved := range r.moved {
+		location, err := r.of(moved.index)
+		moved.original.result.resolve(resultRange{moved.original.index, location, err}, 1)
+	}
+	r.moved = nil
+	close(r.done)
+}
+
+func (r *batchResult) of(index int) (RecordMetadata, error) {
+	next := sort.Search(len(r.ranges), func(i int) bool { return r.ranges[i].first > index })
+	outcome := &r.ranges[next-1]
+	if outcome.err != nil {
+		return RecordMetadata{}, outcome.err
+	}
+	return RecordMetadata{outcome.location.Partition, outcome.location.Offset + int64(index-outcome.first)}, nil
 }

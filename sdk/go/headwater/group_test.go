@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -11,133 +12,175 @@ import (
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
-func partitionData(partition int32, offsets ...int64) *v1.PartitionData {
-	data := &v1.PartitionData{Topic: "default/orders", Partition: partition}
-	for _, offset := range offsets {
-		data.Records = append(data.Records, &v1.Record{Offset: offset})
-		data.NextOffset = offset + 1
-	}
-	return data
+type fakeConsumeStream struct {
+	*fakeStream
+	f    *fakeCluster
+	open *v1.ConsumeOpen
 }
 
-// deliver expects a poll with one cursor, and responds with the next.
-func (f *fakeCluster) deliver(expected, next string, offsets ...int64) *v1.PollRequest {
-	f.Helper()
-	response := &v1.PollResponse{Cursor: []byte(next), Partitions: []*v1.PartitionData{partitionData(0, offsets...)}}
-	request := respond[v1.PollRequest](f, response)
-	equal(f, []any{string(request.Cursor), request.Leave}, []any{expected, false})
-	return request
+func (f *fakeCluster) group(options *GroupOptions) *Group {
+	f.describe("id", 1)
+	f.automate("FetchOffsets", func() any { return &v1.FetchOffsetsResponse{} })
+	f.automate("Fetch", func() any { return &v1.FetchResponse{Partitions: []*v1.PartitionData{{}}} })
+	return f.client.Group("billing", []string{"orders"}, options)
 }
 
-func (f *fakeCluster) expectLeave(leave func() error, cursor string) {
-	f.Helper()
-	result := start(leave)
-	request := respond[v1.PollRequest](f, &v1.PollResponse{})
-	equal(f, []any{string(request.Cursor), request.Leave}, []any{cursor, true})
-	equal(f, <-result, nil)
-}
-
-func (f *fakeCluster) group() *Group {
-	return f.client.Group("billing", []string{"orders"}, nil)
-}
-
-// breakAt iterates until a batch starts at the offset.
-func (f *fakeCluster) breakAt(group *Group, offset int64) <-chan error {
-	return start(func() error {
-		for batch, err := range group.Batches(f.Context()) {
-			if err != nil || batch[0].Offset == offset {
-				return err
-			}
+func (f *fakeCluster) poll(group *Group) <-chan any {
+	return start(func() any {
+		batch, err := group.Poll(f.Context(), time.Hour)
+		if err != nil {
+			return err
 		}
-		return nil
+		return batch[0].Offset
 	})
 }
 
-func TestABatchAfterABreakIsCommittedOnlyExplicitly(t *testing.T) {
-	for cursor, leave := range map[string]func(*Group) error{
-		"b": func(g *Group) error { return g.client.Close() },
-		"c": (*Group).CommitAndClose,
-	} {
-		withCluster(t, Config{}, func(f *fakeCluster) {
-			group := f.group()
-			result := f.breakAt(group, 1)
-			f.deliver("", "a")
-			f.deliver("a", "b", 0)
-			f.deliver("b", "c", 1)
-			equal(f, <-result, nil)
+// join accepts the next stream, and assigns partition 0 at the offset.
+func (f *fakeCluster) join(epoch, offset int64) fakeConsumeStream {
+	f.Helper()
+	stream, request := within(f, f.streams), &v1.ConsumeRequest{}
+	f.next(stream, request)
+	s := fakeConsumeStream{stream, f, request.GetOpen()}
+	s.send(&v1.ConsumeResponse{Message: &v1.ConsumeResponse_Opened{Opened: &v1.ConsumeOpened{HeartbeatIntervalMs: 3000}}})
+	s.assign(epoch, &v1.AssignedPartition{Topic: "default/orders", NextOffset: offset})
+	return s
+}
 
-			result = f.breakAt(group, 1)
-			f.deliver("b", "c", 1)
-			equal(f, <-result, nil)
-			f.expectLeave(func() error { return leave(group) }, cursor)
-			equal(f, group.Close(), nil)
-		})
+func (s fakeConsumeStream) send(response *v1.ConsumeResponse) {
+	equal(s.f, s.SendMsg(response), nil)
+}
+
+func (s fakeConsumeStream) assign(epoch int64, partitions ...*v1.AssignedPartition) {
+	s.send(&v1.ConsumeResponse{Message: &v1.ConsumeResponse_Assignment{Assignment: &v1.ConsumeAssignment{Epoch: epoch, Partitions: partitions}}})
+}
+
+func (s fakeConsumeStream) deliver(data *v1.PartitionData) {
+	s.send(&v1.ConsumeResponse{Message: &v1.ConsumeResponse_Data{Data: data}})
+}
+
+// commit skips to the next commit, and responds with the error. It also returns the last epoch before.
+func (s fakeConsumeStream) commit(failure *v1.Error) (offset, epoch int64) {
+	s.f.Helper()
+	request := &v1.ConsumeRequest{}
+	for request.GetCommit() == nil {
+		s.f.next(s.fakeStream, request)
+		epoch = max(epoch, request.GetHeartbeat().GetEpoch())
 	}
+	committed := &v1.ConsumeCommitted{Offsets: []*v1.CommittedOffset{{Error: failure}}}
+	s.send(&v1.ConsumeResponse{Message: &v1.ConsumeResponse_Committed{Committed: committed}})
+	return request.GetCommit().Offsets[0].Offset, epoch
 }
 
-func TestAFailedHandlerNeverCommitsTheRestOfItsBatch(t *testing.T) {
-	withCluster(t, Config{}, func(f *fakeCluster) {
-		group, failure := f.group(), errors.New("declined")
-		result := start(func() error {
-			return group.Each(f.Context(), func(record Record) error { return map[int64]error{1: failure}[record.Offset] })
-		})
-		f.deliver("", "a", 0)
-		f.deliver("a", "b", 1, 2)
-		equal(f, <-result, failure)
-		f.expectLeave(group.CommitAndClose, "a")
+func TestTheOptionsReachTheBrokerAndANewStreamResumesAfterTheDeliveredRecords(t *testing.T) {
+	withCluster(t, Config{Namespace: "default"}, func(f *fakeCluster) {
+		f.group(nil)
+		group := f.client.Group("bank/billing", []string{"orders", "bank/loans"}, &GroupOptions{MaxRecords: 1, DisableAutoCommit: true})
+		result := f.poll(group)
+		first := f.join(3, 0)
+		open := first.open
+		equal(f, []any{open.Namespace, open.Group, open.Topics}, []any{"bank", "billing", []string{"default/orders", "bank/loans"}})
+		equal(f, []any{open.SessionTimeoutMs, open.Start.GetBound(), open.AcceptsGaps}, []any{int32(10_000), v1.Bound_BOUND_EARLIEST, true})
+		first.deliver(partitionData(0, 0, 1))
+		equal(f, <-result, any(int64(0)))
+
+		first.end <- rejection(codes.Unavailable, "NOT_COORDINATOR")
+		open = f.join(4, 1).open
+		equal(f, []any{open.MemberId, open.Epoch, open.Positions[0].Offset}, []any{first.open.MemberId, int64(3), int64(1)})
 	})
 }
 
-func TestClosingInterruptsAWaitingPollAndCommitsTheFinishedBatch(t *testing.T) {
+func TestARevocationIsConfirmedOnlyAfterItsCommitHasSucceeded(t *testing.T) {
 	withCluster(t, Config{}, func(f *fakeCluster) {
-		group, began := f.group(), time.Now()
-		result := f.breakAt(group, -1)
-		f.deliver("", "a", 0)
-		f.receive(&v1.PollRequest{})
-		f.expectLeave(group.Close, "a")
-		equal(f, <-result, nil)
-		equal(f, time.Since(began), 0)
-		_, err := group.Poll(f.Context(), 0)
-		equal(f, err, ErrClosed)
+		group := f.group(&GroupOptions{MaxRecords: 1})
+		result := f.poll(group)
+		stream := f.join(1, 0)
+		stream.deliver(partitionData(0, 0, 1))
+		<-result
+		stream.assign(2)
+		time.Sleep(5 * time.Second)
+
+		f.poll(group)
+		for _, failure := range []*v1.Error{{Reason: "NOT_COORDINATOR", Retriable: true}, nil} {
+			offset, epoch := stream.commit(failure)
+			equal(f, []any{offset, epoch < 2}, []any{int64(1), true})
+		}
+		request := &v1.ConsumeRequest{}
+		f.next(stream.fakeStream, request)
+		equal(f, request.GetHeartbeat().GetEpoch(), 2)
 	})
 }
 
-func TestPollCommitsThePreviousBatchAndMayReturnNothing(t *testing.T) {
-	withCluster(t, Config{Namespace: "shop"}, func(f *fakeCluster) {
-		group := f.client.Group("bank/billing", []string{"orders", "bank/loans"}, &GroupOptions{ProcessingTimeout: time.Second})
-		result := start(func() []Record { return must(group.Poll(f.Context(), time.Minute)) })
-		first := f.deliver("", "a")
-		equal(f, []any{first.Namespace, first.Group, first.Topics}, []any{"bank", "billing", []string{"shop/orders", "bank/loans"}})
-		equal(f, []int32{first.GetMaxWaitMs(), first.ProcessingTimeoutMs}, []int32{5000, 1000})
-		equal(f, first.MemberId != "" && f.deliver("a", "b", 7).MemberId == first.MemberId, true)
-		equal(f, <-result, []Record{{Topic: "default/orders", Offset: 7}})
-
-		result = start(func() []Record { return must(group.Poll(f.Context(), 0)) })
-		f.deliver("b", "c")
-		equal(f, <-result, nil)
-		f.expectLeave(group.Close, "c")
-	})
-}
-
-func TestWarningsAreLoggedOnceAndAnErrorEndsTheIteration(t *testing.T) {
+func TestARefusedCommitIsLoggedAndFailsTheCallThatWaitsForIt(t *testing.T) {
 	withCluster(t, Config{}, func(f *fakeCluster) {
-		result := f.breakAt(f.group(), -1)
+		group := f.group(nil)
+		result := f.poll(group)
+		stream := f.join(1, 0)
+		stream.deliver(partitionData(0, 0))
+		<-result
+		// A refused offset must not count as committed in the second call.
 		for range 2 {
-			respond[v1.PollRequest](f, &v1.PollResponse{Warnings: []*v1.Error{{Reason: "UNKNOWN_MEMBER"}}})
+			committed := start(func() error { return group.CommitAll(f.Context()) })
+			stream.commit(&v1.Error{Reason: "STALE_ASSIGNMENT"})
+			equal(f, Reason(<-committed), "STALE_ASSIGNMENT")
 		}
-		respond[v1.PollRequest](f, rejection(codes.PermissionDenied, "DENIED"))
-		equal(f, Reason(<-result), "DENIED")
-		equal(f, strings.Count(f.log(), "UNKNOWN_MEMBER"), 1)
+		contains(f, f.log(), "a commit failed")
+	})
+}
+
+func TestAStartThatTheBrokerCouldNotLookUpIsNotTakenForOffsetZero(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		result := f.poll(f.group(nil))
+		unavailable := offline(0)
+		unavailable.Topic = "default/orders"
+		f.join(1, 0).deliver(unavailable)
+		stream := f.join(2, 40)
+		equal(f, len(stream.open.Positions), 0)
+		stream.deliver(partitionData(0, 40))
+		equal(f, <-result, any(int64(40)))
+		equal(f, strings.Count(f.log(), "PARTITION_OFFLINE"), 1)
+	})
+}
+
+func TestAnUnknownCodecMakesTheBrokerDecode(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		result := f.poll(f.group(nil))
+		f.join(1, 1).deliver(&v1.PartitionData{Topic: "default/orders", Batches: encodedBatch(CompressionZstd+1, 0, 1), NextOffset: 2})
+		stream := f.join(2, 1)
+		equal(f, []any{stream.open.Encoding, stream.open.Positions[0].Offset}, []any{v1.Encoding_ENCODING_RECORDS, int64(1)})
+		stream.deliver(partitionData(0, 1))
+		equal(f, <-result, any(int64(1)))
+	})
+}
+
+func TestAPartitionsErrorFollowsItsRecordsAndAPermanentOneEndsTheIteration(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		group := f.group(&GroupOptions{DisableAutoCommit: true})
+		result := f.poll(group)
+		stream := f.join(1, 0)
+		stream.deliver(partitionData(0, 0))
+		stream.deliver(&v1.PartitionData{Topic: "default/orders", Error: &v1.Error{Code: int32(codes.DataLoss), Reason: "DATA_LOSS"}})
+		equal(f, <-result, any(int64(0)))
+		synctest.Wait()
+		contains(f, <-f.poll(group), "DATA_LOSS")
+
+		f.join(2, 1).end <- rejection(codes.PermissionDenied, "DENIED")
+		var errs []error
+		for _, err := range group.Batches(f.Context()) {
+			errs = append(errs, err)
+		}
+		equal(f, Reason(errors.Join(errs...)), "DENIED")
 	})
 }
 
 func TestLeavingAFrozenClusterHasAShortBudget(t *testing.T) {
 	withCluster(t, Config{}, func(f *fakeCluster) {
-		group, began := f.group(), time.Now()
-		result := f.breakAt(group, 0)
-		f.deliver("", "a", 0)
-		equal(f, <-result, nil)
-		contains(f, group.Close(), "DeadlineExceeded")
+		group := f.group(nil)
+		result := f.poll(group)
+		f.join(1, 0).deliver(partitionData(0, 0))
+		<-result
+		f.automate("GetMetadata", nil)
+		began := time.Now()
+		contains(f, group.CommitAndClose(), "DeadlineExceeded")
 		equal(f, time.Since(began) <= leaveRetryTimeout+leaveRequestTimeout, true)
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -39,6 +40,10 @@ type pool struct {
 type connection struct {
 	*grpc.ClientConn
 	index int
+}
+
+func (c connection) address() string {
+	return strings.TrimPrefix(c.Target(), targetPrefix)
 }
 
 func newPool(config Config) (*pool, error) {
@@ -84,6 +89,13 @@ func (p *pool) get() (connection, error) {
 		p.conns[p.current] = conn
 	}
 	return connection{p.conns[p.current], p.current}, nil
+}
+
+// isSelected reports whether new calls use this connection.
+func (p *pool) isSelected(conn connection) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.conns != nil && p.conns[p.current] == conn.ClientConn
 }
 
 // dial needs mu.

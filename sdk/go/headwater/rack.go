@@ -65,6 +65,13 @@ func (p *pool) startProbe(address string) *grpc.ClientConn {
 	return conn
 }
 
+// hasMovedFrom reports whether the pool has selected a broker in the client's rack in place of conn.
+func (p *pool) hasMovedFrom(conn connection) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.conns != nil && p.current == len(p.addresses) && p.conns[p.current] != conn.ClientConn
+}
+
 // moveTo selects conn until it fails. It returns false if the pool is closed.
 func (p *pool) moveTo(conn *grpc.ClientConn) bool {
 	p.mu.Lock()

@@ -3,24 +3,25 @@ package headwater
 import (
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"google.golang.org/grpc/codes"
 
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
-// advertise stores a record, and names a nearer broker in the response.
-func (f *fakeCluster) advertise(address string) *Producer {
-	producer := f.client.Producer("orders", &ProducerOptions{RackAware: true})
+// advertise sends a record, and names a nearer broker in response to the producer's first cursor.
+func (f *fakeCluster) advertise(address string) (*Producer, fakeProduceStream) {
+	producer := f.producer(1, ProducerOptions{RackAware: true})
 	f.send(producer, 1)
-	f.expectOpen("1")
 	request := &v1.ProduceRecordsRequest{}
 	call := f.receive(request)
-	equal(f, request.RackAware, true)
-	equal(f, call.headers.Get("headwater-rack"), []string{"b"})
-	call.result <- &v1.ProduceRecordsResponse{Cursor: []byte("2"), Records: []*v1.RecordMetadata{{}}, NearestAddress: address}
+	equal(f, []any{request.RackAware, call.headers.Get("headwater-rack")}, []any{true, []string{"b"}})
+	call.result <- &v1.ProduceRecordsResponse{Cursor: []byte("1"), NearestAddress: address}
+	stream := f.openProduce(1 << 20)
+	stream.store(stream.receive(), 0)
 	synctest.Wait()
-	return producer
+	return producer, stream
 }
 
 func TestTheClientMovesOnlyToABrokerThatAcceptsItsCursor(t *testing.T) {
@@ -29,24 +30,26 @@ func TestTheClientMovesOnlyToABrokerThatAcceptsItsCursor(t *testing.T) {
 		firstBroker:  rejection(codes.FailedPrecondition, "TOPIC_REPLACED"),
 	} {
 		withCluster(t, Config{Endpoint: firstBroker, Rack: "b"}, func(f *fakeCluster) {
-			producer := f.advertise(secondBroker)
+			producer, stream := f.advertise(secondBroker)
 			probe := respond[v1.ProduceRecordsRequest](f, result)
-			equal(f, string(probe.Cursor), "2")
-			equal(f, len(probe.Records), 0)
-			synctest.Wait()
+			equal(f, []any{string(probe.Cursor), len(probe.Records)}, []any{"1", 0})
+			f.automate("ProduceRecords", func() any { return &v1.ProduceRecordsResponse{Cursor: []byte("1")} })
+			time.Sleep(metadataAgeMax)
 			f.send(producer, 1)
-			for _, expected := range []string{address, firstBroker} {
-				call := f.receive(&v1.ProduceRecordsRequest{})
-				equal(f, call.headers.Get(":authority"), []string{expected})
-				call.result <- rejection(codes.Unavailable, "")
+			if address == secondBroker {
+				stream = f.openProduce(1 << 20)
 			}
-			equal(f, string(f.store("3").Cursor), "2")
+			stream.expect("1:1+1")
+			equal(f, stream.header(":authority"), address)
+
+			stream.end <- rejection(codes.Unavailable, "")
+			equal(f, f.openProduce(1<<20).header(":authority"), firstBroker)
 		})
 	}
 }
 
 func TestALoginInPlainTextIsNotSentToAnAdvertisedMachine(t *testing.T) {
-	withCluster(t, Config{Rack: "b", Credentials: Token("secret")}, func(f *fakeCluster) {
+	withCluster(t, Config{Endpoint: firstBroker, Rack: "b", Credentials: Token("secret")}, func(f *fakeCluster) {
 		f.advertise("192.0.2.1:7650")
 		equal(f, f.addresses(), []string{firstBroker})
 	})

@@ -13,7 +13,10 @@ import (
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
-const partitionRefreshInterval = 5 * time.Second
+const (
+	partitionRefreshInterval = 5 * time.Second
+	longPollWait             = 5 * time.Second
+)
 
 // ReadOptions are the settings of [Client.Read].
 type ReadOptions struct {
@@ -72,7 +75,7 @@ func (r *reader) run(ctx context.Context, name string, yield func(Record, error)
 		}
 		for i, data := range fetched {
 			for _, record := range data.Records {
-				if record.Offset < r.positions[i].end && !yield(decodeRecord(data.Topic, data.Partition, record), nil) {
+				if record.Offset < r.positions[i].end && !yield(decodeRecord(data.Topic, name, data.Partition, record), nil) {
 					return nil
 				}
 			}

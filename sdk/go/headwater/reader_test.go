@@ -11,6 +11,15 @@ import (
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
+func partitionData(partition int32, offsets ...int64) *v1.PartitionData {
+	data := &v1.PartitionData{Topic: "default/orders", Partition: partition}
+	for _, offset := range offsets {
+		data.Records = append(data.Records, &v1.Record{Offset: offset})
+		data.NextOffset = offset + 1
+	}
+	return data
+}
+
 // read returns each record as partition@offset, then any error's reason.
 func (f *fakeCluster) read(options *ReadOptions) <-chan string {
 	return start(func() string {

@@ -1,7 +1,8 @@
 package headwater
 
 import (
-	"bytes"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 	"unicode/utf8"
@@ -9,7 +10,7 @@ import (
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
-// Record is an entry of a partition. [Producer.Send] ignores Topic, Partition and Offset.
+// Record is an entry of a partition. [Producer.Send] ignores Topic, TopicName, Partition and Offset.
 type Record struct {
 	// Topic has the form namespace/name.
 	Topic     string
@@ -22,6 +23,9 @@ type Record struct {
 	Headers []Header
 	// Timestamp has millisecond precision. Default: the time of [Producer.Send].
 	Timestamp time.Time
+	// TopicName is the topic as it was passed to [Client.Group] or [Client.Read]. In a queue's
+	// delivery, it is Topic without the client's own namespace.
+	TopicName string
 }
 
 // Header is a named value on a record. Names are UTF-8, and may repeat.
@@ -71,34 +75,48 @@ const (
 	ReadUncommitted = v1.Isolation_ISOLATION_UNCOMMITTED
 )
 
-// Upper bounds on the framing of a batch, from ProduceRecordsResponse.batch_bytes_max.
-const (
-	batchOverheadBytes  = 61
-	recordOverheadBytes = 32
-	headerOverheadBytes = 10
-)
-
-// encode copies the record, so that the caller cannot change a request between its attempts.
-func (r *Record) encode() (encoded *v1.Record, size int, err error) {
-	timestamp := r.Timestamp
-	if timestamp.IsZero() {
-		timestamp = time.Now()
-	}
-	encoded = &v1.Record{Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value), TimestampMs: new(timestamp.UnixMilli())}
-	size = recordOverheadBytes + len(r.Key) + len(r.Value)
-	for _, header := range r.Headers {
-		if !utf8.ValidString(header.Name) {
-			return nil, 0, fmt.Errorf("headwater: the header name %q must be UTF-8", header.Name)
-		}
-		encoded.Headers = append(encoded.Headers, &v1.Header{Name: header.Name, Value: bytes.Clone(header.Value)})
-		size += headerOverheadBytes + len(header.Name) + len(header.Value)
-	}
-	return encoded, size, nil
+// TopicPartition returns the record's partition, for [Group.Pause] or [Group.Seek].
+func (r Record) TopicPartition() TopicPartition {
+	return TopicPartition{r.TopicName, r.Partition}
 }
 
-func decodeRecord(topic string, partition int32, encoded *v1.Record) Record {
+// JSON decodes the value into target, as [json.Unmarshal] does. A tombstone is an error.
+func (r Record) JSON(target any) error {
+	err := errors.New("it is a tombstone; test for a nil Value first")
+	if r.Value != nil {
+		err = json.Unmarshal(r.Value, target)
+	}
+	if err != nil {
+		return fmt.Errorf("headwater: cannot decode offset %d in partition %d of %s as JSON: %w", r.Offset, r.Partition, r.Topic, err)
+	}
+	return nil
+}
+
+func (r *Record) validate() error {
+	if len(r.Headers) >= batchEntriesMax {
+		return invalidField("the record has %d headers, but must have fewer than %d", len(r.Headers), batchEntriesMax)
+	}
+	for _, header := range r.Headers {
+		if !utf8.ValidString(header.Name) {
+			return fmt.Errorf("headwater: the header name %q must be UTF-8", header.Name)
+		}
+	}
+	return nil
+}
+
+// plain returns the record as a message, which shares its bytes.
+func (r *Record) plain() *v1.Record {
+	encoded := &v1.Record{Key: r.Key, Value: r.Value, TimestampMs: new(r.Timestamp.UnixMilli())}
+	for _, header := range r.Headers {
+		encoded.Headers = append(encoded.Headers, &v1.Header{Name: header.Name, Value: header.Value})
+	}
+	return encoded
+}
+
+func decodeRecord(topic, topicName string, partition int32, encoded *v1.Record) Record {
 	record := Record{
 		Topic:     topic,
+		TopicName: topicName,
 		Partition: partition,
 		Offset:    encoded.Offset,
 		Key:       encoded.Key,

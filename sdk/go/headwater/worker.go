@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -40,12 +41,14 @@ type Handler func(context.Context, *Delivery) error
 type Worker struct {
 	client           *Client
 	namespace, queue string
-	options          WorkerOptions
-	log              warningLog
-	lifetime         context.Context
-	stop             context.CancelFunc
-	hasRun           atomic.Bool
-	finished         chan struct{} // closed at the end of Run
+	// The client's own namespace with a slash, which TopicName omits.
+	topicPrefix string
+	options     WorkerOptions
+	log         warningLog
+	lifetime    context.Context
+	stop        context.CancelFunc
+	hasRun      atomic.Bool
+	finished    chan struct{} // closed at the end of Run
 	// Separate, so that a renewal is not queued behind outcomes.
 	outcomes, renewals *acknowledger
 }
@@ -106,6 +109,9 @@ func (w *Worker) dispatch(ctx context.Context, handle Handler) error {
 	var processing sync.WaitGroup
 	defer processing.Wait()
 
+	if err := w.resolveTopicPrefix(pulls); err != nil && pulls.Err() == nil {
+		return err
+	}
 	held := make(chan struct{}, w.options.Concurrency)
 	for w.lifetime.Err() == nil {
 		response, err := w.client.queues().Pull(pulls, &v1.PullRequest{
@@ -121,11 +127,21 @@ func (w *Worker) dispatch(ctx context.Context, handle Handler) error {
 			w.log.warn("headwater: pull returned a warning", "queue", w.queue, "warning", entryError(warning))
 		}
 		lockDuration := time.Duration(response.GetLockDurationMs()) * time.Millisecond
+		var deliveries []*Delivery
 		for _, message := range response.GetDeliveries() {
+			deliveries = append(deliveries, w.hold(ctx, message, lockDuration))
+		}
+		for _, delivery := range deliveries {
+			if response.RunAlone {
+				// This record may crash the process, which would count as a failure of all running jobs.
+				processing.Wait()
+				w.process(handle, delivery)
+				continue
+			}
 			held <- struct{}{}
 			processing.Go(func() {
 				defer func() { <-held }()
-				w.process(ctx, handle, w.newDelivery(message), lockDuration)
+				w.process(handle, delivery)
 			})
 		}
 		// Waits until a handler is free.
@@ -135,25 +151,49 @@ func (w *Worker) dispatch(ctx context.Context, handle Handler) error {
 	return nil
 }
 
-func (w *Worker) newDelivery(message *v1.Delivery) *Delivery {
+// resolveTopicPrefix requests the name of the cluster's default namespace, if the client uses that.
+func (w *Worker) resolveTopicPrefix(ctx context.Context) error {
+	namespace := w.client.namespace
+	if namespace == "" && w.namespace == "" {
+		queue, err := w.client.GetQueue(ctx, w.queue)
+		// The first pull reports a permanent error.
+		if _, isOutage := asRetriable(err); isOutage {
+			return err
+		}
+		namespace = queue.GetNamespace()
+	}
+	w.topicPrefix = cmp.Or(namespace, "default") + "/"
+	return nil
+}
+
+// hold renews the delivery's lock until it has an outcome.
+func (w *Worker) hold(ctx context.Context, message *v1.Delivery, lockDuration time.Duration) *Delivery {
 	record := cmp.Or(message.Record, &v1.Record{})
-	return &Delivery{
-		Record:        decodeRecord(message.Topic, record.Partition, record),
+	delivery := &Delivery{
+		Record:        decodeRecord(message.Topic, strings.TrimPrefix(message.Topic, w.topicPrefix), record.Partition, record),
 		DeliveryCount: message.DeliveryCount,
 		worker:        w,
 		receipt:       message.Receipt,
 		ended:         make(chan struct{}),
 	}
+	delivery.lock, delivery.unlock = context.WithCancelCause(ctx)
+	go func() {
+		if isLost := delivery.renew(lockDuration); isLost {
+			delivery.unlock(ErrLockLost)
+		}
+	}()
+	return delivery
 }
 
-func (w *Worker) process(ctx context.Context, handle Handler, delivery *Delivery, lockDuration time.Duration) {
+func (w *Worker) process(handle Handler, delivery *Delivery) {
 	var failure error
 	entry := &v1.Acknowledgement{Outcome: v1.DeliveryOutcome_DELIVERY_OUTCOME_ACCEPT}
-	if w.lifetime.Err() != nil {
+	if w.lifetime.Err() != nil || delivery.lock.Err() != nil {
 		entry.Outcome = v1.DeliveryOutcome_DELIVERY_OUTCOME_RETURN
-	} else if failure = w.invoke(ctx, handle, delivery, lockDuration); failure != nil {
+	} else if failure = w.invoke(handle, delivery); failure != nil {
 		entry.Outcome, entry.Reason = v1.DeliveryOutcome_DELIVERY_OUTCOME_RELEASE, failure.Error()
 	}
+	delivery.unlock(nil)
 	outcome := delivery.end(entry)
 	<-outcome.done
 	if outcome.err != nil && !errors.Is(failure, outcome.err) {
@@ -164,21 +204,15 @@ func (w *Worker) process(ctx context.Context, handle Handler, delivery *Delivery
 	}
 }
 
-func (w *Worker) invoke(ctx context.Context, handle Handler, delivery *Delivery, lockDuration time.Duration) (err error) {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	go func() {
-		if isLost := delivery.renew(lockDuration); isLost {
-			cancel(ErrLockLost)
-		}
-	}()
+func (w *Worker) invoke(handle Handler, delivery *Delivery) (err error) {
+	delivery.startedAt.Store(new(time.Now()))
 	defer func() {
 		if value := recover(); value != nil {
 			w.log.logger.Error("headwater: a handler panicked", "queue", w.queue, "stack", string(debug.Stack()))
 			err = fmt.Errorf("panic: %v", value)
 		}
 	}()
-	return handle(ctx, delivery)
+	return handle(w.client.extractTrace(delivery.lock, delivery.Headers), delivery)
 }
 
 func (w *Worker) logError(record Record, err error) {

@@ -25,7 +25,7 @@ func deliveries(offsets ...int64) *v1.PullResponse {
 }
 
 func (f *fakeCluster) work(options *WorkerOptions, handle Handler) <-chan error {
-	return start(func() error { return f.client.Worker("jobs", options).Run(f.Context(), handle) })
+	return start(func() error { return f.client.Worker("default/jobs", options).Run(f.Context(), handle) })
 }
 
 // confirm expects one acknowledgement, given as its outcome, reason and delay.
@@ -130,6 +130,35 @@ func TestWaitingOutcomesShareARequestAndFailSeparately(t *testing.T) {
 		<-kept.done
 		<-lost.done
 		equal(f, []any{kept.err, errors.Is(lost.err, ErrLockLost)}, []any{nil, true})
+	})
+}
+
+func TestSuspectsRunOneAtATimeAfterAllOtherJobsAndKeepTheirLocks(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		started, finish := make(chan int64, 3), make(chan struct{})
+		result := f.work(&WorkerOptions{Concurrency: 8}, func(ctx context.Context, job *Delivery) error {
+			started <- job.Offset
+			<-finish
+			return ctx.Err()
+		})
+		respond[v1.PullRequest](f, deliveries(0))
+		suspects := deliveries(1, 2)
+		suspects.RunAlone = true
+		respond[v1.PullRequest](f, suspects)
+		for renewed := 0; renewed < 3; {
+			entries := respond[v1.AcknowledgeRequest](f, &v1.AcknowledgeResponse{LockDurationMs: 3000}).Acknowledgements
+			equal(f, entries[0].Outcome, v1.DeliveryOutcome_DELIVERY_OUTCOME_RENEW)
+			renewed += len(entries)
+		}
+		for offset := range int64(3) {
+			equal(f, <-started, offset)
+			finish <- struct{}{}
+			accept := f.receive(&v1.AcknowledgeRequest{})
+			synctest.Wait()
+			equal(f, len(started), 0)
+			accept.result <- &v1.AcknowledgeResponse{}
+		}
+		f.failPull(result)
 	})
 }
 

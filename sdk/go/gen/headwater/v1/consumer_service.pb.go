@@ -971,7 +971,11 @@ type PollRequest struct {
 	// A client-chosen label, shown in descriptions of the group.
 	ClientId string `protobuf:"bytes,12,opt,name=client_id,json=clientId,proto3" json:"client_id,omitempty"`
 	// The records of transactions that are read.
-	Isolation     Isolation `protobuf:"varint,13,opt,name=isolation,proto3,enum=headwater.v1.Isolation" json:"isolation,omitempty"`
+	Isolation Isolation `protobuf:"varint,13,opt,name=isolation,proto3,enum=headwater.v1.Isolation" json:"isolation,omitempty"`
+	// The format of the returned records. With `ENCODING_BATCHES`, `max_records` does not apply, and the
+	// batches are as stored: skip control batches and records below `PollResponse.first_offsets`, and
+	// take each offset from its offset delta. Brokers before version 0.3.0 return plain records.
+	Encoding      Encoding `protobuf:"varint,14,opt,name=encoding,proto3,enum=headwater.v1.Encoding" json:"encoding,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1097,6 +1101,13 @@ func (x *PollRequest) GetIsolation() Isolation {
 	return Isolation_ISOLATION_UNSPECIFIED
 }
 
+func (x *PollRequest) GetEncoding() Encoding {
+	if x != nil {
+		return x.Encoding
+	}
+	return Encoding_ENCODING_UNSPECIFIED
+}
+
 // Response for `Poll`.
 type PollResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1108,7 +1119,9 @@ type PollResponse struct {
 	Assignment []*TopicPartitions `protobuf:"bytes,3,rep,name=assignment,proto3" json:"assignment,omitempty"`
 	// Conditions to log, after which the member continues: it exceeded its processing timeout, a topic
 	// was deleted, a partition is unavailable, or its position was outside the log.
-	Warnings      []*Error `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []*Error `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// With `ENCODING_BATCHES`, the offset at which the read started, for each entry of `partitions`.
+	FirstOffsets  []int64 `protobuf:"varint,5,rep,packed,name=first_offsets,json=firstOffsets,proto3" json:"first_offsets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1167,6 +1180,13 @@ func (x *PollResponse) GetAssignment() []*TopicPartitions {
 func (x *PollResponse) GetWarnings() []*Error {
 	if x != nil {
 		return x.Warnings
+	}
+	return nil
+}
+
+func (x *PollResponse) GetFirstOffsets() []int64 {
+	if x != nil {
+		return x.FirstOffsets
 	}
 	return nil
 }
@@ -2486,7 +2506,7 @@ const file_headwater_v1_consumer_service_proto_rawDesc = "" +
 	"\vquorum_lost\x18\x02 \x01(\bR\n" +
 	"quorumLost\"A\n" +
 	"\x11SubscribeDraining\x12,\n" +
-	"\x12reconnect_after_ms\x18\x01 \x01(\x03R\x10reconnectAfterMs\"\xcd\x03\n" +
+	"\x12reconnect_after_ms\x18\x01 \x01(\x03R\x10reconnectAfterMs\"\x81\x04\n" +
 	"\vPollRequest\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12\x16\n" +
@@ -2502,8 +2522,9 @@ const file_headwater_v1_consumer_service_proto_rawDesc = "" +
 	" \x01(\bR\x05leave\x12\x1b\n" +
 	"\tmember_id\x18\v \x01(\tR\bmemberId\x12\x1b\n" +
 	"\tclient_id\x18\f \x01(\tR\bclientId\x125\n" +
-	"\tisolation\x18\r \x01(\x0e2\x17.headwater.v1.IsolationR\tisolationB\x0e\n" +
-	"\f_max_wait_ms\"\xd3\x01\n" +
+	"\tisolation\x18\r \x01(\x0e2\x17.headwater.v1.IsolationR\tisolation\x122\n" +
+	"\bencoding\x18\x0e \x01(\x0e2\x16.headwater.v1.EncodingR\bencodingB\x0e\n" +
+	"\f_max_wait_ms\"\xf8\x01\n" +
 	"\fPollResponse\x12;\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x1b.headwater.v1.PartitionDataR\n" +
@@ -2512,7 +2533,8 @@ const file_headwater_v1_consumer_service_proto_rawDesc = "" +
 	"\n" +
 	"assignment\x18\x03 \x03(\v2\x1d.headwater.v1.TopicPartitionsR\n" +
 	"assignment\x12/\n" +
-	"\bwarnings\x18\x04 \x03(\v2\x13.headwater.v1.ErrorR\bwarnings\"\x93\x03\n" +
+	"\bwarnings\x18\x04 \x03(\v2\x13.headwater.v1.ErrorR\bwarnings\x12#\n" +
+	"\rfirst_offsets\x18\x05 \x03(\x03R\ffirstOffsets\"\x93\x03\n" +
 	"\x0eConsumeRequest\x12/\n" +
 	"\x04open\x18\x01 \x01(\v2\x19.headwater.v1.ConsumeOpenH\x00R\x04open\x12>\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x1e.headwater.v1.ConsumeHeartbeatH\x00R\theartbeat\x125\n" +
@@ -2684,48 +2706,49 @@ var file_headwater_v1_consumer_service_proto_depIdxs = []int32{
 	4,  // 16: headwater.v1.SubscribeHeartbeat.partitions:type_name -> headwater.v1.PartitionData
 	28, // 17: headwater.v1.PollRequest.start:type_name -> headwater.v1.Position
 	27, // 18: headwater.v1.PollRequest.isolation:type_name -> headwater.v1.Isolation
-	4,  // 19: headwater.v1.PollResponse.partitions:type_name -> headwater.v1.PartitionData
-	31, // 20: headwater.v1.PollResponse.assignment:type_name -> headwater.v1.TopicPartitions
-	29, // 21: headwater.v1.PollResponse.warnings:type_name -> headwater.v1.Error
-	14, // 22: headwater.v1.ConsumeRequest.open:type_name -> headwater.v1.ConsumeOpen
-	15, // 23: headwater.v1.ConsumeRequest.heartbeat:type_name -> headwater.v1.ConsumeHeartbeat
-	16, // 24: headwater.v1.ConsumeRequest.credit:type_name -> headwater.v1.ConsumeCredit
-	17, // 25: headwater.v1.ConsumeRequest.commit:type_name -> headwater.v1.ConsumeCommit
-	18, // 26: headwater.v1.ConsumeRequest.seek:type_name -> headwater.v1.ConsumeSeek
-	19, // 27: headwater.v1.ConsumeRequest.pause:type_name -> headwater.v1.ConsumePause
-	20, // 28: headwater.v1.ConsumeRequest.leave:type_name -> headwater.v1.ConsumeLeave
-	32, // 29: headwater.v1.ConsumeOpen.assignor:type_name -> headwater.v1.Assignor
-	28, // 30: headwater.v1.ConsumeOpen.start:type_name -> headwater.v1.Position
-	0,  // 31: headwater.v1.ConsumeOpen.encoding:type_name -> headwater.v1.Encoding
-	33, // 32: headwater.v1.ConsumeOpen.positions:type_name -> headwater.v1.GroupOffset
-	27, // 33: headwater.v1.ConsumeOpen.isolation:type_name -> headwater.v1.Isolation
-	33, // 34: headwater.v1.ConsumeCommit.offsets:type_name -> headwater.v1.GroupOffset
-	28, // 35: headwater.v1.ConsumeSeek.position:type_name -> headwater.v1.Position
-	31, // 36: headwater.v1.ConsumePause.partitions:type_name -> headwater.v1.TopicPartitions
-	4,  // 37: headwater.v1.ConsumeResponse.data:type_name -> headwater.v1.PartitionData
-	9,  // 38: headwater.v1.ConsumeResponse.heartbeat:type_name -> headwater.v1.SubscribeHeartbeat
-	10, // 39: headwater.v1.ConsumeResponse.draining:type_name -> headwater.v1.SubscribeDraining
-	22, // 40: headwater.v1.ConsumeResponse.opened:type_name -> headwater.v1.ConsumeOpened
-	23, // 41: headwater.v1.ConsumeResponse.assignment:type_name -> headwater.v1.ConsumeAssignment
-	25, // 42: headwater.v1.ConsumeResponse.committed:type_name -> headwater.v1.ConsumeCommitted
-	26, // 43: headwater.v1.ConsumeResponse.sought:type_name -> headwater.v1.ConsumeSought
-	24, // 44: headwater.v1.ConsumeAssignment.partitions:type_name -> headwater.v1.AssignedPartition
-	28, // 45: headwater.v1.AssignedPartition.start:type_name -> headwater.v1.Position
-	34, // 46: headwater.v1.ConsumeCommitted.offsets:type_name -> headwater.v1.CommittedOffset
-	29, // 47: headwater.v1.ConsumeSought.error:type_name -> headwater.v1.Error
-	1,  // 48: headwater.v1.ConsumerService.Fetch:input_type -> headwater.v1.FetchRequest
-	5,  // 49: headwater.v1.ConsumerService.Subscribe:input_type -> headwater.v1.SubscribeRequest
-	11, // 50: headwater.v1.ConsumerService.Poll:input_type -> headwater.v1.PollRequest
-	13, // 51: headwater.v1.ConsumerService.Consume:input_type -> headwater.v1.ConsumeRequest
-	3,  // 52: headwater.v1.ConsumerService.Fetch:output_type -> headwater.v1.FetchResponse
-	8,  // 53: headwater.v1.ConsumerService.Subscribe:output_type -> headwater.v1.SubscribeResponse
-	12, // 54: headwater.v1.ConsumerService.Poll:output_type -> headwater.v1.PollResponse
-	21, // 55: headwater.v1.ConsumerService.Consume:output_type -> headwater.v1.ConsumeResponse
-	52, // [52:56] is the sub-list for method output_type
-	48, // [48:52] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	0,  // 19: headwater.v1.PollRequest.encoding:type_name -> headwater.v1.Encoding
+	4,  // 20: headwater.v1.PollResponse.partitions:type_name -> headwater.v1.PartitionData
+	31, // 21: headwater.v1.PollResponse.assignment:type_name -> headwater.v1.TopicPartitions
+	29, // 22: headwater.v1.PollResponse.warnings:type_name -> headwater.v1.Error
+	14, // 23: headwater.v1.ConsumeRequest.open:type_name -> headwater.v1.ConsumeOpen
+	15, // 24: headwater.v1.ConsumeRequest.heartbeat:type_name -> headwater.v1.ConsumeHeartbeat
+	16, // 25: headwater.v1.ConsumeRequest.credit:type_name -> headwater.v1.ConsumeCredit
+	17, // 26: headwater.v1.ConsumeRequest.commit:type_name -> headwater.v1.ConsumeCommit
+	18, // 27: headwater.v1.ConsumeRequest.seek:type_name -> headwater.v1.ConsumeSeek
+	19, // 28: headwater.v1.ConsumeRequest.pause:type_name -> headwater.v1.ConsumePause
+	20, // 29: headwater.v1.ConsumeRequest.leave:type_name -> headwater.v1.ConsumeLeave
+	32, // 30: headwater.v1.ConsumeOpen.assignor:type_name -> headwater.v1.Assignor
+	28, // 31: headwater.v1.ConsumeOpen.start:type_name -> headwater.v1.Position
+	0,  // 32: headwater.v1.ConsumeOpen.encoding:type_name -> headwater.v1.Encoding
+	33, // 33: headwater.v1.ConsumeOpen.positions:type_name -> headwater.v1.GroupOffset
+	27, // 34: headwater.v1.ConsumeOpen.isolation:type_name -> headwater.v1.Isolation
+	33, // 35: headwater.v1.ConsumeCommit.offsets:type_name -> headwater.v1.GroupOffset
+	28, // 36: headwater.v1.ConsumeSeek.position:type_name -> headwater.v1.Position
+	31, // 37: headwater.v1.ConsumePause.partitions:type_name -> headwater.v1.TopicPartitions
+	4,  // 38: headwater.v1.ConsumeResponse.data:type_name -> headwater.v1.PartitionData
+	9,  // 39: headwater.v1.ConsumeResponse.heartbeat:type_name -> headwater.v1.SubscribeHeartbeat
+	10, // 40: headwater.v1.ConsumeResponse.draining:type_name -> headwater.v1.SubscribeDraining
+	22, // 41: headwater.v1.ConsumeResponse.opened:type_name -> headwater.v1.ConsumeOpened
+	23, // 42: headwater.v1.ConsumeResponse.assignment:type_name -> headwater.v1.ConsumeAssignment
+	25, // 43: headwater.v1.ConsumeResponse.committed:type_name -> headwater.v1.ConsumeCommitted
+	26, // 44: headwater.v1.ConsumeResponse.sought:type_name -> headwater.v1.ConsumeSought
+	24, // 45: headwater.v1.ConsumeAssignment.partitions:type_name -> headwater.v1.AssignedPartition
+	28, // 46: headwater.v1.AssignedPartition.start:type_name -> headwater.v1.Position
+	34, // 47: headwater.v1.ConsumeCommitted.offsets:type_name -> headwater.v1.CommittedOffset
+	29, // 48: headwater.v1.ConsumeSought.error:type_name -> headwater.v1.Error
+	1,  // 49: headwater.v1.ConsumerService.Fetch:input_type -> headwater.v1.FetchRequest
+	5,  // 50: headwater.v1.ConsumerService.Subscribe:input_type -> headwater.v1.SubscribeRequest
+	11, // 51: headwater.v1.ConsumerService.Poll:input_type -> headwater.v1.PollRequest
+	13, // 52: headwater.v1.ConsumerService.Consume:input_type -> headwater.v1.ConsumeRequest
+	3,  // 53: headwater.v1.ConsumerService.Fetch:output_type -> headwater.v1.FetchResponse
+	8,  // 54: headwater.v1.ConsumerService.Subscribe:output_type -> headwater.v1.SubscribeResponse
+	12, // 55: headwater.v1.ConsumerService.Poll:output_type -> headwater.v1.PollResponse
+	21, // 56: headwater.v1.ConsumerService.Consume:output_type -> headwater.v1.ConsumeResponse
+	53, // [53:57] is the sub-list for method output_type
+	49, // [49:53] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_headwater_v1_consumer_service_proto_init() }

@@ -389,7 +389,10 @@ func (x *ProduceRequest) GetBatch() []byte {
 type ProduceResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One result for each partition written to, ordered by partition.
-	Acks          []*PartitionAck `protobuf:"bytes,1,rep,name=acks,proto3" json:"acks,omitempty"`
+	Acks []*PartitionAck `protobuf:"bytes,1,rep,name=acks,proto3" json:"acks,omitempty"`
+	// The records of the partitions whose entry in `acks` has an error, in request order. Brokers
+	// before version 0.3.0 do not set it.
+	FailedRecords []*FailedRecord `protobuf:"bytes,2,rep,name=failed_records,json=failedRecords,proto3" json:"failed_records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -431,6 +434,68 @@ func (x *ProduceResponse) GetAcks() []*PartitionAck {
 	return nil
 }
 
+func (x *ProduceResponse) GetFailedRecords() []*FailedRecord {
+	if x != nil {
+		return x.FailedRecords
+	}
+	return nil
+}
+
+// A record of a `Produce` request that was not acknowledged.
+type FailedRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The record's index in `ProduceRequest.records`.
+	Index int32 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// The partition whose entry in `ProduceResponse.acks` has the error.
+	Partition     int32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FailedRecord) Reset() {
+	*x = FailedRecord{}
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FailedRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FailedRecord) ProtoMessage() {}
+
+func (x *FailedRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FailedRecord.ProtoReflect.Descriptor instead.
+func (*FailedRecord) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *FailedRecord) GetIndex() int32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *FailedRecord) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
 // The result of appending a batch to a partition.
 type PartitionAck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -453,7 +518,7 @@ type PartitionAck struct {
 
 func (x *PartitionAck) Reset() {
 	*x = PartitionAck{}
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[5]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -465,7 +530,7 @@ func (x *PartitionAck) String() string {
 func (*PartitionAck) ProtoMessage() {}
 
 func (x *PartitionAck) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[5]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -478,7 +543,7 @@ func (x *PartitionAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionAck.ProtoReflect.Descriptor instead.
 func (*PartitionAck) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{5}
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PartitionAck) GetPartition() int32 {
@@ -539,7 +604,7 @@ type ProduceStreamRequest struct {
 
 func (x *ProduceStreamRequest) Reset() {
 	*x = ProduceStreamRequest{}
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[6]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -551,7 +616,7 @@ func (x *ProduceStreamRequest) String() string {
 func (*ProduceStreamRequest) ProtoMessage() {}
 
 func (x *ProduceStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[6]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -564,7 +629,7 @@ func (x *ProduceStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceStreamRequest.ProtoReflect.Descriptor instead.
 func (*ProduceStreamRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{6}
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ProduceStreamRequest) GetMessage() isProduceStreamRequest_Message {
@@ -627,7 +692,7 @@ type ProduceStreamOpen struct {
 
 func (x *ProduceStreamOpen) Reset() {
 	*x = ProduceStreamOpen{}
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -639,7 +704,7 @@ func (x *ProduceStreamOpen) String() string {
 func (*ProduceStreamOpen) ProtoMessage() {}
 
 func (x *ProduceStreamOpen) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -652,7 +717,7 @@ func (x *ProduceStreamOpen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceStreamOpen.ProtoReflect.Descriptor instead.
 func (*ProduceStreamOpen) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{7}
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ProduceStreamOpen) GetDefaultTopic() string {
@@ -715,7 +780,7 @@ type ProduceStreamBatch struct {
 
 func (x *ProduceStreamBatch) Reset() {
 	*x = ProduceStreamBatch{}
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -727,7 +792,7 @@ func (x *ProduceStreamBatch) String() string {
 func (*ProduceStreamBatch) ProtoMessage() {}
 
 func (x *ProduceStreamBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -740,7 +805,7 @@ func (x *ProduceStreamBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceStreamBatch.ProtoReflect.Descriptor instead.
 func (*ProduceStreamBatch) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{8}
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ProduceStreamBatch) GetRequestSeq() int64 {
@@ -823,7 +888,7 @@ type ProduceStreamResponse struct {
 
 func (x *ProduceStreamResponse) Reset() {
 	*x = ProduceStreamResponse{}
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -835,7 +900,7 @@ func (x *ProduceStreamResponse) String() string {
 func (*ProduceStreamResponse) ProtoMessage() {}
 
 func (x *ProduceStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -848,7 +913,7 @@ func (x *ProduceStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceStreamResponse.ProtoReflect.Descriptor instead.
 func (*ProduceStreamResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{9}
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ProduceStreamResponse) GetMessage() isProduceStreamResponse_Message {
@@ -925,7 +990,7 @@ type ProduceStreamOpened struct {
 
 func (x *ProduceStreamOpened) Reset() {
 	*x = ProduceStreamOpened{}
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -937,7 +1002,7 @@ func (x *ProduceStreamOpened) String() string {
 func (*ProduceStreamOpened) ProtoMessage() {}
 
 func (x *ProduceStreamOpened) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -950,7 +1015,7 @@ func (x *ProduceStreamOpened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceStreamOpened.ProtoReflect.Descriptor instead.
 func (*ProduceStreamOpened) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{10}
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ProduceStreamOpened) GetCreditBytes() int64 {
@@ -980,7 +1045,7 @@ type ProduceStreamAcks struct {
 
 func (x *ProduceStreamAcks) Reset() {
 	*x = ProduceStreamAcks{}
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1057,7 @@ func (x *ProduceStreamAcks) String() string {
 func (*ProduceStreamAcks) ProtoMessage() {}
 
 func (x *ProduceStreamAcks) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1070,7 @@ func (x *ProduceStreamAcks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceStreamAcks.ProtoReflect.Descriptor instead.
 func (*ProduceStreamAcks) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{11}
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ProduceStreamAcks) GetAcks() []*ProduceStreamAck {
@@ -1035,7 +1100,7 @@ type ProduceStreamAck struct {
 
 func (x *ProduceStreamAck) Reset() {
 	*x = ProduceStreamAck{}
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1047,7 +1112,7 @@ func (x *ProduceStreamAck) String() string {
 func (*ProduceStreamAck) ProtoMessage() {}
 
 func (x *ProduceStreamAck) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1060,7 +1125,7 @@ func (x *ProduceStreamAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceStreamAck.ProtoReflect.Descriptor instead.
 func (*ProduceStreamAck) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{12}
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ProduceStreamAck) GetRequestSeq() int64 {
@@ -1088,7 +1153,7 @@ type ProduceStreamDraining struct {
 
 func (x *ProduceStreamDraining) Reset() {
 	*x = ProduceStreamDraining{}
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1100,7 +1165,7 @@ func (x *ProduceStreamDraining) String() string {
 func (*ProduceStreamDraining) ProtoMessage() {}
 
 func (x *ProduceStreamDraining) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1113,7 +1178,7 @@ func (x *ProduceStreamDraining) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceStreamDraining.ProtoReflect.Descriptor instead.
 func (*ProduceStreamDraining) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{13}
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ProduceStreamDraining) GetReconnectAfterMs() int64 {
@@ -1141,7 +1206,7 @@ type InitProducerRequest struct {
 
 func (x *InitProducerRequest) Reset() {
 	*x = InitProducerRequest{}
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1153,7 +1218,7 @@ func (x *InitProducerRequest) String() string {
 func (*InitProducerRequest) ProtoMessage() {}
 
 func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1166,7 +1231,7 @@ func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerRequest.ProtoReflect.Descriptor instead.
 func (*InitProducerRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{14}
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *InitProducerRequest) GetProducerName() string {
@@ -1187,7 +1252,7 @@ type InitProducerResponse struct {
 
 func (x *InitProducerResponse) Reset() {
 	*x = InitProducerResponse{}
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1199,7 +1264,7 @@ func (x *InitProducerResponse) String() string {
 func (*InitProducerResponse) ProtoMessage() {}
 
 func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_producer_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_producer_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,7 +1277,7 @@ func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerResponse.ProtoReflect.Descriptor instead.
 func (*InitProducerResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{15}
+	return file_headwater_v1_producer_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *InitProducerResponse) GetProducer() *Producer {
@@ -1259,9 +1324,13 @@ const file_headwater_v1_producer_service_proto_rawDesc = "" +
 	"\n" +
 	"_partitionB\x10\n" +
 	"\x0e_base_sequenceB\x12\n" +
-	"\x10_expected_offset\"A\n" +
+	"\x10_expected_offset\"\x84\x01\n" +
 	"\x0fProduceResponse\x12.\n" +
-	"\x04acks\x18\x01 \x03(\v2\x1a.headwater.v1.PartitionAckR\x04acks\"\xdd\x01\n" +
+	"\x04acks\x18\x01 \x03(\v2\x1a.headwater.v1.PartitionAckR\x04acks\x12A\n" +
+	"\x0efailed_records\x18\x02 \x03(\v2\x1a.headwater.v1.FailedRecordR\rfailedRecords\"B\n" +
+	"\fFailedRecord\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x05R\x05index\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\x05R\tpartition\"\xdd\x01\n" +
 	"\fPartitionAck\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12\x1f\n" +
 	"\vbase_offset\x18\x02 \x01(\x03R\n" +
@@ -1332,65 +1401,67 @@ func file_headwater_v1_producer_service_proto_rawDescGZIP() []byte {
 	return file_headwater_v1_producer_service_proto_rawDescData
 }
 
-var file_headwater_v1_producer_service_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_headwater_v1_producer_service_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_headwater_v1_producer_service_proto_goTypes = []any{
 	(*ProduceRecordsRequest)(nil),  // 0: headwater.v1.ProduceRecordsRequest
 	(*ProduceRecordsResponse)(nil), // 1: headwater.v1.ProduceRecordsResponse
 	(*RecordMetadata)(nil),         // 2: headwater.v1.RecordMetadata
 	(*ProduceRequest)(nil),         // 3: headwater.v1.ProduceRequest
 	(*ProduceResponse)(nil),        // 4: headwater.v1.ProduceResponse
-	(*PartitionAck)(nil),           // 5: headwater.v1.PartitionAck
-	(*ProduceStreamRequest)(nil),   // 6: headwater.v1.ProduceStreamRequest
-	(*ProduceStreamOpen)(nil),      // 7: headwater.v1.ProduceStreamOpen
-	(*ProduceStreamBatch)(nil),     // 8: headwater.v1.ProduceStreamBatch
-	(*ProduceStreamResponse)(nil),  // 9: headwater.v1.ProduceStreamResponse
-	(*ProduceStreamOpened)(nil),    // 10: headwater.v1.ProduceStreamOpened
-	(*ProduceStreamAcks)(nil),      // 11: headwater.v1.ProduceStreamAcks
-	(*ProduceStreamAck)(nil),       // 12: headwater.v1.ProduceStreamAck
-	(*ProduceStreamDraining)(nil),  // 13: headwater.v1.ProduceStreamDraining
-	(*InitProducerRequest)(nil),    // 14: headwater.v1.InitProducerRequest
-	(*InitProducerResponse)(nil),   // 15: headwater.v1.InitProducerResponse
-	(Compression)(0),               // 16: headwater.v1.Compression
-	(*Record)(nil),                 // 17: headwater.v1.Record
-	(Acks)(0),                      // 18: headwater.v1.Acks
-	(*Producer)(nil),               // 19: headwater.v1.Producer
-	(*Error)(nil),                  // 20: headwater.v1.Error
+	(*FailedRecord)(nil),           // 5: headwater.v1.FailedRecord
+	(*PartitionAck)(nil),           // 6: headwater.v1.PartitionAck
+	(*ProduceStreamRequest)(nil),   // 7: headwater.v1.ProduceStreamRequest
+	(*ProduceStreamOpen)(nil),      // 8: headwater.v1.ProduceStreamOpen
+	(*ProduceStreamBatch)(nil),     // 9: headwater.v1.ProduceStreamBatch
+	(*ProduceStreamResponse)(nil),  // 10: headwater.v1.ProduceStreamResponse
+	(*ProduceStreamOpened)(nil),    // 11: headwater.v1.ProduceStreamOpened
+	(*ProduceStreamAcks)(nil),      // 12: headwater.v1.ProduceStreamAcks
+	(*ProduceStreamAck)(nil),       // 13: headwater.v1.ProduceStreamAck
+	(*ProduceStreamDraining)(nil),  // 14: headwater.v1.ProduceStreamDraining
+	(*InitProducerRequest)(nil),    // 15: headwater.v1.InitProducerRequest
+	(*InitProducerResponse)(nil),   // 16: headwater.v1.InitProducerResponse
+	(Compression)(0),               // 17: headwater.v1.Compression
+	(*Record)(nil),                 // 18: headwater.v1.Record
+	(Acks)(0),                      // 19: headwater.v1.Acks
+	(*Producer)(nil),               // 20: headwater.v1.Producer
+	(*Error)(nil),                  // 21: headwater.v1.Error
 }
 var file_headwater_v1_producer_service_proto_depIdxs = []int32{
-	16, // 0: headwater.v1.ProduceRecordsRequest.compression:type_name -> headwater.v1.Compression
-	17, // 1: headwater.v1.ProduceRecordsRequest.records:type_name -> headwater.v1.Record
+	17, // 0: headwater.v1.ProduceRecordsRequest.compression:type_name -> headwater.v1.Compression
+	18, // 1: headwater.v1.ProduceRecordsRequest.records:type_name -> headwater.v1.Record
 	2,  // 2: headwater.v1.ProduceRecordsResponse.records:type_name -> headwater.v1.RecordMetadata
-	18, // 3: headwater.v1.ProduceRequest.acks:type_name -> headwater.v1.Acks
-	16, // 4: headwater.v1.ProduceRequest.compression:type_name -> headwater.v1.Compression
-	19, // 5: headwater.v1.ProduceRequest.producer:type_name -> headwater.v1.Producer
-	17, // 6: headwater.v1.ProduceRequest.records:type_name -> headwater.v1.Record
-	5,  // 7: headwater.v1.ProduceResponse.acks:type_name -> headwater.v1.PartitionAck
-	20, // 8: headwater.v1.PartitionAck.error:type_name -> headwater.v1.Error
-	7,  // 9: headwater.v1.ProduceStreamRequest.open:type_name -> headwater.v1.ProduceStreamOpen
-	8,  // 10: headwater.v1.ProduceStreamRequest.batch:type_name -> headwater.v1.ProduceStreamBatch
-	18, // 11: headwater.v1.ProduceStreamOpen.acks:type_name -> headwater.v1.Acks
-	16, // 12: headwater.v1.ProduceStreamOpen.compression:type_name -> headwater.v1.Compression
-	19, // 13: headwater.v1.ProduceStreamBatch.producer:type_name -> headwater.v1.Producer
-	17, // 14: headwater.v1.ProduceStreamBatch.records:type_name -> headwater.v1.Record
-	10, // 15: headwater.v1.ProduceStreamResponse.opened:type_name -> headwater.v1.ProduceStreamOpened
-	11, // 16: headwater.v1.ProduceStreamResponse.acks:type_name -> headwater.v1.ProduceStreamAcks
-	13, // 17: headwater.v1.ProduceStreamResponse.draining:type_name -> headwater.v1.ProduceStreamDraining
-	12, // 18: headwater.v1.ProduceStreamAcks.acks:type_name -> headwater.v1.ProduceStreamAck
-	5,  // 19: headwater.v1.ProduceStreamAck.ack:type_name -> headwater.v1.PartitionAck
-	19, // 20: headwater.v1.InitProducerResponse.producer:type_name -> headwater.v1.Producer
-	0,  // 21: headwater.v1.ProducerService.ProduceRecords:input_type -> headwater.v1.ProduceRecordsRequest
-	3,  // 22: headwater.v1.ProducerService.Produce:input_type -> headwater.v1.ProduceRequest
-	6,  // 23: headwater.v1.ProducerService.ProduceStream:input_type -> headwater.v1.ProduceStreamRequest
-	14, // 24: headwater.v1.ProducerService.InitProducer:input_type -> headwater.v1.InitProducerRequest
-	1,  // 25: headwater.v1.ProducerService.ProduceRecords:output_type -> headwater.v1.ProduceRecordsResponse
-	4,  // 26: headwater.v1.ProducerService.Produce:output_type -> headwater.v1.ProduceResponse
-	9,  // 27: headwater.v1.ProducerService.ProduceStream:output_type -> headwater.v1.ProduceStreamResponse
-	15, // 28: headwater.v1.ProducerService.InitProducer:output_type -> headwater.v1.InitProducerResponse
-	25, // [25:29] is the sub-list for method output_type
-	21, // [21:25] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	19, // 3: headwater.v1.ProduceRequest.acks:type_name -> headwater.v1.Acks
+	17, // 4: headwater.v1.ProduceRequest.compression:type_name -> headwater.v1.Compression
+	20, // 5: headwater.v1.ProduceRequest.producer:type_name -> headwater.v1.Producer
+	18, // 6: headwater.v1.ProduceRequest.records:type_name -> headwater.v1.Record
+	6,  // 7: headwater.v1.ProduceResponse.acks:type_name -> headwater.v1.PartitionAck
+	5,  // 8: headwater.v1.ProduceResponse.failed_records:type_name -> headwater.v1.FailedRecord
+	21, // 9: headwater.v1.PartitionAck.error:type_name -> headwater.v1.Error
+	8,  // 10: headwater.v1.ProduceStreamRequest.open:type_name -> headwater.v1.ProduceStreamOpen
+	9,  // 11: headwater.v1.ProduceStreamRequest.batch:type_name -> headwater.v1.ProduceStreamBatch
+	19, // 12: headwater.v1.ProduceStreamOpen.acks:type_name -> headwater.v1.Acks
+	17, // 13: headwater.v1.ProduceStreamOpen.compression:type_name -> headwater.v1.Compression
+	20, // 14: headwater.v1.ProduceStreamBatch.producer:type_name -> headwater.v1.Producer
+	18, // 15: headwater.v1.ProduceStreamBatch.records:type_name -> headwater.v1.Record
+	11, // 16: headwater.v1.ProduceStreamResponse.opened:type_name -> headwater.v1.ProduceStreamOpened
+	12, // 17: headwater.v1.ProduceStreamResponse.acks:type_name -> headwater.v1.ProduceStreamAcks
+	14, // 18: headwater.v1.ProduceStreamResponse.draining:type_name -> headwater.v1.ProduceStreamDraining
+	13, // 19: headwater.v1.ProduceStreamAcks.acks:type_name -> headwater.v1.ProduceStreamAck
+	6,  // 20: headwater.v1.ProduceStreamAck.ack:type_name -> headwater.v1.PartitionAck
+	20, // 21: headwater.v1.InitProducerResponse.producer:type_name -> headwater.v1.Producer
+	0,  // 22: headwater.v1.ProducerService.ProduceRecords:input_type -> headwater.v1.ProduceRecordsRequest
+	3,  // 23: headwater.v1.ProducerService.Produce:input_type -> headwater.v1.ProduceRequest
+	7,  // 24: headwater.v1.ProducerService.ProduceStream:input_type -> headwater.v1.ProduceStreamRequest
+	15, // 25: headwater.v1.ProducerService.InitProducer:input_type -> headwater.v1.InitProducerRequest
+	1,  // 26: headwater.v1.ProducerService.ProduceRecords:output_type -> headwater.v1.ProduceRecordsResponse
+	4,  // 27: headwater.v1.ProducerService.Produce:output_type -> headwater.v1.ProduceResponse
+	10, // 28: headwater.v1.ProducerService.ProduceStream:output_type -> headwater.v1.ProduceStreamResponse
+	16, // 29: headwater.v1.ProducerService.InitProducer:output_type -> headwater.v1.InitProducerResponse
+	26, // [26:30] is the sub-list for method output_type
+	22, // [22:26] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_headwater_v1_producer_service_proto_init() }
@@ -1401,12 +1472,12 @@ func file_headwater_v1_producer_service_proto_init() {
 	file_headwater_v1_types_proto_init()
 	file_headwater_v1_producer_service_proto_msgTypes[0].OneofWrappers = []any{}
 	file_headwater_v1_producer_service_proto_msgTypes[3].OneofWrappers = []any{}
-	file_headwater_v1_producer_service_proto_msgTypes[6].OneofWrappers = []any{
+	file_headwater_v1_producer_service_proto_msgTypes[7].OneofWrappers = []any{
 		(*ProduceStreamRequest_Open)(nil),
 		(*ProduceStreamRequest_Batch)(nil),
 	}
-	file_headwater_v1_producer_service_proto_msgTypes[8].OneofWrappers = []any{}
-	file_headwater_v1_producer_service_proto_msgTypes[9].OneofWrappers = []any{
+	file_headwater_v1_producer_service_proto_msgTypes[9].OneofWrappers = []any{}
+	file_headwater_v1_producer_service_proto_msgTypes[10].OneofWrappers = []any{
 		(*ProduceStreamResponse_Opened)(nil),
 		(*ProduceStreamResponse_Acks)(nil),
 		(*ProduceStreamResponse_Draining)(nil),
@@ -1417,7 +1488,7 @@ func file_headwater_v1_producer_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_headwater_v1_producer_service_proto_rawDesc), len(file_headwater_v1_producer_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

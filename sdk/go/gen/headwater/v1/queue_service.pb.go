@@ -1033,7 +1033,11 @@ type PullResponse struct {
 	// The time for which the records are locked.
 	LockDurationMs int32 `protobuf:"varint,2,opt,name=lock_duration_ms,json=lockDurationMs,proto3" json:"lock_duration_ms,omitempty"`
 	// Partitions that cannot be read now. The others continue.
-	Warnings      []*Error `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Warnings []*Error `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// True if these records have failed so often that one may crash its worker. To keep a crash from
+	// failing other records, wait until those are finished and acknowledged, then process and
+	// acknowledge these one at a time, and only then take more. Brokers before version 0.3.0 do not set it.
+	RunAlone      bool `protobuf:"varint,4,opt,name=run_alone,json=runAlone,proto3" json:"run_alone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1087,6 +1091,13 @@ func (x *PullResponse) GetWarnings() []*Error {
 		return x.Warnings
 	}
 	return nil
+}
+
+func (x *PullResponse) GetRunAlone() bool {
+	if x != nil {
+		return x.RunAlone
+	}
+	return false
 }
 
 // A worker's message on a `Receive` stream.
@@ -1172,7 +1183,9 @@ type ReceiveResponse struct {
 	// Partitions that cannot be read now. The others continue.
 	Warnings []*Error `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// No further deliveries follow.
-	Drained       bool `protobuf:"varint,4,opt,name=drained,proto3" json:"drained,omitempty"`
+	Drained bool `protobuf:"varint,4,opt,name=drained,proto3" json:"drained,omitempty"`
+	// As in `PullResponse`.
+	RunAlone      bool `protobuf:"varint,5,opt,name=run_alone,json=runAlone,proto3" json:"run_alone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1231,6 +1244,13 @@ func (x *ReceiveResponse) GetWarnings() []*Error {
 func (x *ReceiveResponse) GetDrained() bool {
 	if x != nil {
 		return x.Drained
+	}
+	return false
+}
+
+func (x *ReceiveResponse) GetRunAlone() bool {
+	if x != nil {
+		return x.RunAlone
 	}
 	return false
 }
@@ -1725,25 +1745,27 @@ const file_headwater_v1_queue_service_proto_rawDesc = "" +
 	"maxRecords\x12\x1b\n" +
 	"\tmax_bytes\x18\x04 \x01(\x05R\bmaxBytes\x12#\n" +
 	"\vmax_wait_ms\x18\x05 \x01(\x05H\x00R\tmaxWaitMs\x88\x01\x01B\x0e\n" +
-	"\f_max_wait_ms\"\xa1\x01\n" +
+	"\f_max_wait_ms\"\xbe\x01\n" +
 	"\fPullResponse\x126\n" +
 	"\n" +
 	"deliveries\x18\x01 \x03(\v2\x16.headwater.v1.DeliveryR\n" +
 	"deliveries\x12(\n" +
 	"\x10lock_duration_ms\x18\x02 \x01(\x05R\x0elockDurationMs\x12/\n" +
-	"\bwarnings\x18\x03 \x03(\v2\x13.headwater.v1.ErrorR\bwarnings\"r\n" +
+	"\bwarnings\x18\x03 \x03(\v2\x13.headwater.v1.ErrorR\bwarnings\x12\x1b\n" +
+	"\trun_alone\x18\x04 \x01(\bR\brunAlone\"r\n" +
 	"\x0eReceiveRequest\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x14\n" +
 	"\x05queue\x18\x02 \x01(\tR\x05queue\x12\x16\n" +
 	"\x06credit\x18\x03 \x01(\x05R\x06credit\x12\x14\n" +
-	"\x05drain\x18\x04 \x01(\bR\x05drain\"\xbe\x01\n" +
+	"\x05drain\x18\x04 \x01(\bR\x05drain\"\xdb\x01\n" +
 	"\x0fReceiveResponse\x126\n" +
 	"\n" +
 	"deliveries\x18\x01 \x03(\v2\x16.headwater.v1.DeliveryR\n" +
 	"deliveries\x12(\n" +
 	"\x10lock_duration_ms\x18\x02 \x01(\x05R\x0elockDurationMs\x12/\n" +
 	"\bwarnings\x18\x03 \x03(\v2\x13.headwater.v1.ErrorR\bwarnings\x12\x18\n" +
-	"\adrained\x18\x04 \x01(\bR\adrained\"\xa9\x01\n" +
+	"\adrained\x18\x04 \x01(\bR\adrained\x12\x1b\n" +
+	"\trun_alone\x18\x05 \x01(\bR\brunAlone\"\xa9\x01\n" +
 	"\x0fAcknowledgement\x12\x18\n" +
 	"\areceipt\x18\x01 \x01(\fR\areceipt\x127\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x1d.headwater.v1.DeliveryOutcomeR\aoutcome\x12\x1e\n" +

@@ -1,0 +1,206 @@
+package headwater
+
+import (
+	"context"
+	"iter"
+	"math/bits"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	v1 "headwater.dev/sdk/gen/headwater/v1"
+)
+
+const (
+	// The broker's limit on the plain records and headers of one message.
+	batchEntriesMax = 100_000
+
+	// The approximate memory of a batch beside its bytes, and of each change of origin within it.
+	batchMemoryBytes  = 640
+	originMemoryBytes = 256
+
+	noPartition = -1
+)
+
+// origin identifies the calls of Send that the same flushes cover.
+type origin struct {
+	producer *Producer
+	caller   context.Context
+	// The number of the producer's flushes that had started before.
+	generation uint64
+}
+
+// originRun holds the origin of consecutive records.
+type originRun struct {
+	origin
+	count int
+}
+
+// batch holds encoded records for one partition. The pipeline's mutex guards it until it is sealed.
+// From then on, only the sender uses it.
+type batch struct {
+	partition int32
+	serial    uint64
+	createdAt time.Time
+	// Room for the header, then the uncompressed records.
+	buffer                      []byte
+	count, entries              int
+	baseTimestamp, maxTimestamp int64
+	origins                     []originRun
+	isSealed                    bool
+
+	result *batchResult
+	// The index of the first record in result, which the pieces of a split batch share.
+	first int
+
+	// Chosen for the first attempt, because the broker detects a duplicate by its bytes.
+	encoding *batchEncoding
+	sentAt   time.Time
+	// An attempt has no response, or its outcome is unknown.
+	mayBeStored bool
+}
+
+// batchEncoding holds either a whole batch, or plain records for the broker to compress.
+type batchEncoding struct {
+	codec   Compression
+	bytes   []byte
+	records []*v1.Record
+	// The size that counts against the stream's credit.
+	chargedBytes int
+}
+
+func (b *batch) memory() int {
+	return batchMemoryBytes + len(b.buffer) + len(b.origins)*originMemoryBytes
+}
+
+func (b *batch) append(record *Record, sizeBound int, from origin) {
+	timestamp := record.Timestamp.UnixMilli()
+	if b.count == 0 {
+		b.buffer = getBuffer(batchHeaderBytes + sizeBound)[:batchHeaderBytes]
+		b.baseTimestamp = timestamp
+		b.maxTimestamp = timestamp
+	} else if size := len(b.buffer) + sizeBound; size > cap(b.buffer) {
+		grown := append(getBuffer(size), b.buffer...)
+		putBuffer(b.buffer)
+		b.buffer = grown
+	}
+	b.buffer = appendRecord(b.buffer, record, timestamp-b.baseTimestamp, int64(b.count))
+	b.maxTimestamp = max(b.maxTimestamp, timestamp)
+	b.count++
+	b.entries += 1 + len(record.Headers)
+
+	if last := len(b.origins) - 1; last >= 0 && b.origins[last].matches(from) {
+		b.origins[last].count++
+	} else {
+		b.origins = append(b.origins, originRun{from, 1})
+	}
+}
+
+func (o *origin) matches(other origin) bool {
+	return o.producer == other.producer && o.generation == other.generation && isSameCaller(o.caller, other.caller)
+}
+
+// isSameCaller is false for a context whose type is not comparable, for which == panics.
+func isSameCaller(a, b context.Context) (isSame bool) {
+	defer func() { _ = recover() }()
+	return a == b
+}
+
+// records yields each record with its origin. The record is valid until the next one.
+func (b *batch) records() iter.Seq2[*Record, origin] {
+	return func(yield func(*Record, origin) bool) {
+		reader := recordReader{fields: fieldReader{bytes: b.buffer[batchHeaderBytes:]}, baseTimestamp: b.baseTimestamp}
+		var record Record
+		for _, run := range b.origins {
+			for range run.count {
+				if err := reader.read(&record); err != nil {
+					panic("headwater: the producer cannot read its own batch")
+				}
+				if !yield(&record, run.origin) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// split returns sealed pieces in order. A piece ends wherever the class of the records changes.
+func (b *batch) split(class func(*Record) bool) (pieces []*batch) {
+	var piece *batch
+	var pieceClass bool
+	for record, from := range b.records() {
+		if piece == nil || class(record) != pieceClass {
+			pieceClass = class(record)
+			piece = &batch{
+				partition:   b.partition,
+				createdAt:   b.createdAt,
+				isSealed:    true,
+				result:      b.result,
+				first:       b.first + int(record.Offset),
+				mayBeStored: b.mayBeStored,
+			}
+			pieces = append(pieces, piece)
+		}
+		piece.append(record, record.sizeBound(), from)
+	}
+	return pieces
+}
+
+func (b *batch) startsWithKey() bool {
+	for record := range b.records() {
+		return record.Key != nil
+	}
+	return false
+}
+
+func (b *batch) encode(codec Compression, codecs *codecs) (err error) {
+	encoding := &batchEncoding{codec: codec}
+	if canCompress(codec) {
+		if encoding.bytes, err = codecs.compress(codec, b.buffer); err != nil {
+			return err
+		}
+		encoding.chargedBytes = len(encoding.bytes)
+	} else {
+		for record := range b.records() {
+			plain := record.plain()
+			encoding.records = append(encoding.records, plain)
+			encoding.chargedBytes += proto.Size(plain)
+		}
+	}
+	b.encoding = encoding
+	return nil
+}
+
+func (b *batch) message(producer *v1.Producer, baseSequence int32) *v1.ProduceStreamBatch {
+	if b.encoding.records != nil {
+		return &v1.ProduceStreamBatch{Partition: b.partition, Records: b.encoding.records, Producer: producer, BaseSequence: &baseSequence}
+	}
+	batchHeader{b.encoding.codec, b.count, b.baseTimestamp, b.maxTimestamp, producer, baseSequence}.writeTo(b.encoding.bytes)
+	return &v1.ProduceStreamBatch{Partition: b.partition, Batch: b.encoding.bytes}
+}
+
+// The pooled buffers have a capacity of 2^class bytes, so that a small batch never holds a large one.
+const (
+	bufferClassMin = 8
+	bufferClassMax = 21
+)
+
+var bufferPools [bufferClassMax + 1]sync.Pool
+
+func getBuffer(size int) []byte {
+	class := max(bits.Len(uint(size-1)), bufferClassMin)
+	if class > bufferClassMax {
+		return make([]byte, 0, size+size/4)
+	}
+	if buffer, ok := bufferPools[class].Get().(*[]byte); ok {
+		return (*buffer)[:0]
+	}
+	return make([]byte, 0, 1<<class)
+}
+
+func putBuffer(buffer []byte) {
+	if cap(buffer) <= 1<<bufferClassMax {
+		bufferPools[bits.Len(uint(cap(buffer)-1))].Put(&buffer)
+	}
+}

@@ -1,0 +1,225 @@
+package headwater
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+const (
+	failedRecordsMax     = 100
+	failedRecordBytesMax = 128
+	// The failures that one producer keeps for their senders. Older ones remain only as a count.
+	failuresMax = 4096
+	// With more failures than this, each further one lists only its first record.
+	detailedFailuresMax = 16
+	causesInMessageMax  = 3
+)
+
+// FlushError reports the records of a flush that are not known to be stored. It wraps their errors,
+// and the context's error if records are pending.
+type FlushError struct {
+	// Failed is the number of failed records.
+	Failed int
+	// Records lists at most 100 of them.
+	Records []FailedRecord
+	// Pending is the number of records without a result at the deadline. Their delivery continues.
+	Pending int
+
+	causes  []error
+	timeout error
+}
+
+// FailedRecord identifies a record in a [FlushError].
+type FailedRecord struct {
+	Topic string
+	// Partition is -1 if the record failed before it had one.
+	Partition int32
+	// Key and Value are truncated to 128 bytes.
+	Key, Value []byte
+	Err        error
+}
+
+// Error returns the counts and the first causes.
+func (e *FlushError) Error() string {
+	var parts []string
+	if e.Failed > 0 {
+		parts = append(parts, fmt.Sprintf("%s failed", countRecords(e.Failed)))
+	}
+	for _, cause := range e.causes[:min(len(e.causes), causesInMessageMax)] {
+		parts = append(parts, strings.TrimPrefix(cause.Error(), "headwater: "))
+	}
+	if len(e.causes) > causesInMessageMax {
+		parts = append(parts, "FlushError.Records has further causes")
+	}
+	if e.Pending > 0 {
+		parts = append(parts, fmt.Sprintf("the flush ended with %s pending: %v", countRecords(e.Pending), e.timeout))
+	}
+	return "headwater: " + strings.Join(parts, "; ")
+}
+
+// Unwrap returns the causes, for [errors.Is], [errors.As] and [Reason].
+func (e *FlushError) Unwrap() []error {
+	if e.timeout == nil {
+		return e.causes
+	}
+	return append(slices.Clip(e.causes), e.timeout)
+}
+
+func (e *FlushError) add(failed *failure) {
+	e.Failed += failed.count
+	if len(e.Records) == failedRecordsMax {
+		return
+	}
+	e.Records = append(e.Records, failed.records[:min(len(failed.records), failedRecordsMax-len(e.Records))]...)
+	message := failed.err.Error()
+	if !slices.ContainsFunc(e.causes, func(cause error) bool { return cause.Error() == message }) {
+		e.causes = append(e.causes, failed.err)
+	}
+}
+
+func countRecords(count int) string {
+	if count == 1 {
+		return "1 record"
+	}
+	return fmt.Sprintf("%d records", count)
+}
+
+// failure holds records of one origin that have failed with one error.
+type failure struct {
+	origin
+	count   int
+	err     error
+	records []FailedRecord
+	// A flush has returned it, but none with its sender's context.
+	isReported bool
+}
+
+// flushState accounts for the records of one producer.
+type flushState struct {
+	generation uint64
+	pending    int
+	running    []*runningFlush
+	failures   []*failure
+	// The sum of the unreported failures that no longer fit into failures.
+	older *failure
+}
+
+// runningFlush covers the records up to its generation.
+type runningFlush struct {
+	generation uint64
+	report     FlushError
+	done       chan struct{} // closed once report.Pending is 0
+}
+
+// flush also reports the failures of caller that other flushes have reported. The caller may be nil.
+func (p *Producer) flush(ctx, caller context.Context) error {
+	pipeline, state := p.pipeline, &p.flushes
+	pipeline.mu.Lock()
+	defer pipeline.mu.Unlock()
+	flush := &runningFlush{generation: state.generation, report: FlushError{Pending: state.pending}}
+	state.generation++
+	if state.older != nil {
+		flush.report.add(state.older)
+	}
+	for _, failed := range state.failures {
+		if !failed.isReported || isSameCaller(failed.caller, caller) {
+			flush.report.add(failed)
+		}
+	}
+	if state.pending > 0 {
+		p.await(ctx, flush)
+	}
+	if flush.report.Failed > 0 {
+		p.markReported(flush.generation, caller)
+	} else if flush.report.Pending == 0 {
+		return nil
+	}
+	return &flush.report
+}
+
+func (p *Producer) await(ctx context.Context, flush *runningFlush) {
+	pipeline, state := p.pipeline, &p.flushes
+	limited, cancel := context.WithTimeout(ctx, pipeline.flushTimeout)
+	defer cancel()
+	flush.done = make(chan struct{})
+	state.running = append(state.running, flush)
+	pipeline.endLinger()
+	awaitUnlocked(limited, &pipeline.mu, flush.done)
+	state.running = slices.DeleteFunc(state.running, func(other *runningFlush) bool { return other == flush })
+	if flush.report.Pending == 0 {
+		return
+	}
+	flush.report.timeout = ctx.Err()
+	if ctx.Err() == nil {
+		flush.report.timeout = fmt.Errorf("FlushTimeout is %v: %w", pipeline.flushTimeout, limited.Err())
+	}
+}
+
+func (p *Producer) markReported(generation uint64, caller context.Context) {
+	state, count := &p.flushes, 0
+	if state.older != nil && state.older.generation <= generation {
+		count += state.older.count
+		state.older = nil
+	}
+	state.failures = slices.DeleteFunc(state.failures, func(failed *failure) bool {
+		if failed.generation > generation {
+			return false
+		}
+		if !failed.isReported {
+			count += failed.count
+			failed.isReported = true
+		}
+		return isSameCaller(failed.caller, caller)
+	})
+	p.client.failures.remove(p, generation, count)
+}
+
+// settle removes records from the pending ones. The failure is nil if they are stored.
+func (p *Producer) settle(generation uint64, count int, failed *failure) {
+	p.flushes.pending -= count
+	for _, flush := range p.flushes.running {
+		if generation > flush.generation {
+			continue
+		}
+		if failed != nil {
+			flush.report.add(failed)
+		}
+		if flush.report.Pending -= count; flush.report.Pending == 0 {
+			close(flush.done)
+		}
+	}
+}
+
+func (p *Producer) fail(failed *failure) {
+	state := &p.flushes
+	if len(state.failures) == failuresMax {
+		state.evictOldest()
+	}
+	state.failures = append(state.failures, failed)
+	p.client.failures.add(p.pipeline.topic, failed)
+	p.settle(failed.generation, failed.count, failed)
+}
+
+func (s *flushState) evictOldest() {
+	oldest := s.failures[0]
+	s.failures[0] = nil
+	s.failures = s.failures[1:]
+	if oldest.isReported {
+		return
+	}
+	if s.older == nil {
+		s.older = &failure{err: oldest.err, records: oldest.records}
+	}
+	s.older.count += oldest.count
+	s.older.generation = max(s.older.generation, oldest.generation)
+}
+
+// recordsToList returns the number of records that the next failure may describe.
+func (s *flushState) recordsToList() int {
+	if len(s.failures) >= detailedFailuresMax {
+		return 1
+	}
+	return failedRecordsMax
+}

@@ -1,0 +1,325 @@
+package headwater
+
+import (
+	"bytes"
+	"context"
+	"math"
+	"math/rand/v2"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+	"weak"
+)
+
+// A smaller batch waits for its partition's outstanding ones, and grows meanwhile.
+const pipelinedBytesMin = 256 << 10
+
+// pipelineSettings are a topic and the resolved [ProducerOptions].
+type pipelineSettings struct {
+	topic        string
+	hasPartition bool
+	partition    int32
+	isRackAware  bool
+	compression  Compression
+	linger       time.Duration
+	batchBytes   int
+	queueBytes   int
+	flushTimeout time.Duration
+}
+
+// pipeline collects the records of all producers with the same settings in batches, which its
+// [sender] takes. Methods need mu, except where they lock it.
+type pipeline struct {
+	pipelineSettings
+	sender *sender
+	wake   wakeup
+	// A batch takes no records beyond this age, because they would expire with its first one.
+	batchAgeMax time.Duration
+
+	mu sync.Mutex
+	// Records that wait for the topic's metadata, each in a batch of its own.
+	unrouted []*batch
+	// After this time, the metadata is too old to choose a partition by.
+	routableUntil time.Time
+	partitions    []*partitionQueue
+	// The partitions that have batches.
+	active        []*partitionQueue
+	batchBytesMax int
+
+	// Records without a key fill keylessBatch, and then go to the next of keylessChoices.
+	keylessChoices []int32
+	keylessTurn    int
+	keylessBatch   *batch
+
+	// Batches up to dueSerial must not linger.
+	serial, dueSerial uint64
+	memory            int
+	released          condition
+	// Ends the sender's goroutine. Nil while that is not running.
+	abort    context.CancelFunc
+	isClosed bool
+}
+
+func newPipeline(caller caller, settings pipelineSettings) *pipeline {
+	p := &pipeline{
+		pipelineSettings: settings,
+		wake:             newWakeup(),
+		batchAgeMax:      saturatingSum(settings.linger, min(caller.retryTimeout/10, time.Second)),
+		keylessTurn:      rand.IntN(1 << 20),
+	}
+	p.sender = newSender(p, caller)
+	return p
+}
+
+func (p *pipeline) isFull() bool {
+	return p.memory >= p.queueBytes
+}
+
+func (p *pipeline) endLinger() {
+	p.dueSerial = p.serial
+	p.wake.signal()
+}
+
+func (p *pipeline) accept(record *Record, from origin, now time.Time) (future Future) {
+	if p.abort == nil {
+		var ctx context.Context
+		ctx, p.abort = context.WithCancel(context.Background())
+		go p.sender.run(ctx)
+	}
+	if len(p.unrouted) == 0 && now.Before(p.routableUntil) {
+		future = p.route(record, from, now)
+	} else {
+		single := p.newBatch(noPartition, now)
+		p.unrouted = append(p.unrouted, single)
+		future = p.append(single, record, record.sizeBound(), from)
+	}
+	if p.isFull() {
+		p.endLinger()
+	}
+	return future
+}
+
+// route appends the record to the last batch of its partition.
+func (p *pipeline) route(record *Record, from origin, sentAt time.Time) Future {
+	size := record.sizeBound()
+	isKeyless := !p.hasPartition && record.Key == nil
+	var queue *partitionQueue
+	switch {
+	case p.hasPartition:
+		queue = p.partitions[p.partition]
+	case !isKeyless:
+		queue = p.partitions[partitionOf(record.Key, len(p.partitions))]
+	case p.keylessBatch != nil && p.fits(p.keylessBatch, record, size, sentAt):
+		queue = p.partitions[p.keylessBatch.partition]
+	default:
+		p.keylessTurn = (p.keylessTurn + 1) % len(p.keylessChoices)
+		queue = p.partitions[p.keylessChoices[p.keylessTurn]]
+	}
+	if len(queue.waiting) == 0 || !p.fits(queue.waiting[len(queue.waiting)-1], record, size, sentAt) {
+		p.startBatch(queue, sentAt)
+	}
+	last := queue.waiting[len(queue.waiting)-1]
+	if isKeyless {
+		p.keylessBatch = last
+	}
+	return p.append(last, record, size, from)
+}
+
+func (p *pipeline) fits(b *batch, record *Record, size int, sentAt time.Time) bool {
+	return !b.isSealed && len(b.buffer)+size <= p.batchBytesMax &&
+		b.entries+len(record.Headers) < batchEntriesMax && sentAt.Sub(b.createdAt) <= p.batchAgeMax
+}
+
+func (p *pipeline) startBatch(queue *partitionQueue, createdAt time.Time) {
+	if len(queue.waiting) > 0 {
+		queue.waiting[len(queue.waiting)-1].isSealed = true
+	}
+	queue.waiting = append(queue.waiting, p.newBatch(queue.index, createdAt))
+	if !queue.isActive {
+		queue.isActive = true
+		p.active = append(p.active, queue)
+	}
+}
+
+func (p *pipeline) newBatch(partition int32, createdAt time.Time) *batch {
+	p.serial++
+	b := &batch{partition: partition, serial: p.serial, createdAt: createdAt, result: newBatchResult()}
+	p.memory += b.memory()
+	if partition != noPartition || len(p.unrouted) == 0 {
+		p.wake.signal()
+	}
+	return b
+}
+
+func (p *pipeline) append(b *batch, record *Record, size int, from origin) Future {
+	memory, wasSmall := b.memory(), len(b.buffer) < pipelinedBytesMin
+	b.append(record, size, from)
+	b.result.unresolved++
+	p.memory += b.memory() - memory
+	if wasSmall && len(b.buffer) >= pipelinedBytesMin {
+		p.wake.signal()
+	}
+	return Future{b.result, b.count - 1}
+}
+
+// reroute moves the records of a batch that is not stored into the batches of their partitions.
+func (p *pipeline) reroute(b *batch) {
+	for record, from := range b.records() {
+		moved := p.route(record, from, b.createdAt)
+		original := Future{b.result, b.first + int(record.Offset)}
+		moved.result.moved = append(moved.result.moved, movedRecord{moved.index, original})
+	}
+	if b.serial <= p.dueSerial {
+		p.dueSerial = p.serial
+	}
+	p.release(b)
+}
+
+// take locks mu. It seals and removes the partition's first waiting batch if that should be sent now.
+// Otherwise it returns the end of the batch's linger, if that is what the batch waits for.
+func (p *pipeline) take(queue *partitionQueue, now time.Time) (*batch, time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(queue.waiting) == 0 {
+		return nil, time.Time{}
+	}
+	b := queue.waiting[0]
+	if !b.isSealed && b.serial > p.dueSerial && len(b.buffer) < p.batchBytesMax {
+		if lingersUntil := b.createdAt.Add(p.linger); now.Before(lingersUntil) && p.linger > 0 {
+			return nil, lingersUntil
+		}
+		if queue.outstanding > 0 && len(b.buffer) < pipelinedBytesMin {
+			return nil, time.Time{}
+		}
+	}
+	return queue.popWaiting(), time.Time{}
+}
+
+func (p *pipeline) complete(b *batch, baseOffset int64) {
+	b.result.resolve(resultRange{first: b.first, location: RecordMetadata{b.partition, baseOffset}}, b.count)
+	for _, run := range b.origins {
+		run.producer.settle(run.generation, run.count, nil)
+	}
+	p.release(b)
+}
+
+func (p *pipeline) fail(b *batch, err error) {
+	var failed *failure
+	runs, listedMax, remaining := b.origins, 0, 0
+	for record := range b.records() {
+		if remaining == 0 {
+			failed = &failure{origin: runs[0].origin, count: runs[0].count, err: err}
+			listedMax = failed.producer.flushes.recordsToList()
+			remaining = failed.count
+			runs = runs[1:]
+		}
+		if len(failed.records) < listedMax {
+			failed.records = append(failed.records, p.describe(record, b.partition, err))
+		}
+		if remaining--; remaining == 0 {
+			failed.producer.fail(failed)
+		}
+	}
+	b.result.resolve(resultRange{first: b.first, err: err}, b.count)
+	p.release(b)
+}
+
+func (p *pipeline) describe(record *Record, partition int32, err error) FailedRecord {
+	prefix := func(field []byte) []byte { return bytes.Clone(field[:min(len(field), failedRecordBytesMax)]) }
+	return FailedRecord{Topic: p.topic, Partition: partition, Key: prefix(record.Key), Value: prefix(record.Value), Err: err}
+}
+
+// release frees a batch that no stream still reads.
+func (p *pipeline) release(b *batch) {
+	p.memory -= b.memory()
+	putBuffer(b.buffer)
+	*b = batch{isSealed: true}
+	p.released.broadcast()
+}
+
+// close locks mu. It rejects further records, and fails those that are pending after the flush timeout.
+func (p *pipeline) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), p.flushTimeout)
+	defer cancel()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.isClosed = true
+	p.released.broadcast()
+	p.endLinger()
+	for p.memory > 0 && p.released.wait(ctx, &p.mu) {
+	}
+	for p.abort != nil {
+		p.abort()
+		p.released.wait(context.Background(), &p.mu)
+	}
+}
+
+// pipelineSet holds its pipelines weakly. One lives as long as a handle to it, or its sender's goroutine.
+type pipelineSet struct {
+	mu       sync.Mutex
+	open     map[pipelineSettings]weak.Pointer[pipeline]
+	isClosed bool
+}
+
+func (s *pipelineSet) get(caller caller, settings pipelineSettings) *pipeline {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if existing := s.open[settings].Value(); existing != nil {
+		return existing
+	}
+	if s.open == nil {
+		s.open = map[pipelineSettings]weak.Pointer[pipeline]{}
+	}
+	created := newPipeline(caller, settings)
+	created.isClosed = s.isClosed
+	s.open[settings] = weak.Make(created)
+	runtime.AddCleanup(created, s.forget, settings)
+	return created
+}
+
+func (s *pipelineSet) forget(settings pipelineSettings) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.open[settings].Value() == nil {
+		delete(s.open, settings)
+	}
+}
+
+// closeAll works concurrently, so that the timeouts of an unreachable cluster do not add up.
+func (s *pipelineSet) closeAll() {
+	var closing sync.WaitGroup
+	defer closing.Wait()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isClosed = true
+	for _, pointer := range s.open {
+		if open := pointer.Value(); open != nil {
+			closing.Go(open.close)
+		}
+	}
+}
+
+// saturatingSum adds durations that are not negative. Callers pass the largest one to mean "forever".
+func saturatingSum(a, b time.Duration) time.Duration {
+	return min(a, math.MaxInt64-b) + b
+}
+
+// popFront removes the first element, and lets the garbage collector free it.
+func popFront[T any](queue *[]*T) *T {
+	first := (*queue)[0]
+	(*queue)[0] = nil
+	*queue = (*queue)[1:]
+	return first
+}
+
+// activePartitions locks mu. It drops the partitions that have become empty.
+func (p *pipeline) activePartitions(reused []*partitionQueue) []*partitionQueue {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.active = slices.DeleteFunc(p.active, func(queue *partitionQueue) bool {
+		queue.isActive = len(queue.waiting)+len(queue.inFlight) > 0
+		return !queue.isActive
+	})
+	return append(reused[:0], p.active...)
+}
