@@ -3,6 +3,7 @@ clean: true
 inputs:
   - directory: .
     paths:
+      - proto/headwater/v1/cluster_service.proto
       - proto/headwater/v1/consumer_service.proto
       - proto/headwater/v1/producer_service.proto
       - proto/headwater/v1/queue_service.proto

@@ -1,10 +1,9 @@
 import { Client } from "@headwater/client";
 
 const client = new Client();
+process.once("SIGINT", () => void client.close());
 await client.producer("orders").send("tea", { key: "alice" });
 
-for await (const records of client.group("billing", ["orders"])) {
-  for (const { partition, offset, key, value } of records) {
-    console.log(`${partition} ${offset} ${String(key)} ${String(value)}`);
-  }
-}
+await client.group("billing", ["orders"]).each(({ topicName, partition, offset, key, value }) => {
+  console.log(`${topicName} ${partition} ${offset} ${String(key)} ${String(value)}`);
+});

@@ -1,8 +1,10 @@
 import { type ClientOptions, resolveConfig } from "./config.js";
 import { Connection } from "./connection.js";
-import { closed } from "./errors.js";
-import { GroupConsumer, type GroupOptions } from "./group.js";
-import { Producer, type ProducerOptions } from "./producer.js";
+import { closed, integer } from "./errors.js";
+import { GroupConsumer } from "./group/consumer.js";
+import type { GroupOptions } from "./group/options.js";
+import { Pipelines } from "./producer/pipelines.js";
+import { type FlushOptions, Producer, type ProducerOptions } from "./producer/producer.js";
 import { Queues } from "./queues.js";
 import { Reader, type ReadOptions } from "./reader.js";
 import type { ConsumerRecord } from "./records.js";
@@ -14,20 +16,22 @@ export class Client implements AsyncDisposable {
   readonly topics: Topics;
   readonly queues: Queues;
   readonly #connection: Connection;
-  readonly #open = new Set<Producer | GroupConsumer | Worker>();
-  #isClosed = false;
+  readonly #pipelines: Pipelines;
+  readonly #open = new Set<GroupConsumer | Worker>();
   #closing: Promise<void> | undefined;
 
   /** Without options, it reads the `HEADWATER_` variables, or else a mounted User's Secret. */
   constructor(options: ClientOptions = {}) {
     this.#connection = new Connection(resolveConfig(options, process.env));
+    this.#pipelines = new Pipelines(this.#connection);
     this.topics = new Topics(this.#connection);
     this.queues = new Queues(this.#connection);
   }
 
-  /** Creates a producer. Keep it for all records of the topic, and close it after the last. */
+  /** Returns a cheap handle. Those with the same topic and options share one queue, and keep the order of their calls. */
   producer(topic: string, options: ProducerOptions = {}): Producer {
-    return this.#track((onClose) => new Producer(this.#connection, topic, options, onClose));
+    if (this.#pipelines.isClosed) throw closed("client");
+    return new Producer(this.#pipelines, topic, options);
   }
 
   /** Creates a member of a consumer group, which joins when its first batch is requested. */
@@ -37,7 +41,6 @@ export class Client implements AsyncDisposable {
 
   /** Creates a worker of a declared queue, which `run` starts. */
   worker(queue: string, options: WorkerOptions = {}): Worker {
-    if (this.#closing) throw closed("client");
     return this.#track((onClose) => new Worker(this.#connection, queue, options, onClose));
   }
 
@@ -46,28 +49,30 @@ export class Client implements AsyncDisposable {
     return new Reader(this.#connection, topic, options).batches();
   }
 
-  /** Closes the workers, then the producers and consumers, and disconnects. Rejects with the first failure. */
-  close(): Promise<void> {
-    return (this.#closing ??= this.#close());
+  /**
+   * Closes the workers and consumers, waits for all records, and disconnects. Records that are pending after
+   * `timeoutMs` fail. Rejects with the failed records that no `flush` has reported, or else with a consumer's failure.
+   */
+  close({ timeoutMs = this.#pipelines.flushTimeoutMs }: FlushOptions = {}): Promise<void> {
+    return (this.#closing ??= this.#close(integer("timeoutMs", timeoutMs, 0)));
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  #track<T extends Producer | GroupConsumer | Worker>(create: (onClose: () => void) => T): T {
-    if (this.#isClosed) throw closed("client");
+  #track<T extends GroupConsumer | Worker>(create: (onClose: () => void) => T): T {
+    if (this.#closing) throw closed("client");
     const created: T = create(() => this.#open.delete(created));
     this.#open.add(created);
     return created;
   }
 
-  async #close(): Promise<void> {
-    // Their handlers may still produce.
-    const workers = [...this.#open].filter((it) => it instanceof Worker);
-    if (workers.length > 0) await Promise.all(workers.map((it) => it.close()));
-    this.#isClosed = true;
-    const results = await Promise.allSettled([...this.#open].map((it) => it.close()));
+  async #close(timeoutMs: number): Promise<void> {
+    // Their handlers and hooks may still produce.
+    const readers = [...this.#open].map((it) => it.close());
+    const results = readers.length > 0 ? await Promise.allSettled(readers) : [];
+    results.unshift(...(await Promise.allSettled([this.#pipelines.close(timeoutMs)])));
     this.#connection.close();
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }

@@ -3,6 +3,7 @@ import { ChannelCredentials } from "@grpc/grpc-js";
 import { loadContext } from "./contexts.js";
 import { type Authorization, authorization, type Login, tlsTransport, type Transport } from "./credentials.js";
 import { integer, invalidOption } from "./errors.js";
+import { Tracing } from "./tracing.js";
 
 const PORT_DEFAULT = 7650;
 
@@ -28,6 +29,8 @@ export interface ClientOptions {
   retryTimeoutMs?: number;
   /** Receives warnings about retries, failed records and a group's conditions. Default: `console`. */
   logger?: { warn(message: string): void };
+  /** Carries OpenTelemetry's context from producers to handlers in headers. Needs `@opentelemetry/api`. Default: false. */
+  tracing?: boolean;
 }
 
 export interface Config extends Required<Pick<ClientOptions, "requestTimeoutMs" | "retryTimeoutMs" | "logger">> {
@@ -38,6 +41,7 @@ export interface Config extends Required<Pick<ClientOptions, "requestTimeoutMs" 
   isLoopbackOnly: boolean;
   transport: () => Transport;
   authorization: Authorization | undefined;
+  tracing: Tracing | undefined;
 }
 
 export function resolveConfig(options: ClientOptions, env: NodeJS.ProcessEnv): Config {
@@ -78,6 +82,7 @@ export function resolveConfig(options: ClientOptions, env: NodeJS.ProcessEnv): C
     requestTimeoutMs: integer("requestTimeoutMs", options.requestTimeoutMs ?? 10_000, 1),
     retryTimeoutMs: integer("retryTimeoutMs", options.retryTimeoutMs ?? 120_000, 0),
     logger: options.logger ?? console,
+    tracing: options.tracing ? new Tracing() : undefined,
   };
 }
 

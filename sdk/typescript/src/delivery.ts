@@ -52,9 +52,9 @@ export class HeldDelivery implements Delivery {
   #timers: NodeJS.Timeout[] = [];
   #confirmation: Promise<void> | undefined;
 
-  constructor(holder: Holder, message: WireDelivery, lockDurationMs: number) {
+  constructor(holder: Holder, message: WireDelivery, topicName: string, lockDurationMs: number) {
     const record = message.record ?? WireRecord.create();
-    this.record = recordFromWire(message.topic, record.partition, record);
+    this.record = recordFromWire({ topic: message.topic, topicName, partition: record.partition }, record);
     this.deliveryCount = message.deliveryCount;
     this.#holder = holder;
     this.#receipt = message.receipt;

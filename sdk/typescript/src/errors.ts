@@ -4,9 +4,9 @@ import type { Error as EntryError } from "./gen/headwater/v1/types.js";
 
 /** Without a reason from the broker, these codes stand for a broken connection or stream. */
 const TRANSPORT_CODES = [status.CANCELLED, status.INTERNAL, status.UNKNOWN];
-const INT32_MAX = 2 ** 31 - 1;
+export const INT32_MAX = 2 ** 31 - 1;
 
-interface Details {
+export interface Details {
   code: status;
   reason?: string;
   metadata?: Record<string, string>;
@@ -21,7 +21,7 @@ export class HeadwaterError extends Error {
   readonly code: status;
   /**
    * A stable identifier such as `TOPIC_NOT_FOUND`, absent if the connection failed.
-   * The client's own reasons are `INVALID_OPTION`, `QUEUE_FULL` and `CLOSED`.
+   * The client's own reasons are `INVALID_OPTION`, `QUEUE_FULL`, `FLUSH_TIMEOUT`, `INVALID_JSON` and `CLOSED`.
    */
   readonly reason: string | undefined;
   /** Named details, such as a limit or the valid range. */
@@ -60,6 +60,21 @@ export function hasReason(error: unknown, ...reasons: string[]): boolean {
 
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
+}
+
+/** Returns the error with more text in its message. */
+export function extend(cause: unknown, text: string): HeadwaterError {
+  const details = cause instanceof HeadwaterError ? cause : { code: status.UNKNOWN, cause };
+  return new HeadwaterError(`${messageOf(cause)}; ${text}`, details);
+}
+
+export function isTransient(error: unknown): error is HeadwaterError & { retryAfterMs: number } {
+  return error instanceof HeadwaterError && error.retryAfterMs !== undefined;
+}
+
+/** An error of the connection, which a retry may not meet. */
+export function unavailable(message: string, code = status.UNAVAILABLE): HeadwaterError {
+  return new HeadwaterError(message, { code, retryAfterMs: 0 });
 }
 
 export function invalidOption(message: string): HeadwaterError {

@@ -27,6 +27,7 @@ export interface ReadOptions {
 export class Reader {
   readonly #connection: Connection;
   readonly #name: string;
+  readonly #givenName: string;
   readonly #options: ReadOptions;
   /** The partitions that are not read to their end, starting with the one that has waited longest for records. */
   readonly #partitions = new Map<number, { position: Position; end?: bigint }>();
@@ -34,6 +35,7 @@ export class Reader {
   constructor(connection: Connection, topic: string, options: ReadOptions) {
     this.#connection = connection;
     this.#name = connection.qualify(topic);
+    this.#givenName = topic;
     this.#options = options;
     integer("partition", options.partition, 0);
     integer("maxBytes", options.maxBytes, 1);
@@ -117,9 +119,10 @@ export class Reader {
       const isComplete = end !== undefined && data.nextOffset >= end;
       // The broker fills a response in request order, so a partition with records moves to the back.
       if (isComplete || data.records.length > 0) this.#partitions.delete(data.partition);
-      if (isComplete) return fromWire(data).filter(({ offset }) => offset < end);
+      const records = fromWire(data, this.#givenName);
+      if (isComplete) return records.filter(({ offset }) => offset < end);
       this.#partitions.set(data.partition, { position: { offset: data.nextOffset }, end });
-      return fromWire(data);
+      return records;
     });
   }
 }

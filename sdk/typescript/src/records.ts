@@ -1,4 +1,7 @@
-import { invalidOption } from "./errors.js";
+import { isUtf8 } from "node:buffer";
+import { types } from "node:util";
+import { status } from "@grpc/grpc-js";
+import { HeadwaterError, invalidOption, messageOf } from "./errors.js";
 import type { PartitionData } from "./gen/headwater/v1/consumer_service.js";
 import { Bound, type Position, type Record as WireRecord } from "./gen/headwater/v1/types.js";
 
@@ -13,83 +16,89 @@ export interface Header<Value = Buffer | null> {
   value: Value;
 }
 
-export interface SendOptions {
-  /** Records with the same key go to the same partition. */
-  key?: Data;
-  /** In an array, names may repeat. */
-  headers?: Readonly<Record<string, Data>> | readonly Header<Data>[];
-  /** A number counts milliseconds since the Unix epoch. Default: now. */
-  timestamp?: Date | number;
-}
-
-export interface ConsumerRecord {
+export interface TopicPartition {
   /** As `namespace/name`. */
   topic: string;
+  /** The name as the application gave it. For a queue, the name without the client's own namespace. */
+  topicName: string;
   partition: number;
+}
+
+export interface ConsumerRecord extends TopicPartition {
   offset: bigint;
   key: Buffer | null;
   value: Buffer | null;
   headers: Header[];
   /** Milliseconds since the Unix epoch. */
   timestamp: number;
+  /** Parses the value. Throws `INVALID_JSON` for a tombstone, and for anything but JSON in UTF-8. */
+  json(): unknown;
 }
 
-/** Copies all bytes, so that the caller may reuse its buffers. */
-export function toWire(value: Data, { key, headers, timestamp = Date.now() }: SendOptions): WireRecord {
-  return {
-    key: copy(key),
-    value: copy(value),
-    headers: listHeaders(headers).map((header) => ({ name: header.name, value: copy(header.value) })),
-    timestampMs: toMilliseconds("timestamp", timestamp),
-    offset: 0n,
-    partition: 0,
-  };
+/** Its fields are own properties, so that a record can be spread and cloned. */
+export class ReceivedRecord implements ConsumerRecord {
+  declare topic: string;
+  declare topicName: string;
+  declare partition: number;
+  declare offset: bigint;
+  declare key: Buffer | null;
+  declare value: Buffer | null;
+  declare headers: Header[];
+  declare timestamp: number;
+
+  constructor(
+    source: TopicPartition,
+    offset: bigint,
+    key: Buffer | null,
+    value: Buffer | null,
+    headers: Header[],
+    timestamp: number,
+  ) {
+    this.topic = source.topic;
+    this.topicName = source.topicName;
+    this.partition = source.partition;
+    this.offset = offset;
+    this.key = key;
+    this.value = value;
+    this.headers = headers;
+    this.timestamp = timestamp;
+  }
+
+  json(): unknown {
+    const { topic, partition, offset, value } = this;
+    try {
+      if (value === null) throw new Error("it is a tombstone; check for a null value first");
+      if (!isUtf8(value)) throw new Error("it is not UTF-8");
+      return JSON.parse(value.toString());
+    } catch (cause) {
+      const message = `offset ${offset} of ${topic}, partition ${partition} is not JSON: ${messageOf(cause)}`;
+      const metadata = { topic, partition: String(partition), offset: String(offset) };
+      throw new HeadwaterError(message, { code: status.INVALID_ARGUMENT, reason: "INVALID_JSON", metadata, cause });
+    }
+  }
 }
 
-export function fromWire({ topic, partition, records }: PartitionData): ConsumerRecord[] {
-  return records.map((record) => recordFromWire(topic, partition, record));
+export function fromWire({ topic, partition, records }: PartitionData, topicName: string): ConsumerRecord[] {
+  const source = { topic, topicName, partition };
+  return records.map((record) => recordFromWire(source, record));
 }
 
-export function recordFromWire(topic: string, partition: number, record: WireRecord): ConsumerRecord {
-  return {
-    topic,
-    partition,
-    offset: record.offset,
-    key: record.key ?? null,
-    value: record.value ?? null,
-    headers: record.headers.map(({ name, value }) => ({ name, value: value ?? null })),
-    timestamp: Number(record.timestampMs ?? -1n),
-  };
-}
-
-/** The upper bound that `ProduceRecordsResponse.batch_bytes_max` gives for a record's share of a batch. */
-export function batchBytes({ key, value, headers }: WireRecord): number {
-  let bytes = 32 + (key?.length ?? 0) + (value?.length ?? 0);
-  for (const header of headers) bytes += 10 + Buffer.byteLength(header.name) + (header.value?.length ?? 0);
-  return bytes;
+export function recordFromWire(source: TopicPartition, record: WireRecord): ConsumerRecord {
+  const headers = record.headers.map(({ name, value }) => ({ name, value: value ?? null }));
+  const timestamp = Number(record.timestampMs ?? -1n);
+  return new ReceivedRecord(source, record.offset, record.key ?? null, record.value ?? null, headers, timestamp);
 }
 
 export function toPosition(start: Start | bigint = "earliest"): Position {
   if (start === "earliest") return { bound: Bound.EARLIEST };
   if (start === "latest") return { bound: Bound.LATEST };
-  if (start instanceof Date) return { timestampMs: toMilliseconds("start", start) };
+  if (start instanceof Date) return { timestampMs: BigInt(toMilliseconds("start", start)) };
   if (typeof start === "bigint") return { offset: start };
   throw invalidOption(`start is ${String(start)}; it must be "earliest", "latest", a Date or a bigint offset`);
 }
 
-function listHeaders(headers: SendOptions["headers"]): readonly Header<Data>[] {
-  if (headers === undefined) return [];
-  if (Array.isArray(headers)) return headers as Header<Data>[];
-  return Object.entries(headers as Record<string, Data>).map(([name, value]) => ({ name, value }));
-}
-
-function copy(data: Data | undefined): Buffer | undefined {
-  if (data === null || data === undefined) return undefined;
-  if (typeof data === "string" || data instanceof Uint8Array) return Buffer.from(data);
-  throw invalidOption(`a key or value has the type ${typeof data}; it must be a string, a Uint8Array or null`);
-}
-
-function toMilliseconds(option: string, time: Date | number): bigint {
-  if (Number.isSafeInteger(Number(time))) return BigInt(Number(time));
+export function toMilliseconds(option: string, time: unknown): number {
+  const isTime = typeof time === "number" || typeof time === "bigint" || types.isDate(time);
+  if (isTime && Number.isSafeInteger(Number(time))) return Number(time);
   throw invalidOption(`${option} is ${String(time)}; it must be a valid Date or whole milliseconds`);
 }

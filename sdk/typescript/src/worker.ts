@@ -3,8 +3,10 @@ import { inspect } from "node:util";
 import { Acknowledger } from "./acknowledger.js";
 import type { Connection } from "./connection.js";
 import { type Delivery, HeldDelivery, type Holder } from "./delivery.js";
-import { integer, invalidOption, messageOf } from "./errors.js";
+import { integer, invalidOption, isTransient, messageOf } from "./errors.js";
 import { DeliveryOutcome, type PullResponse, QueueServiceService } from "./gen/headwater/v1/queue_service.js";
+import { TopicServiceService } from "./gen/headwater/v1/topic_service.js";
+import { checkHandler, runHandler } from "./handler.js";
 import { type QueueKey, queueKey } from "./queues.js";
 import type { ConsumerRecord } from "./records.js";
 
@@ -35,6 +37,8 @@ export class Worker implements AsyncDisposable {
   readonly #onError: NonNullable<WorkerOptions["onError"]>;
   readonly #onClose: () => void;
   readonly #abandon = new AbortController();
+  /** The `topicName` of each `topic`. */
+  readonly #topicNames = new Map<string, string>();
   #isStopped = false;
   #running: Promise<void> | undefined;
 
@@ -60,6 +64,7 @@ export class Worker implements AsyncDisposable {
   /** Handles deliveries until the worker is stopped or a pull fails, then waits for the running handlers. */
   async run(handler: Handler): Promise<void> {
     if (this.#running) throw invalidOption("a worker runs only once; create another, or raise its concurrency");
+    checkHandler(handler);
     await (this.#running = this.#dispatch(handler).finally(this.#onClose));
   }
 
@@ -83,16 +88,23 @@ export class Worker implements AsyncDisposable {
   async #dispatch(handler: Handler): Promise<void> {
     const held = new Set<Promise<void>>();
     let onCapacity = () => {};
+    const process = (delivery: HeldDelivery) =>
+      this.#process(handler, delivery).catch((error: unknown) => this.#log(delivery.record, error));
     try {
       while (!this.#isStopped) {
-        const { deliveries, lockDurationMs } = await this.#pull(this.#concurrency - held.size);
-        for (const delivery of deliveries.map((message) => new HeldDelivery(this.#holder, message, lockDurationMs))) {
-          const processing = this.#process(handler, delivery)
-            .catch((error: unknown) => this.#log(delivery.record, error))
-            .finally(() => {
-              held.delete(processing);
-              onCapacity();
-            });
+        const response = await this.#pull(this.#concurrency - held.size);
+        const deliveries = await this.#hold(response);
+        if (response.runAlone) {
+          // The waiting deliveries renew their locks meanwhile.
+          await Promise.all(held);
+          for (const delivery of deliveries) await process(delivery);
+          continue;
+        }
+        for (const delivery of deliveries) {
+          const processing = process(delivery).finally(() => {
+            held.delete(processing);
+            onCapacity();
+          });
           held.add(processing);
         }
         // The other outcomes of the same request free their handlers before the next pull.
@@ -120,6 +132,31 @@ export class Worker implements AsyncDisposable {
     return response;
   }
 
+  async #hold({ deliveries, lockDurationMs }: PullResponse): Promise<HeldDelivery[]> {
+    const held = [];
+    for (const message of deliveries) {
+      const topicName = this.#topicNames.get(message.topic) ?? (await this.#resolveName(message.topic));
+      this.#topicNames.set(message.topic, topicName);
+      held.push({ message, topicName });
+    }
+    return held.map(({ message, topicName }) => new HeldDelivery(this.#holder, message, topicName, lockDurationMs));
+  }
+
+  /** Removes the client's own namespace from a topic's name. */
+  async #resolveName(topic: string): Promise<string> {
+    const { connection } = this.#holder;
+    const name = topic.slice(topic.indexOf("/") + 1);
+    if (name === topic || connection.namespace !== "") return connection.qualify(name) === topic ? name : topic;
+    try {
+      // Only the broker knows the cluster's default namespace.
+      const found = await connection.call(TopicServiceService.getTopic, { name }, { signal: this.#abandon.signal });
+      return found.topic?.name === topic ? name : topic;
+    } catch (error) {
+      if (isTransient(error)) throw error;
+      return topic;
+    }
+  }
+
   async #process(handler: Handler, delivery: HeldDelivery): Promise<void> {
     const errors = new Set<unknown>();
     let confirmation;
@@ -127,7 +164,7 @@ export class Worker implements AsyncDisposable {
       confirmation = delivery.end(DeliveryOutcome.RETURN);
     } else {
       try {
-        await handler(delivery);
+        await runHandler(handler, delivery, delivery.record, this.#holder.connection.tracing);
         confirmation = delivery.end(DeliveryOutcome.ACCEPT);
       } catch (error) {
         errors.add(error);

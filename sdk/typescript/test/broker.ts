@@ -26,6 +26,14 @@ export interface Call<Request, Response> {
   fail(code: grpc.status, failure?: Failure): void;
 }
 
+/** A stream that the client has opened. */
+export interface Duplex<Request, Response> {
+  next(): Promise<Request>;
+  write(response: DeepPartial<Response>): void;
+  fail(code: grpc.status, failure?: Failure): void;
+  end(): void;
+}
+
 export class Broker {
   address = "";
   readonly #server = new grpc.Server();
@@ -37,7 +45,7 @@ export class Broker {
     const bind = promisify(broker.#server.bindAsync.bind(broker.#server));
     broker.address = `127.0.0.1:${await bind("127.0.0.1:0", grpc.ServerCredentials.createInsecure())}`;
     t.after(async () => {
-      await Promise.allSettled(broker.#clients.map((client) => client.close()));
+      await Promise.allSettled(broker.#clients.map((client) => client.close({ timeoutMs: 0 })));
       broker.#server.forceShutdown();
     });
     return broker;
@@ -66,6 +74,36 @@ export class Broker {
     this.#server.register(method.path, handle, method.responseSerialize, method.requestDeserialize, "unary");
     const calls = on(this.#events, method.path);
     return async () => ((await calls.next()).value as [Call<Request, Response>])[0];
+  }
+
+  /** Responds to every call of a method at once. */
+  answer<Request, Response>(
+    method: grpc.MethodDefinition<Request, Response>,
+    type: { create(partial: never): Response },
+    respond: (request: Request) => DeepPartial<Response>,
+  ): void {
+    const handle: grpc.handleUnaryCall<Request, Response> = (call, callback) =>
+      callback(null, type.create(respond(call.request) as never));
+    this.#server.register(method.path, handle, method.responseSerialize, method.requestDeserialize, "unary");
+  }
+
+  /** Returns a function that waits for the method's next stream. */
+  serveStream<Request, Response>(
+    method: grpc.MethodDefinition<Request, Response>,
+    type: { create(partial: never): Response },
+  ): () => Promise<Duplex<Request, Response>> {
+    const handle: grpc.handleBidiStreamingCall<Request, Response> = (call) => {
+      const requests = on(call, "data");
+      this.#events.emit(method.path, {
+        next: async () => ((await requests.next()).value as [Request])[0],
+        write: (response) => call.write(type.create(response as never)),
+        fail: (code, failure = {}) => call.emit("error", { code, details: "it failed", metadata: trailers(failure) }),
+        end: () => call.end(),
+      } satisfies Duplex<Request, Response>);
+    };
+    this.#server.register(method.path, handle, method.responseSerialize, method.requestDeserialize, "bidi");
+    const streams = on(this.#events, method.path);
+    return async () => ((await streams.next()).value as [Duplex<Request, Response>])[0];
   }
 }
 

@@ -1,99 +1,156 @@
+// Faults that a real broker cannot produce on demand. `real/group.test.ts` has the other cases.
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { status } from "@grpc/grpc-js";
-import { ConsumerServiceService, PollResponse } from "../src/gen/headwater/v1/consumer_service.js";
-import type { GroupOptions } from "../src/index.js";
+import { ClusterServiceService, GetMetadataResponse } from "../src/gen/headwater/v1/cluster_service.js";
+import {
+  type ConsumeRequest,
+  ConsumeResponse,
+  ConsumerServiceService,
+} from "../src/gen/headwater/v1/consumer_service.js";
+import { FetchOffsetsResponse, GroupServiceService } from "../src/gen/headwater/v1/group_service.js";
+import { ListOffsetsResponse, TopicServiceService } from "../src/gen/headwater/v1/topic_service.js";
+import type { ConsumerRecord, GroupOptions } from "../src/index.js";
 import { Broker } from "./broker.js";
+
+const topic = "shop/orders";
 
 async function start(t: TestContext, options: GroupOptions = {}, group = "billing") {
   const broker = await Broker.start(t);
-  const next = broker.serve(ConsumerServiceService.poll, PollResponse);
+  broker.answer(ClusterServiceService.getMetadata, GetMetadataResponse, () => ({}));
+  broker.answer(GroupServiceService.fetchOffsets, FetchOffsetsResponse, () => ({}));
+  const probe = broker.serve(TopicServiceService.listOffsets, ListOffsetsResponse);
+  const nextStream = broker.serveStream(ConsumerServiceService.consume, ConsumeResponse);
   const warnings: string[] = [];
   const client = broker.client({ namespace: "shop", logger: { warn: (message) => warnings.push(message) } });
-  /** Responds with a cursor and records, and returns the request's cursor. */
-  const deliver = async (cursor: string, ...offsets: bigint[]) => {
-    const call = await next();
-    call.respond({ cursor: Buffer.from(cursor), partitions: [{ records: offsets.map((offset) => ({ offset })) }] });
-    return String(call.request.cursor);
-  };
-  const expectLeave = async (cursor: string) => {
-    const call = await next();
-    call.respond({});
-    assert.deepEqual([call.request.leave, String(call.request.cursor)], [true, cursor]);
-    return call.request;
-  };
-  return { client, consumer: client.group(group, ["orders", "a/b"], options), next, deliver, expectLeave, warnings };
-}
+  const consumer = client.group(group, ["orders", "a/b"], { autoCommit: false, ...options });
+  let epoch = 0n;
 
-for (const [ending, committed] of [
-  ["break", "c2"],
-  ["exception", "c2"],
-  ["close of the client", "c2"],
-  ["commitAndClose", "c3"],
-  ["abort", "c3"],
-] as const) {
-  test(`a loop that ends by ${ending} leaves with cursor ${committed}`, async (t) => {
-    const stop = new AbortController();
-    const { client, consumer, deliver, expectLeave } = await start(t, { signal: stop.signal });
-    const batches: bigint[][] = [];
-    const consume = async () => {
-      for await (const records of consumer) {
-        if (batches.push(records.map(({ offset }) => offset)) < 2) continue;
-        if (ending === "break") break;
-        if (ending === "exception") throw new Error("the handler failed");
-        if (ending === "close of the client") await client.close();
-        if (ending === "commitAndClose") await consumer.commitAndClose();
-        if (ending === "abort") stop.abort();
+  /** Accepts a stream, and assigns partitions from 0 on. */
+  const assign = async (...entries: { nextOffset: bigint; leaderAddress?: string }[]) => {
+    const stream = await nextStream();
+    const { open } = await stream.next();
+    const partitions = entries.map((entry, partition) => ({ topic, partition, ...entry }));
+    stream.write({ assignment: { epoch: ++epoch, partitions } });
+    const receive = async <Kind extends keyof ConsumeRequest>(kind: Kind) => {
+      for (;;) {
+        const message = (await stream.next())[kind];
+        if (message) return message;
       }
     };
-    const loop = ending === "exception" ? assert.rejects(consume(), /the handler failed/) : consume();
-    assert.deepEqual([await deliver("c1"), await deliver("c2", 0n, 1n), await deliver("c3", 2n)], ["", "c1", "c2"]);
-    await expectLeave(committed);
-    await loop;
-    assert.deepEqual(batches, [[0n, 1n], [2n]]);
-  });
+    const deliver = (partition: number, offset: bigint) =>
+      stream.write({ data: { topic, partition, nextOffset: offset + 1n, records: [{ offset }] } });
+    const close = () => Promise.all([consumer.close(), receive("leave").then(() => stream.end())]);
+    return { stream, open, receive, deliver, close };
+  };
+  return { consumer, nextStream, assign, probe, warnings };
 }
 
-test("closing interrupts the first poll, and leaves by member id", async (t) => {
-  const { consumer, next, expectLeave } = await start(t, { start: new Date(5) }, "other/billing");
-  const batch = consumer.poll();
-  const waiting = await next();
-  await assert.rejects(consumer.poll(), /already polling/);
-  const closing = consumer.commitAndClose();
-  waiting.respond({ cursor: Buffer.from("unseen"), partitions: [{ records: [{}] }] });
-  assert.deepEqual(await batch, []);
-  assert.equal((await expectLeave("")).memberId, waiting.request.memberId);
-  await closing;
+async function offsets(batch: Promise<ConsumerRecord[]>): Promise<string> {
+  return (await batch).map(({ partition, offset }) => `${partition}@${offset}`).join();
+}
 
-  const { namespace, group, topics, start: position } = waiting.request;
-  assert.deepEqual([namespace, group, topics, position?.timestampMs], ["other", "billing", ["shop/orders", "a/b"], 5n]);
+test("closing interrupts the first poll, and leaves", async (t) => {
+  const { consumer, assign } = await start(t, { start: new Date(5) }, "other/billing");
+  const batch = consumer.poll(60_000);
+  const { open, close } = await assign();
+  await assert.rejects(consumer.poll(), /already polling/);
+  await close();
+  assert.deepEqual(await batch, []);
+  const sent = [open?.namespace, open?.group, open?.topics, open?.start?.timestampMs, open?.clientId];
+  assert.deepEqual(sent, ["other", "billing", [topic, "a/b"], 5n, "headwater-typescript"]);
   await assert.rejects(consumer.poll(), { reason: "CLOSED" });
 });
 
-test("a lost response is requested again, and repeated warnings are logged once", async (t) => {
-  const { consumer, next, expectLeave, warnings } = await start(t);
-  const batch = consumer.poll(0);
-  const lost = await next();
-  lost.fail(status.UNAVAILABLE);
-  const repeated = await next();
-  const warning = { reason: "UNKNOWN_MEMBER", message: "too slow" };
-  repeated.respond({ cursor: Buffer.from("c1"), warnings: [warning, warning] });
-  assert.deepEqual([await batch, repeated.request], [[], lost.request]);
-  assert.deepEqual(warnings.slice(1), ["headwater: group billing: too slow (UNKNOWN_MEMBER)"]);
-  await Promise.all([consumer.close(), expectLeave("c1")]);
+test("a new stream resumes after the delivered records, and repeats a commit without a response", async (t) => {
+  const { consumer, assign } = await start(t, { maxRecords: 1 });
+  const batch = consumer.poll(60_000);
+  const first = await assign({ nextOffset: 7n });
+  first.deliver(0, 7n);
+  first.deliver(0, 8n);
+  assert.equal(await offsets(batch), "0@7");
+  const committed = consumer.commit();
+  await first.receive("commit");
+  first.stream.fail(status.UNAVAILABLE);
+
+  const second = await assign({ nextOffset: 8n });
+  assert.deepEqual([second.open?.memberId, second.open?.epoch], [first.open?.memberId, 1n]);
+  assert.equal(second.open?.positions[0]?.offset, 8n);
+  const commit = await second.receive("commit");
+  assert.equal(commit.offsets[0]?.offset, 8n);
+  second.stream.write({ committed: { requestSeq: commit.requestSeq, offsets: [{}] } });
+  await committed;
+  await second.close();
 });
 
-test("a failure to leave does not hide the failure of a poll", async (t) => {
-  const { consumer, next } = await start(t);
-  const batch = consumer[Symbol.asyncIterator]().next();
-  (await next()).fail(status.NOT_FOUND, { reason: "TOPIC_NOT_FOUND" });
-  (await next()).fail(status.PERMISSION_DENIED, { reason: "DENIED" });
-  await assert.rejects(batch, { reason: "TOPIC_NOT_FOUND" });
+test("a permanent failure ends the loop, and the next poll joins again", async (t) => {
+  const { consumer, nextStream, assign } = await start(t);
+  const failing = consumer.poll();
+  (await nextStream()).fail(status.PERMISSION_DENIED, { reason: "DENIED" });
+  await assert.rejects(failing, { reason: "DENIED" });
+  const batch = consumer.poll(60_000);
+  const { deliver, close } = await assign({ nextOffset: 0n });
+  deliver(0, 0n);
+  assert.equal(await offsets(batch), "0@0");
+  await close();
+});
+
+for (const fault of ["has no leader", "has no start offset"]) {
+  test(`a partition that ${fault} only warns, commits nothing, and is read once it recovers`, async (t) => {
+    const { consumer, assign, probe, warnings } = await start(t);
+    const batch = consumer.poll(60_000);
+    const offline = fault === "has no leader" ? { nextOffset: -1n, leaderAddress: "" } : { nextOffset: 0n };
+    const first = await assign({ nextOffset: 0n }, offline);
+    const error = { code: status.UNAVAILABLE, reason: "PARTITION_OFFLINE" };
+    if (fault === "has no start offset") first.stream.write({ data: { topic, partition: 1, error } });
+    first.deliver(0, 0n);
+    assert.equal(await offsets(batch), "0@0");
+    assert.match(warnings.join(), /shop\/orders, partition 1 .*PARTITION_OFFLINE/);
+
+    (await probe()).respond({ offsets: [{ partition: 1 }] });
+    const second = await assign({ nextOffset: 1n }, { nextOffset: 40n });
+    assert.deepEqual(
+      second.open?.positions.map(({ partition }) => partition),
+      [0],
+    );
+    second.deliver(1, 40n);
+    assert.equal(await offsets(consumer.poll(60_000)), "1@40");
+    await second.close();
+  });
+}
+
+test("a partition that fails while it is read continues at its position", async (t) => {
+  const { consumer, assign, probe } = await start(t);
+  const batch = consumer.poll(60_000);
+  const { stream, receive, deliver, close } = await assign({ nextOffset: 5n });
+  stream.write({ data: { topic, nextOffset: 5n, error: { code: status.UNAVAILABLE, reason: "NOT_LEADER" } } });
+  (await probe()).respond({ offsets: [{}] });
+  assert.equal((await receive("seek")).position?.offset, 5n);
+  stream.write({ sought: { topic, nextOffset: 5n } });
+  deliver(0, 5n);
+  assert.equal(await offsets(batch), "0@5");
+  await close();
+});
+
+test("unreadable records fail every poll after the records before them", async (t) => {
+  const { consumer, assign } = await start(t);
+  const batch = consumer.poll(60_000);
+  const { stream, deliver, close } = await assign({ nextOffset: 5n });
+  deliver(0, 5n);
+  stream.write({ data: { topic, nextOffset: 6n, error: { code: status.DATA_LOSS, reason: "DATA_LOSS" } } });
+  assert.equal(await offsets(batch), "0@5");
+  await assert.rejects(consumer.poll(60_000), { reason: "DATA_LOSS" });
+  await assert.rejects(consumer.poll(60_000), { reason: "DATA_LOSS" });
+  await close();
 });
 
 test("commitAndClose does not claim to commit after a close", async (t) => {
-  const { consumer, deliver, expectLeave } = await start(t);
-  await Promise.all([consumer.poll(), deliver("c1", 0n)]);
-  await Promise.all([consumer.close(), expectLeave("")]);
+  const { consumer, assign } = await start(t);
+  const batch = consumer.poll(60_000);
+  const { deliver, close } = await assign({ nextOffset: 0n });
+  deliver(0, 0n);
+  await batch;
+  await close();
   await assert.rejects(consumer.commitAndClose(), { reason: "CLOSED" });
+  await assert.rejects(consumer.commit(undefined as never), { reason: "INVALID_OPTION" });
 });

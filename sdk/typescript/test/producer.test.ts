@@ -1,121 +1,180 @@
+// Faults that a real broker cannot produce on demand. `real/producer.test.ts` has the other cases.
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { status } from "@grpc/grpc-js";
-import {
-  type ProduceRecordsRequest,
-  ProduceRecordsResponse,
-  ProducerServiceService,
-} from "../src/gen/headwater/v1/producer_service.js";
-import type { ProducerOptions } from "../src/index.js";
-import { Broker, type Call } from "./broker.js";
+import { Field } from "../src/batch/format.js";
+import { BatchReader } from "../src/batch/reader.js";
+import { ClusterServiceService, GetMetadataResponse } from "../src/gen/headwater/v1/cluster_service.js";
+import * as wire from "../src/gen/headwater/v1/producer_service.js";
+import { type ClientOptions, Compression, type ProducerOptions } from "../src/index.js";
+import { Broker } from "./broker.js";
 
 /** A `number` would round it. */
 const FIRST_OFFSET = 2n ** 53n + 1n;
+/** The keys of partitions 0 and 1 of two. */
+const KEYS = ["a", "d"];
+const OFFLINE = { code: status.UNAVAILABLE, reason: "PARTITION_OFFLINE", retriable: true };
+const UNKNOWN = { code: status.UNKNOWN, reason: "OUTCOME_UNKNOWN", retriable: true };
+const ORDER_BROKEN = { code: status.ABORTED, reason: "ORDER_BROKEN" };
 
-async function start(t: TestContext, options: ProducerOptions = {}, batchBytesMax = 1n << 20n) {
+async function start(t: TestContext, options: ProducerOptions = {}, clientOptions: ClientOptions = {}, leaders = [1]) {
   const broker = await Broker.start(t);
-  const next = broker.serve(ProducerServiceService.produceRecords, ProduceRecordsResponse);
-  const client = broker.client({ namespace: "shop" });
-  let responseCount = 0;
-  /** Responds with success, and returns the request as its cursor and values. */
-  const accept = async (received?: Call<ProduceRecordsRequest, ProduceRecordsResponse>) => {
-    const call = received ?? (await next());
-    const records = call.request.records.map((_, index) => ({ offset: FIRST_OFFSET + BigInt(index) }));
-    call.respond({ records, cursor: Buffer.from(`c${++responseCount}`), batchBytesMax });
-    return `${String(call.request.cursor)}:${call.request.records.map(({ value }) => String(value)).join()}`;
+  const partitions = leaders.map((leader, partition) => ({ partition, leader }));
+  const topic = { topicId: "first", messageBytesMax: 1n << 24n, partitions };
+  const metadata = { brokers: [{ brokerId: 1 }], topics: [topic] };
+  let lastId = 0n;
+  broker.answer(ClusterServiceService.getMetadata, GetMetadataResponse, () => ({ metadata }));
+  broker.answer(wire.ProducerServiceService.initProducer, wire.InitProducerResponse, () => ({
+    producer: { id: ++lastId },
+  }));
+  const nextStream = broker.serveStream(wire.ProducerServiceService.produceStream, wire.ProduceStreamResponse);
+
+  const accept = async (creditBytes = 1n << 26n) => {
+    const stream = await nextStream();
+    assert.equal((await stream.next()).open?.defaultTopic, "shop/orders");
+    stream.write({ opened: { creditBytes } });
+    const receive = async () => {
+      const request = (await stream.next()).batch as wire.ProduceStreamBatch;
+      const respond = (error?: object) =>
+        stream.write({
+          acks: { acks: [{ requestSeq: request.requestSeq, ack: { baseOffset: FIRST_OFFSET, error } }] },
+        });
+      return { ...request, respond };
+    };
+    /** Checks the next batch, written as `PRODUCER_ID@SEQUENCE:VALUES`. */
+    const expect = async (expected: string) => {
+      const received = await receive();
+      assert.equal(describe(received.batch), expected);
+      return received;
+    };
+    return { stream, receive, expect };
   };
-  return { client, producer: client.producer("orders", options), next, accept };
+  const client = broker.client({ namespace: "shop", ...clientOptions });
+  const producer = client.producer("orders", { compression: Compression.NONE, ...options });
+  return { client, producer, topic, nextStream, accept };
 }
 
-test("records that queue up during a request form the next one", async (t) => {
-  const { producer, next, accept } = await start(t);
-  const first = producer.send("a");
-  assert.equal(await accept(), ":");
-  const inFlight = await next();
-  const others = [producer.send("b"), producer.send("c")];
-  assert.deepEqual([await accept(inFlight), await accept()], ["c1:a", "c2:b,c"]);
-  const offsets = (await Promise.all([first, ...others])).map(({ offset }) => offset);
-  assert.deepEqual(offsets, [FIRST_OFFSET, FIRST_OFFSET, FIRST_OFFSET + 1n]);
+function describe(batch: Buffer): string {
+  const reader = new BatchReader({ topic: "", topicName: "", partition: 0 }, batch);
+  const values = [];
+  for (let record; (record = reader.next());) values.push(String(record.value).trim());
+  return `${batch.readBigInt64BE(Field.PRODUCER_ID)}@${batch.readInt32BE(Field.BASE_SEQUENCE)}:${values.join()}`;
+}
+
+test("five batches are in flight, and the records that queue up meanwhile form the next", async (t) => {
+  const { producer, accept } = await start(t);
+  const results = [producer.send("0")];
+  const { expect } = await accept();
+  const inFlight = [];
+  for (let index = 0; index < 5; index++) {
+    inFlight.push(await expect(`1@${index}:${index}`));
+    results.push(producer.send(String(index + 1)));
+  }
+  await new Promise(setImmediate);
+  results.push(producer.send("6"));
+  for (const batch of inFlight) batch.respond();
+  (await expect("1@5:5,6")).respond();
+  const offsets = (await Promise.all(results)).map(({ offset }) => offset - FIRST_OFFSET);
+  assert.deepEqual(offsets, [0n, 0n, 0n, 0n, 0n, 0n, 1n]);
 });
 
-test("a record is copied at send, and a retry repeats the same request", async (t) => {
-  const { producer, next, accept } = await start(t, { partition: 0 });
-  const key = Buffer.from("alice");
-  void producer.send(null, { key, headers: { trace: "", absent: null }, timestamp: new Date(7) });
-  key.fill(0);
-  await accept();
-  const lost = await next();
-  void producer.send("later");
-  lost.fail(status.UNAVAILABLE);
-
-  const repeated = await next();
-  await accept(repeated);
-  await accept();
-  const { request } = repeated;
-  assert.deepEqual(request, lost.request);
-  assert.deepEqual([request.topic, request.partition], ["shop/orders", 0]);
-  const headers = [
-    { name: "trace", value: Buffer.alloc(0) },
-    { name: "absent", value: undefined },
-  ];
-  const record = { key: Buffer.from("alice"), value: undefined, headers, timestampMs: 7n, offset: 0n, partition: 0 };
-  assert.deepEqual(request.records, [record]);
-});
-
-const TWO_RECORDS_BYTES = 61 + 2 * 33;
-for (const [limit, batchBytes, batchBytesMax] of [
-  ["option", TWO_RECORDS_BYTES, 1000n],
-  ["topic's limit", 1000, BigInt(TWO_RECORDS_BYTES)],
-] as const) {
-  test(`the ${limit} bounds a request, and a larger record goes alone`, async (t) => {
-    const { producer, accept } = await start(t, { batchBytes }, batchBytesMax);
-    const large = "x".repeat(200);
-    for (const value of ["a", "b", "c", large, "d"]) void producer.send(value);
-    for (const expected of [":", "c1:a,b", "c2:c", `c3:${large}`, "c4:d"]) assert.equal(await accept(), expected);
+for (const fault of ["breaks", "freezes", "reports an unknown outcome"]) {
+  test(`a batch is resent unchanged if the stream ${fault}`, async (t) => {
+    const { producer, accept } = await start(t, {}, fault === "freezes" ? { requestTimeoutMs: 2000 } : {});
+    void producer.send("a");
+    let link = await accept();
+    const lost = await link.expect("1@0:a");
+    if (fault === "breaks") link.stream.fail(status.UNAVAILABLE);
+    if (fault === "reports an unknown outcome") lost.respond(UNKNOWN);
+    else link = await accept();
+    const repeated = await link.receive();
+    assert.deepEqual(repeated.batch, lost.batch);
+    repeated.respond();
+    await producer.flush();
   });
 }
 
-test("a request has at most 100,000 records and headers", async (t) => {
-  const { producer, accept } = await start(t, { batchBytes: 1 << 30 }, 1n << 30n);
-  const headers = Array.from({ length: 99_998 }, () => ({ name: "", value: null }));
-  void producer.send("a", { headers });
-  void producer.send("b");
-  void producer.send("c");
-  for (const expected of [":", "c1:a,b", "c2:c"]) assert.equal(await accept(), expected);
+test("after an unknown outcome at the deadline, later records use a new producer id", async (t) => {
+  const { producer, accept } = await start(t, {}, { retryTimeoutMs: 0 });
+  const unknown = producer.send("a");
+  const { expect } = await accept();
+  (await expect("1@0:a")).respond(UNKNOWN);
+  await assert.rejects(unknown, { reason: "OUTCOME_UNKNOWN", message: /may be stored/ });
+  const rejected = producer.send("b");
+  (await expect("2@0:b")).respond(OFFLINE);
+  await assert.rejects(rejected, { reason: "PARTITION_OFFLINE", message: /was not stored/ });
+  const stored = producer.send("c");
+  (await expect("2@0:c")).respond();
+  await stored;
 });
 
-test("a failed request is not sent again, and one flush reports it although its promise is ignored", async (t) => {
-  const { producer, next, accept } = await start(t);
-  void producer.send("a");
+test("a rejected batch frees its sequence numbers for the batches behind it", async (t) => {
+  const { producer, accept } = await start(t, { batchBytes: 1 });
+  const [denied, stored] = [producer.send("a"), producer.send("b")];
+  const { expect } = await accept();
+  const [first, second] = [await expect("1@0:a"), await expect("1@1:b")];
+  first.respond({ code: status.PERMISSION_DENIED, reason: "DENIED" });
+  second.respond(ORDER_BROKEN);
+  const repeated = await expect("1@0:b");
+  assert.ok(repeated.window > second.window);
+  repeated.respond();
+  await assert.rejects(denied, { reason: "DENIED", message: /was not stored/ });
+  await stored;
+});
+
+test("a partition that does not answer holds neither the credit nor the records of another", async (t) => {
+  const { producer, accept } = await start(t, { batchBytes: 400 }, {}, [1, 1]);
+  for (let count = 0; count < 20; count++) void producer.send("stuck".padEnd(200), { key: KEYS[0] });
+  const { expect } = await accept(1000n);
+  await expect("1@0:stuck");
+  for (let sequence = 0; sequence < 10; sequence++) {
+    const stored = producer.send("free".padEnd(200), { key: KEYS[1] });
+    (await expect(`1@${sequence}:free`)).respond();
+    assert.equal((await stored).partition, 1);
+  }
+  await assert.rejects(producer.flush({ timeoutMs: 0 }), { reason: "FLUSH_TIMEOUT", pendingCount: 20 });
+});
+
+test("records without a key take turns among the partitions with a leader", async (t) => {
+  const { producer, accept } = await start(t, { batchBytes: 1 }, {}, [1, -1, 1]);
+  for (let count = 0; count < 6; count++) void producer.send("a");
+  const { receive } = await accept();
+  const used = new Set<number>();
+  for (let count = 0; count < 6; count++) used.add((await receive()).partition);
+  assert.deepEqual([...used].sort(), [0, 2]);
+});
+
+test("a stream is opened again after the delay that a quota asks for", async (t) => {
+  const { producer, nextStream, accept } = await start(t);
+  const stored = producer.send("a");
+  const throttled = await nextStream();
+  const failedAt = performance.now();
+  throttled.fail(status.RESOURCE_EXHAUSTED, { reason: "THROTTLED", retryAfterMs: 500 });
+  const { expect } = await accept();
+  assert.ok(performance.now() - failedAt >= 500);
+  (await expect("1@0:a")).respond();
+  await stored;
+});
+
+test("a record that may be stored in a deleted topic is not sent to its successor", async (t) => {
+  const { producer, topic, accept } = await start(t);
+  const inDoubt = producer.send("a");
+  const { stream, expect } = await accept();
+  await expect("1@0:a");
+  topic.topicId = "second";
+  stream.fail(status.UNAVAILABLE);
   await accept();
-  const failing = await next();
+  await assert.rejects(inDoubt, { reason: "TOPIC_REPLACED", message: /may be stored/ });
+});
+
+test("a batch has at most 100,000 records and headers", async (t) => {
+  const { producer, accept } = await start(t, { batchBytes: 1 << 24 });
+  const headers = Array.from({ length: 999 }, () => ({ name: "", value: null }));
+  for (let count = 0; count < 100; count++) void producer.send("a", { headers });
   void producer.send("b");
-  failing.fail(status.PERMISSION_DENIED, { reason: "DENIED" });
-  assert.deepEqual([await accept(), await accept()], [":", "c2:b"]);
-  await assert.rejects(producer.flush(), { reason: "DENIED", message: /may be stored/ });
-  await producer.close();
-});
-
-test("without a cursor, the waiting records fail as not sent", async (t) => {
-  const { client, producer, next } = await start(t);
-  const sent = producer.send("a");
-  (await next()).fail(status.NOT_FOUND, { reason: "TOPIC_NOT_FOUND" });
-  await assert.rejects(sent, { reason: "TOPIC_NOT_FOUND", message: /was not sent/ });
-  await assert.rejects(client.close(), { reason: "TOPIC_NOT_FOUND" });
-});
-
-test("records move to a replaced topic only after a first attempt", async (t) => {
-  const { producer, next, accept } = await start(t);
-  void producer.send("a");
-  await accept();
-  (await next()).fail(status.NOT_FOUND, { reason: "TOPIC_REPLACED" });
-  assert.deepEqual([await accept(), await accept()], [":", "c2:a"]);
-  await producer.flush();
-
-  const sent = producer.send("b");
-  (await next()).fail(status.UNAVAILABLE);
-  (await next()).fail(status.NOT_FOUND, { reason: "TOPIC_REPLACED" });
-  await assert.rejects(sent, { reason: "TOPIC_REPLACED" });
+  const { receive, expect } = await accept();
+  await receive();
+  await expect("1@100:b");
 });
 
 test("a full queue rejects send, and delays concurrent calls of enqueue in order", async (t) => {
@@ -123,27 +182,35 @@ test("a full queue rejects send, and delays concurrent calls of enqueue in order
   void producer.send("a");
   await assert.rejects(producer.send("dropped"), { reason: "QUEUE_FULL", message: /queueBytes \(1\)/ });
   const [, last] = [producer.enqueue("b"), producer.enqueue("c")];
-  for (const expected of [":", "c1:a", "c2:b", "c3:c"]) assert.equal(await accept(), expected);
+  const { expect } = await accept();
+  for (const expected of ["1@0:a", "1@1:b", "1@2:c"]) (await expect(expected)).respond();
   assert.equal((await (await last).stored).offset, FIRST_OFFSET);
   await assert.rejects(producer.flush(), { reason: "QUEUE_FULL" });
 });
 
-test("a full request or closing the client ends the linger", async (t) => {
-  const { client, producer, accept } = await start(t, { lingerMs: 3_600_000, batchBytes: TWO_RECORDS_BYTES });
-  void producer.send("a");
-  void producer.send("b");
-  assert.deepEqual([await accept(), await accept()], [":", "c1:a,b"]);
-  void producer.send("c");
+test("a full batch or closing the client ends the linger", async (t) => {
+  const { client, producer, accept } = await start(t, { lingerMs: 3_600_000, batchBytes: 61 + 8 + 33 });
+  for (const value of ["a", "b", "c"]) void producer.send(value);
+  const { expect } = await accept();
+  (await expect("1@0:a,b")).respond();
   const closing = client.close();
-  assert.equal(await accept(), "c2:c");
+  (await expect("1@2:c")).respond();
   await closing;
   await assert.rejects(producer.send("d"), { reason: "CLOSED" });
 });
 
-test("an invalid record fails alone", async (t) => {
-  const { producer, accept } = await start(t);
-  await assert.rejects(producer.send("a", { timestamp: new Date(NaN) }), { reason: "INVALID_OPTION" });
-  await assert.rejects(producer.send({} as never), { message: /must be a string, a Uint8Array or null/ });
-  void producer.send("b");
-  assert.deepEqual([await accept(), await accept()], [":", "c1:b"]);
+test("a failure reaches every flush that covers it, and none that starts after its report", async (t) => {
+  const { client, producer, accept } = await start(t, { batchBytes: 1 });
+  void producer.send("before");
+  const earlier = producer.flush();
+  void producer.send("bad", { key: "alice" });
+  const expected = { reason: "DENIED", failedCount: 1 };
+  const covering = [producer.flush(), producer.flush()].map((flush) => assert.rejects(flush, expected));
+  const ofAnother = client.producer("orders", { compression: Compression.NONE, batchBytes: 1 }).flush();
+  const { receive } = await accept();
+  (await receive()).respond();
+  (await receive()).respond({ code: status.PERMISSION_DENIED, reason: "DENIED" });
+  await Promise.all([earlier, ...covering, ofAnother]);
+  await producer.flush();
+  await client.close();
 });

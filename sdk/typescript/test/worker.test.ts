@@ -99,3 +99,34 @@ for (const isRenewed of [true, false]) {
     assert.ok(errors.length === 1 && errors[0] instanceof LockLostError);
   });
 }
+
+test("suspect jobs run one at a time, after the others are acknowledged, and keep their locks", async (t) => {
+  const finish = new AbortController();
+  const events: string[] = [];
+  const handler: Handler = async ({ record }) => {
+    events.push(`start ${events.length === 0 ? "ordinary" : record.offset}`);
+    if (events.length === 1) await once(finish.signal, "abort");
+  };
+  const { pull, confirm, failPull } = await start(t, handler, { concurrency: 8 });
+  (await pull()).respond(deliveries(1));
+  (await pull()).respond({ ...deliveries(2, 3000), runAlone: true });
+  assert.deepEqual(await confirm({ lockDurationMs: 60_000 }), [RENEW, RENEW]);
+  finish.abort();
+  const expected = ["start ordinary", "start 0", "start 1"];
+  for (const count of [1, 2, 3]) {
+    assert.deepEqual(await confirm(), [ACCEPT]);
+    assert.deepEqual(events, expected.slice(0, count));
+  }
+  await failPull();
+});
+
+test("a generator is no handler, and its job is not accepted", async (t) => {
+  function* generator() {
+    yield;
+  }
+  const { client, pull, confirm, failPull } = await start(t, () => generator());
+  await assert.rejects(client.worker("jobs").run(generator), { reason: "INVALID_OPTION", message: /generator/ });
+  (await pull()).respond(deliveries(1));
+  assert.equal((await confirm())[0], RELEASE);
+  await failPull();
+});

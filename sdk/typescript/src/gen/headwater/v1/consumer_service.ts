@@ -300,6 +300,12 @@ export interface PollRequest {
   clientId: string;
   /** The records of transactions that are read. */
   isolation: Isolation;
+  /**
+   * The format of the returned records. With `ENCODING_BATCHES`, `max_records` does not apply, and the
+   * batches are as stored: skip control batches and records below `PollResponse.first_offsets`, and
+   * take each offset from its offset delta. Brokers before version 0.3.0 return plain records.
+   */
+  encoding: Encoding;
 }
 
 /** Response for `Poll`. */
@@ -315,6 +321,8 @@ export interface PollResponse {
    * was deleted, a partition is unavailable, or its position was outside the log.
    */
   warnings: Error[];
+  /** With `ENCODING_BATCHES`, the offset at which the read started, for each entry of `partitions`. */
+  firstOffsets: bigint[];
 }
 
 /** A client message on a `Consume` stream. The first message, and only the first, must be `open`. */
@@ -1663,6 +1671,7 @@ function createBasePollRequest(): PollRequest {
     memberId: "",
     clientId: "",
     isolation: 0,
+    encoding: 0,
   };
 }
 
@@ -1706,6 +1715,9 @@ export const PollRequest: MessageFns<PollRequest> = {
     }
     if (message.isolation !== 0) {
       writer.uint32(104).int32(message.isolation);
+    }
+    if (message.encoding !== 0) {
+      writer.uint32(112).int32(message.encoding);
     }
     return writer;
   },
@@ -1827,6 +1839,14 @@ export const PollRequest: MessageFns<PollRequest> = {
             message.isolation = reader.int32() as any;
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.encoding = reader.int32() as any;
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1859,12 +1879,13 @@ export const PollRequest: MessageFns<PollRequest> = {
     message.memberId = object.memberId ?? "";
     message.clientId = object.clientId ?? "";
     message.isolation = object.isolation ?? 0;
+    message.encoding = object.encoding ?? 0;
     return message;
   },
 };
 
 function createBasePollResponse(): PollResponse {
-  return { partitions: [], cursor: Buffer.alloc(0), assignment: [], warnings: [] };
+  return { partitions: [], cursor: Buffer.alloc(0), assignment: [], warnings: [], firstOffsets: [] };
 }
 
 export const PollResponse: MessageFns<PollResponse> = {
@@ -1880,6 +1901,16 @@ export const PollResponse: MessageFns<PollResponse> = {
     }
     for (const v of message.warnings) {
       Error.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.firstOffsets.length !== 0) {
+      writer.uint32(42).fork();
+      for (const v of message.firstOffsets) {
+        if (BigInt.asIntN(64, v) !== v) {
+          throw new globalThis.Error("a value provided in array field firstOffsets of type int64 is too large");
+        }
+        writer.int64(v);
+      }
+      writer.join();
     }
     return writer;
   },
@@ -1929,6 +1960,24 @@ export const PollResponse: MessageFns<PollResponse> = {
             message.warnings.push(Error.decode(reader, reader.uint32()));
             continue;
           }
+          case 5: {
+            if (tag === 40) {
+              message.firstOffsets.push(reader.int64() as bigint);
+
+              continue;
+            }
+
+            if (tag === 42) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.firstOffsets.push(reader.int64() as bigint);
+              }
+
+              continue;
+            }
+
+            break;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1950,6 +1999,7 @@ export const PollResponse: MessageFns<PollResponse> = {
     message.cursor = object.cursor ?? Buffer.alloc(0);
     message.assignment = object.assignment?.map((e) => TopicPartitions.fromPartial(e)) || [];
     message.warnings = object.warnings?.map((e) => Error.fromPartial(e)) || [];
+    message.firstOffsets = object.firstOffsets?.map((e) => BigInt(e)) || [];
     return message;
   },
 };

@@ -128,6 +128,19 @@ export interface ProduceRequest {
 export interface ProduceResponse {
   /** One result for each partition written to, ordered by partition. */
   acks: PartitionAck[];
+  /**
+   * The records of the partitions whose entry in `acks` has an error, in request order. Brokers
+   * before version 0.3.0 do not set it.
+   */
+  failedRecords: FailedRecord[];
+}
+
+/** A record of a `Produce` request that was not acknowledged. */
+export interface FailedRecord {
+  /** The record's index in `ProduceRequest.records`. */
+  index: number;
+  /** The partition whose entry in `ProduceResponse.acks` has the error. */
+  partition: number;
 }
 
 /** The result of appending a batch to a partition. */
@@ -744,13 +757,16 @@ export const ProduceRequest: MessageFns<ProduceRequest> = {
 };
 
 function createBaseProduceResponse(): ProduceResponse {
-  return { acks: [] };
+  return { acks: [], failedRecords: [] };
 }
 
 export const ProduceResponse: MessageFns<ProduceResponse> = {
   encode(message: ProduceResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.acks) {
       PartitionAck.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.failedRecords) {
+      FailedRecord.encode(v!, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -776,6 +792,14 @@ export const ProduceResponse: MessageFns<ProduceResponse> = {
             message.acks.push(PartitionAck.decode(reader, reader.uint32()));
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.failedRecords.push(FailedRecord.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -794,6 +818,74 @@ export const ProduceResponse: MessageFns<ProduceResponse> = {
   fromPartial(object: DeepPartial<ProduceResponse>): ProduceResponse {
     const message = createBaseProduceResponse();
     message.acks = object.acks?.map((e) => PartitionAck.fromPartial(e)) || [];
+    message.failedRecords = object.failedRecords?.map((e) => FailedRecord.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseFailedRecord(): FailedRecord {
+  return { index: 0, partition: 0 };
+}
+
+export const FailedRecord: MessageFns<FailedRecord> = {
+  encode(message: FailedRecord, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).int32(message.index);
+    }
+    if (message.partition !== 0) {
+      writer.uint32(16).int32(message.partition);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FailedRecord {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFailedRecord();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = reader.int32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.partition = reader.int32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FailedRecord>): FailedRecord {
+    return FailedRecord.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FailedRecord>): FailedRecord {
+    const message = createBaseFailedRecord();
+    message.index = object.index ?? 0;
+    message.partition = object.partition ?? 0;
     return message;
   },
 };

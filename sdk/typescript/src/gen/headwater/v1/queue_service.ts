@@ -245,6 +245,12 @@ export interface PullResponse {
   lockDurationMs: number;
   /** Partitions that cannot be read now. The others continue. */
   warnings: Error[];
+  /**
+   * True if these records have failed so often that one may crash its worker. To keep a crash from
+   * failing other records, wait until those are finished and acknowledged, then process and
+   * acknowledge these one at a time, and only then take more. Brokers before version 0.3.0 do not set it.
+   */
+  runAlone: boolean;
 }
 
 /** A worker's message on a `Receive` stream. */
@@ -269,6 +275,8 @@ export interface ReceiveResponse {
   warnings: Error[];
   /** No further deliveries follow. */
   drained: boolean;
+  /** As in `PullResponse`. */
+  runAlone: boolean;
 }
 
 /** The outcome of one delivery. */
@@ -1556,7 +1564,7 @@ export const PullRequest: MessageFns<PullRequest> = {
 };
 
 function createBasePullResponse(): PullResponse {
-  return { deliveries: [], lockDurationMs: 0, warnings: [] };
+  return { deliveries: [], lockDurationMs: 0, warnings: [], runAlone: false };
 }
 
 export const PullResponse: MessageFns<PullResponse> = {
@@ -1569,6 +1577,9 @@ export const PullResponse: MessageFns<PullResponse> = {
     }
     for (const v of message.warnings) {
       Error.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.runAlone !== false) {
+      writer.uint32(32).bool(message.runAlone);
     }
     return writer;
   },
@@ -1610,6 +1621,14 @@ export const PullResponse: MessageFns<PullResponse> = {
             message.warnings.push(Error.decode(reader, reader.uint32()));
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.runAlone = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1630,6 +1649,7 @@ export const PullResponse: MessageFns<PullResponse> = {
     message.deliveries = object.deliveries?.map((e) => Delivery.fromPartial(e)) || [];
     message.lockDurationMs = object.lockDurationMs ?? 0;
     message.warnings = object.warnings?.map((e) => Error.fromPartial(e)) || [];
+    message.runAlone = object.runAlone ?? false;
     return message;
   },
 };
@@ -1726,7 +1746,7 @@ export const ReceiveRequest: MessageFns<ReceiveRequest> = {
 };
 
 function createBaseReceiveResponse(): ReceiveResponse {
-  return { deliveries: [], lockDurationMs: 0, warnings: [], drained: false };
+  return { deliveries: [], lockDurationMs: 0, warnings: [], drained: false, runAlone: false };
 }
 
 export const ReceiveResponse: MessageFns<ReceiveResponse> = {
@@ -1742,6 +1762,9 @@ export const ReceiveResponse: MessageFns<ReceiveResponse> = {
     }
     if (message.drained !== false) {
       writer.uint32(32).bool(message.drained);
+    }
+    if (message.runAlone !== false) {
+      writer.uint32(40).bool(message.runAlone);
     }
     return writer;
   },
@@ -1791,6 +1814,14 @@ export const ReceiveResponse: MessageFns<ReceiveResponse> = {
             message.drained = reader.bool();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.runAlone = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1812,6 +1843,7 @@ export const ReceiveResponse: MessageFns<ReceiveResponse> = {
     message.lockDurationMs = object.lockDurationMs ?? 0;
     message.warnings = object.warnings?.map((e) => Error.fromPartial(e)) || [];
     message.drained = object.drained ?? false;
+    message.runAlone = object.runAlone ?? false;
     return message;
   },
 };

@@ -1,0 +1,345 @@
+import type { Writable } from "node:stream";
+import type { Connection } from "../connection.js";
+import { closed, hasReason, integer, invalidOption, messageOf, unavailable } from "../errors.js";
+import { checkHandler, runHandler } from "../handler.js";
+import { type ConsumerRecord, type Start, toPosition, type TopicPartition } from "../records.js";
+import { Committer, notAssigned } from "./committer.js";
+import { Feed } from "./feed.js";
+import { Member } from "./member.js";
+import { type GroupOptions, type GroupSettings, toSettings } from "./options.js";
+import type { Partition } from "./partition.js";
+import { Rebalancer } from "./rebalancer.js";
+import { isCalledByStream, pipe } from "./streams.js";
+
+const WAIT_MS = 5000;
+const LEAVE_BUDGET_MS = 10_000;
+/** Another member reads the records again, or their topic is gone. That is no failure of `close`. */
+const REASSIGNED_REASONS = ["NOT_ASSIGNED", "STALE_ASSIGNMENT", "TOPIC_NOT_FOUND"];
+
+/** A record, an entry of `assignment`, or a topic's name with a partition. */
+export interface PartitionRef {
+  topic: string;
+  partition: number;
+}
+
+/** A member of a consumer group. Delivery is at least once. */
+export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisposable {
+  readonly #connection: Connection;
+  readonly #options: GroupOptions;
+  readonly #settings: GroupSettings;
+  readonly #member: Member;
+  readonly #committer: Committer;
+  readonly #rebalancer: Rebalancer;
+  readonly #feed: Feed;
+  readonly #onClose: () => void;
+  readonly #stop = new AbortController();
+  /** A call of `poll` or `each`, or an iterator's request, is in progress. */
+  #isReading = false;
+  /** The application has a batch for which it has not asked the next. */
+  #hasUnfinishedBatch = false;
+  /** A handler or a hook is on the stack. */
+  #isInCallback = false;
+  /** A handler or a hook has started and not ended. */
+  #isCallbackRunning = false;
+  #closing: Promise<void> | undefined;
+
+  constructor(connection: Connection, group: string, topics: string[], options: GroupOptions, onClose: () => void) {
+    const { onAssign, onRevoke, signal } = options;
+    for (const hook of [onAssign, onRevoke]) if (hook !== undefined) checkHandler(hook);
+    const settings = toSettings(connection, group, topics, options);
+    const member = new Member(connection, settings);
+    const hooks = { onAssign, onRevoke, call: (action: () => unknown) => this.#callHook(action) };
+    this.#connection = connection;
+    this.#options = options;
+    this.#settings = settings;
+    this.#member = member;
+    this.#committer = new Committer(connection, member, settings.open.group);
+    this.#rebalancer = new Rebalancer(connection, settings, member, this.#committer, hooks);
+    this.#feed = new Feed(settings, member, this.#committer, this.#rebalancer, this.#stop.signal);
+    this.#feed.autoCommit = options.autoCommit ?? true;
+
+    const stop = () => this.#stop.abort();
+    this.#stop.signal.addEventListener("abort", () => member.notify());
+    if (signal?.aborted) stop();
+    signal?.addEventListener("abort", stop);
+    this.#onClose = () => {
+      signal?.removeEventListener("abort", stop);
+      onClose();
+    };
+  }
+
+  /** The member's partitions. It changes when the application asks for records. */
+  get assignment(): TopicPartition[] {
+    const partitions = this.#announced().map((partition) => partition.describe());
+    return partitions.sort((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition);
+  }
+
+  /**
+   * Runs the handler for one record at a time, until the consumer is stopped or the handler throws. Then it closes the
+   * consumer. Exactly the records for which the handler has returned are committed. A promise is awaited.
+   */
+  async each(handler: (record: ConsumerRecord) => unknown): Promise<void> {
+    checkHandler(handler);
+    if (this.#closing) throw closed("consumer");
+    this.#beginRead();
+    try {
+      await this.#handleRecords(handler);
+    } catch (error) {
+      await this.#closeAfterFailure();
+      throw error;
+    } finally {
+      this.#isReading = false;
+    }
+    await this.close();
+  }
+
+  /**
+   * Like `each`, but writes each record to a stream, and commits it once the stream has processed it.
+   * `toChunk` converts a record for a sink that is not in object mode. The sink is ended when the consumer stops.
+   */
+  pipeTo(sink: Writable, toChunk: (record: ConsumerRecord) => unknown = (record) => record): Promise<void> {
+    return pipe(this, sink, toChunk);
+  }
+
+  /**
+   * Yields non-empty batches, and closes the consumer when the loop ends. Requesting a batch commits the previous one.
+   * After a `break`, a `return` or an exception, the current batch is not committed, unless the body has committed it.
+   */
+  async *[Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord[], void> {
+    if (this.#closing) throw closed("consumer");
+    if (this.#feed.autoCommit && isCalledByStream()) this.#onReadAhead();
+    let hasFailed = false;
+    let batch: ConsumerRecord[] = [];
+    try {
+      while ((batch = await this.#nextBatch(Infinity)).length > 0) yield batch;
+    } catch (error) {
+      hasFailed = true;
+      throw error;
+    } finally {
+      if (this.#hasUnfinishedBatch) this.#feed.takeBack(batch);
+      await (hasFailed ? this.#closeAfterFailure() : this.close());
+    }
+  }
+
+  /**
+   * Commits the previous batch, even if processing it has thrown, and returns the next. It is empty if no record
+   * arrives in time, or if the consumer is closed meanwhile. Joining and retries can exceed the timeout.
+   */
+  async poll(timeoutMs = WAIT_MS): Promise<ConsumerRecord[]> {
+    if (this.#stop.signal.aborted) throw closed("consumer");
+    return this.#nextBatch(integer("timeoutMs", timeoutMs, 0));
+  }
+
+  /**
+   * Commits a record and all before it in its partition, or without a record all that were delivered.
+   * Resolves once the broker has stored the offsets. Rejects with `NOT_ASSIGNED` if the member has lost a partition.
+   */
+  async commit(...records: [] | [record: ConsumerRecord]): Promise<void> {
+    const member = this.#member;
+    const partitions = records.length === 0 ? this.#feed.markDelivered() : [this.#markRecord(records[0])];
+    if (records.length === 0) this.#hasUnfinishedBatch = false;
+    member.session.checkExpiry(performance.now());
+    if (member.busySince !== undefined) member.busySince = performance.now();
+    await this.#committer.commit(partitions);
+  }
+
+  /** Stops delivering records of the partitions, by default of all. They stay assigned. */
+  pause(partitions: readonly PartitionRef[] = this.assignment): void {
+    for (const partition of partitions.map((it) => this.#owned(it))) {
+      partition.isPaused = true;
+      partition.dropPrefetched();
+    }
+    this.#member.fetcher.sendPauses();
+  }
+
+  /** Continues paused partitions, by default all, after the last delivered record. */
+  resume(partitions: readonly PartitionRef[] = this.assignment): void {
+    for (const partition of partitions.map((it) => this.#owned(it))) {
+      if (partition.isPaused) this.#member.fetcher.refetch(partition);
+      partition.isPaused = false;
+    }
+    this.#member.fetcher.sendPauses();
+  }
+
+  /** Moves the position in a partition, and resolves with its offset. An automatic commit then stores that. */
+  async seek(target: PartitionRef, to: Start | bigint): Promise<bigint> {
+    if ((to as unknown) === undefined)
+      throw invalidOption('seek needs "earliest", "latest", a Date or a bigint offset');
+    const position = toPosition(to);
+    const partition = this.#owned(target);
+    partition.lookupCount++;
+    try {
+      const offset = await this.#member.fetcher.lookUp(partition, position, this.#stop.signal);
+      if (this.#member.find(partition) !== partition) throw notAssigned(partition);
+      partition.moveTo(offset);
+      this.#member.fetcher.refetch(partition);
+      return offset;
+    } finally {
+      partition.lookupCount--;
+      this.#member.notify();
+    }
+  }
+
+  /** Declares all delivered records finished, commits them, and leaves the group. */
+  async commitAndClose(): Promise<void> {
+    if (this.#closing && this.#hasUnfinishedBatch) throw closed("consumer");
+    if (!this.#closing) this.#feed.markDelivered();
+    this.#hasUnfinishedBatch = false;
+    await this.close();
+  }
+
+  /**
+   * Interrupts a waiting poll, waits for the running handler of `each`, and leaves the group. An unfinished batch is
+   * delivered again. A handler that awaits this after another `await` waits for itself, until the processing timeout.
+   */
+  close(): Promise<void> {
+    this.#stop.abort();
+    return (this.#closing ??= this.#leave(this.#isInCallback).finally(this.#onClose));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Automatic commits would skip the records that the stream has buffered, so only an explicit option keeps them. */
+  #onReadAhead(): void {
+    this.#feed.autoCommit = this.#options.autoCommit ?? false;
+    const effect = this.#feed.autoCommit ? "can commit unprocessed records" : "commits nothing";
+    this.#connection.log(
+      `group ${this.#settings.open.group} ${effect}, because a stream reads ahead of its sink; ` +
+        "use consumer.pipeTo(sink), or set autoCommit to false and call consumer.commit(record) in the sink",
+    );
+  }
+
+  #beginRead(): void {
+    if (this.#isReading) throw invalidOption("the consumer is already polling; await one batch at a time");
+    this.#isReading = true;
+    this.#hasUnfinishedBatch = false;
+    this.#feed.finishBatch();
+  }
+
+  async #nextBatch(timeoutMs: number): Promise<ConsumerRecord[]> {
+    if (this.#closing) return [];
+    this.#beginRead();
+    try {
+      const batch = await this.#feed.nextBatch(timeoutMs);
+      this.#hasUnfinishedBatch = batch.length > 0;
+      return batch;
+    } finally {
+      this.#isReading = false;
+    }
+  }
+
+  async #handleRecords(handler: (record: ConsumerRecord) => unknown): Promise<void> {
+    const { tracing } = this.#connection;
+    const feed = this.#feed;
+    for (let record; (record = feed.takeRecord() ?? (await feed.nextRecord()));) {
+      const current = record;
+      try {
+        const result = this.#call(() => runHandler(handler, current, current, tracing));
+        if (result !== undefined) await (result as unknown);
+        feed.finishRecord();
+      } catch (error) {
+        feed.takeBack([current]);
+        throw error;
+      } finally {
+        this.#endCallback();
+      }
+    }
+  }
+
+  async #callHook(action: () => unknown): Promise<void> {
+    const { busySince } = this.#member;
+    this.#member.busySince = performance.now();
+    try {
+      await this.#call(action);
+    } finally {
+      this.#member.busySince = busySince;
+      this.#endCallback();
+    }
+  }
+
+  #call(action: () => unknown): unknown {
+    this.#isCallbackRunning = true;
+    this.#isInCallback = true;
+    try {
+      return action();
+    } finally {
+      this.#isInCallback = false;
+    }
+  }
+
+  #endCallback(): void {
+    this.#isCallbackRunning = false;
+    if (this.#closing) this.#member.notify();
+  }
+
+  #announced(): Partition[] {
+    return [...this.#member.partitions.values()].filter(({ isAnnounced }) => isAnnounced);
+  }
+
+  #owned(target: PartitionRef): Partition {
+    const isNamed = (it: Partition) => it.topicName === target.topic && it.partition === target.partition;
+    const partition = this.#member.find(target) ?? this.#announced().find(isNamed);
+    if (!partition) throw notAssigned(target);
+    return partition;
+  }
+
+  #markRecord(record: ConsumerRecord): Partition {
+    if (typeof (record as ConsumerRecord | undefined)?.offset !== "bigint") {
+      throw invalidOption("commit takes one consumed record, or no argument for all delivered records");
+    }
+    const partition = this.#owned(record);
+    // The partition has been with another member since the record was read.
+    if (!partition.hasDelivered(record.offset)) throw notAssigned(record);
+    partition.markProcessed(record.offset + 1n);
+    return partition;
+  }
+
+  /** A failure to leave must not hide the first one. */
+  async #closeAfterFailure(): Promise<void> {
+    await this.close().catch((error: unknown) => {
+      this.#connection.warn("leave", `leaving group ${this.#settings.open.group} failed: ${messageOf(error)}`);
+    });
+  }
+
+  async #leave(isFromCallback: boolean): Promise<void> {
+    const member = this.#member;
+    const isBusy = () => this.#isCallbackRunning && !isFromCallback;
+    while (isBusy() && member.session.isRunning && !member.hasTimedOut) await member.changed();
+    try {
+      if (!isBusy()) await this.#rebalancer.revokeAll();
+    } finally {
+      await this.#commitAndLeave();
+    }
+  }
+
+  async #commitAndLeave(): Promise<void> {
+    const member = this.#member;
+    const { session } = member;
+    const endsAt = performance.now() + Math.min(LEAVE_BUDGET_MS, this.#connection.retryTimeoutMs + WAIT_MS);
+    const waitUntil = async (isDone: () => boolean) => {
+      while (!isDone() && performance.now() < endsAt) await member.changed(endsAt - performance.now());
+    };
+    const timer = setTimeout(() => {
+      this.#committer.close(unavailable("the broker has not confirmed the last commit; its records may be repeated"));
+      session.stop();
+    }, endsAt - performance.now());
+    member.busySince = undefined;
+    try {
+      await this.#committer.commit([...member.partitions.values()]);
+    } catch (error) {
+      if (!hasReason(error, ...REASSIGNED_REASONS)) throw error;
+      this.#connection.log(`group ${this.#settings.open.group}: the last commit failed: ${messageOf(error)}`);
+    } finally {
+      this.#committer.close(closed("consumer"));
+      // Without a confirmed leave, the partitions stay blocked until the session times out.
+      await waitUntil(() => session.isJoined || !session.isRunning);
+      session.leave();
+      await waitUntil(() => !session.isRunning);
+      clearTimeout(timer);
+      session.stop();
+      member.fetcher.reset();
+    }
+  }
+}

@@ -1,0 +1,189 @@
+import { status } from "@grpc/grpc-js";
+import { verifyBatches } from "../batch/reader.js";
+import type { Connection } from "../connection.js";
+import { fromEntry, HeadwaterError, messageOf } from "../errors.js";
+import { type ConsumeSought, Encoding, type PartitionData } from "../gen/headwater/v1/consumer_service.js";
+import { ListOffsetsRequest, TopicServiceService } from "../gen/headwater/v1/topic_service.js";
+import { Bound, type Position } from "../gen/headwater/v1/types.js";
+import type { ConsumerRecord } from "../records.js";
+import type { GroupSettings } from "./options.js";
+import { type Partition, UNKNOWN_OFFSET } from "./partition.js";
+import type { Session } from "./session.js";
+
+/** A partition recovers from these by itself. Other errors need a person. */
+const PASSING_CODES = [status.UNAVAILABLE, status.NOT_FOUND, status.RESOURCE_EXHAUSTED];
+const PROBE_INTERVAL_MS = 1000;
+/** Credit is returned in this many steps, to save messages. */
+const CREDIT_STEPS = 8;
+
+/** Controls what the broker reads for a member: credit, seeks, pauses, and the recovery of unavailable partitions. */
+export class Fetcher {
+  encoding: Encoding = Encoding.BATCHES;
+  readonly #connection: Connection;
+  readonly #settings: GroupSettings;
+  readonly #session: Session;
+  readonly #partitions: ReadonlyMap<string, Partition>;
+  #unreturnedBytes = 0;
+  #probeAt = 0;
+
+  constructor(connection: Connection, settings: GroupSettings, session: Session, partitions: Map<string, Partition>) {
+    this.#connection = connection;
+    this.#settings = settings;
+    this.#session = session;
+    this.#partitions = partitions;
+  }
+
+  /** Forgets the previous stream. The next one starts with full credit, at each partition's position. */
+  reset(): void {
+    for (const partition of this.#partitions.values()) {
+      partition.dropPrefetched();
+      partition.seekCount = 0;
+      partition.needs = undefined;
+      partition.error = undefined;
+    }
+    this.#unreturnedBytes = 0;
+  }
+
+  returnCredit(bytes: number): void {
+    this.#unreturnedBytes += bytes;
+    if (this.#unreturnedBytes * CREDIT_STEPS < this.#settings.open.creditBytes) return;
+    this.#session.send({ credit: { bytes: BigInt(this.#unreturnedBytes) } });
+    this.#unreturnedBytes = 0;
+  }
+
+  /** Returns the partition's next record. Throws its error once the records before that are delivered. */
+  take(partition: Partition): ConsumerRecord | undefined {
+    try {
+      const record = partition.next();
+      if (record) return record;
+    } catch (error) {
+      // The broker knows every codec, and reports a damaged batch with its remedy.
+      this.#warn(partition, `has a batch that the broker must decode (${messageOf(error)}); reading plain records`);
+      partition.dropPrefetched();
+      this.encoding = Encoding.RECORDS;
+      this.#session.reopen();
+    }
+    return undefined;
+  }
+
+  /** Reads the partition again from its position. */
+  refetch(partition: Partition): void {
+    partition.dropPrefetched();
+    if (!this.#session.isJoined || partition.ownership !== "owned" || partition.needs === "stream") return;
+    partition.needs = undefined;
+    partition.seekCount++;
+    const { topic, position: offset } = partition;
+    this.#session.send({ seek: { topic, partition: partition.partition, position: { offset } } });
+  }
+
+  sendPauses(): void {
+    const paused = [...this.#partitions.values()].filter((it) => it.isPaused && it.ownership === "owned");
+    const partitions = paused.map(({ topic, partition }) => ({ topic, partitions: [partition] }));
+    this.#session.send({ pause: { partitions } });
+  }
+
+  onData(partition: Partition | undefined, data: PartitionData, creditBytes: number): void {
+    const isWanted = partition?.ownership === "owned" && partition.seekCount === 0 && !partition.error;
+    if (isWanted && data.error) this.#onError(partition, fromEntry(data.error), data.nextOffset);
+    if (!isWanted || data.error || partition.isPaused) {
+      this.returnCredit(creditBytes);
+      return;
+    }
+    try {
+      verifyBatches(data.batches);
+    } catch (cause) {
+      const message = `${partition.topic}, partition ${partition.partition}: ${messageOf(cause)}; seek to read on`;
+      partition.error = new HeadwaterError(message, { code: status.DATA_LOSS, reason: "DATA_LOSS", cause });
+      this.returnCredit(creditBytes);
+      return;
+    }
+    const firstOffset = data.batches.length > 0 ? data.batches.readBigInt64BE() : data.records[0]?.offset;
+    if (partition.fetchOffset < data.logStartOffset && partition.fetchOffset < (firstOffset ?? data.nextOffset)) {
+      this.warnOfMove(partition, partition.fetchOffset, data.logStartOffset);
+    }
+    partition.add(data, creditBytes);
+  }
+
+  onSought(partition: Partition | undefined, { nextOffset, error }: ConsumeSought): void {
+    if (!partition) return;
+    partition.seekCount = Math.max(0, partition.seekCount - 1);
+    if (partition.seekCount > 0 || partition.ownership !== "owned") return;
+    if (error) this.#onError(partition, fromEntry(error), partition.position);
+    // The seek was sent before the partition was revoked and assigned again.
+    else if (nextOffset !== partition.fetchOffset) this.refetch(partition);
+    // A seek in a partition that had failed ends its pause.
+    else if (partition.isPaused) this.sendPauses();
+  }
+
+  /** Handles a partition that the broker has assigned, but cannot read on this stream. */
+  onLeaderless(partition: Partition): void {
+    partition.needs = "stream";
+    this.#warn(partition, "has no leader; the other partitions continue (PARTITION_OFFLINE)");
+  }
+
+  onTick(): void {
+    if (!this.#session.isJoined || performance.now() < this.#probeAt) return;
+    const stopped = [...this.#partitions.values()].filter((it) => it.needs && it.ownership === "owned");
+    this.#probeAt = Infinity;
+    void this.#probe(stopped).finally(() => (this.#probeAt = performance.now() + PROBE_INTERVAL_MS));
+  }
+
+  warnOfMove(partition: Partition, from: bigint, to: bigint): void {
+    this.#warn(partition, `has no offset ${from}; continuing at ${to} (OFFSET_OUT_OF_RANGE)`);
+  }
+
+  /** Resolves a position to an offset. */
+  async lookUp({ topic, partition }: Partition, position: Position, signal: AbortSignal): Promise<bigint> {
+    const { isolation } = this.#settings.open;
+    const request = ListOffsetsRequest.create({ topic, partitions: [{ partition, position }], isolation });
+    const { offsets } = await this.#connection.call(TopicServiceService.listOffsets, request, {
+      signal,
+      validate(response) {
+        for (const { error } of response.offsets) if (error) throw fromEntry(error);
+      },
+    });
+    return (offsets[0] as { offset: bigint }).offset;
+  }
+
+  #onError(partition: Partition, error: HeadwaterError, offset: bigint): void {
+    // If the broker cannot resolve a partition's start, it assigns the offset 0 and then sends the error.
+    const isUnresolved = offset === 0n && partition.fetchOffset === 0n;
+    const { log_start_offset: start, high_watermark: end } = error.metadata;
+    if (error.reason === "OFFSET_OUT_OF_RANGE" && start !== undefined && end !== undefined) {
+      const notAbove = partition.position < BigInt(end) ? partition.position : BigInt(end);
+      const nearest = notAbove < BigInt(start) ? BigInt(start) : notAbove;
+      this.warnOfMove(partition, partition.fetchOffset, nearest);
+      partition.moveTo(nearest);
+      this.refetch(partition);
+    } else if (PASSING_CODES.includes(error.code)) {
+      this.#warn(partition, `is unavailable: ${error.message} (${String(error.reason)})`);
+      partition.needs = isUnresolved ? "stream" : "seek";
+      if (isUnresolved) partition.moveTo(UNKNOWN_OFFSET);
+    } else {
+      partition.error = error;
+    }
+  }
+
+  /** Restarts the partitions whose leader responds. A request on the stream could delay commits and the other reads. */
+  async #probe(stopped: Partition[]): Promise<void> {
+    for (const topic of new Set(stopped.map((it) => it.topic))) {
+      const probed = stopped.filter((it) => it.topic === topic);
+      const partitions = probed.map(({ partition }) => ({ partition, position: { bound: Bound.EARLIEST } }));
+      const request = ListOffsetsRequest.create({ topic, partitions });
+      const response = await this.#connection
+        .call(TopicServiceService.listOffsets, request, { retries: false })
+        .catch((error: unknown) => this.#connection.warn("probe", `${topic} is unavailable: ${messageOf(error)}`));
+      const recovered = probed.filter((it, index) => it.needs && response && !response.offsets[index]?.error);
+      if (recovered.some((it) => it.needs === "stream")) {
+        this.#session.reopen();
+        return;
+      }
+      for (const partition of recovered) this.refetch(partition);
+    }
+  }
+
+  #warn({ topic, partition }: Partition, problem: string): void {
+    const subject = `group ${this.#settings.open.group}: ${topic}, partition ${partition}`;
+    this.#connection.warn(subject, `${subject} ${problem}`);
+  }
+}

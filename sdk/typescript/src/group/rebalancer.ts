@@ -1,0 +1,130 @@
+import type { Connection } from "../connection.js";
+import { messageOf } from "../errors.js";
+import { GroupServiceService } from "../gen/headwater/v1/group_service.js";
+import type { Committer } from "./committer.js";
+import type { Member } from "./member.js";
+import type { GroupOptions, GroupSettings } from "./options.js";
+import { type Partition, UNKNOWN_OFFSET } from "./partition.js";
+
+type Hooks = Pick<GroupOptions, "onAssign" | "onRevoke"> & {
+  /** Runs the application's code. */
+  call(action: () => unknown): Promise<void>;
+};
+
+/** Tells the application of changed assignments. It runs only while the application has no record in progress. */
+export class Rebalancer {
+  readonly #connection: Connection;
+  readonly #settings: GroupSettings;
+  readonly #member: Member;
+  readonly #committer: Committer;
+  readonly #hooks: Hooks;
+
+  constructor(connection: Connection, settings: GroupSettings, member: Member, committer: Committer, hooks: Hooks) {
+    this.#connection = connection;
+    this.#settings = settings;
+    this.#member = member;
+    this.#committer = committer;
+    this.#hooks = hooks;
+  }
+
+  /** The member must have joined. If a hook throws, the next call continues, and repeats a failed `onAssign`. */
+  async apply(signal: AbortSignal): Promise<void> {
+    const member = this.#member;
+    member.hasChanged = false;
+    try {
+      const interrupted = this.#select((it) => it.wasInterrupted);
+      await this.#revoke([...member.lost.splice(0), ...interrupted], true);
+      await this.#releaseRevoked();
+      await this.#announce(signal);
+    } catch (error) {
+      member.hasChanged = true;
+      throw error;
+    }
+  }
+
+  /** Tells the application that all its partitions end. */
+  async revokeAll(): Promise<void> {
+    const lost = this.#select((it) => it.wasInterrupted || it.ownership === "lost");
+    await this.#revoke([...this.#member.lost.splice(0), ...lost], true);
+    await this.#revoke([...this.#member.partitions.values()], false);
+  }
+
+  #select(isSelected: (partition: Partition) => boolean): Partition[] {
+    return [...this.#member.partitions.values()].filter(isSelected);
+  }
+
+  async #revoke(partitions: Partition[], lost: boolean): Promise<void> {
+    const announced = partitions.filter(({ isAnnounced }) => isAnnounced);
+    const { onRevoke } = this.#hooks;
+    for (const partition of announced) partition.isAnnounced = false;
+    try {
+      if (onRevoke && announced.length > 0) await this.#hooks.call(() => onRevoke(describe(announced), { lost }));
+    } finally {
+      // The application has dropped what it had not finished, so a partition that returns repeats that.
+      for (const partition of announced) this.#rewind(partition);
+    }
+  }
+
+  #rewind(partition: Partition): void {
+    partition.wasInterrupted = false;
+    if (partition.position === partition.processed) return;
+    partition.moveTo(partition.processed);
+    this.#member.fetcher.refetch(partition);
+  }
+
+  async #releaseRevoked(): Promise<void> {
+    const revoked = this.#select(({ ownership }) => ownership === "revoked");
+    await this.#revoke(revoked, false);
+    await this.#committer.commit(revoked).catch((error: unknown) => {
+      this.#warn(`the last commit of revoked partitions failed: ${messageOf(error)}`);
+    });
+    this.#member.release(revoked);
+  }
+
+  async #announce(signal: AbortSignal): Promise<void> {
+    const candidates = this.#select(({ isAnnounced }) => !isAnnounced);
+    if (candidates.length > 0) await this.#checkStart(candidates, signal);
+    const added = candidates.filter(({ ownership }) => ownership === "owned");
+    const { onAssign } = this.#hooks;
+    if (signal.aborted) return;
+    for (const partition of added) partition.isAnnounced = true;
+    try {
+      if (onAssign && added.length > 0) await this.#hooks.call(() => onAssign(describe(added)));
+    } catch (error) {
+      // The hook may have been about to seek, so no record is delivered until it has succeeded.
+      for (const partition of added) partition.isAnnounced = false;
+      throw error;
+    }
+  }
+
+  /** The broker silently moves a committed offset that is outside the log. */
+  async #checkStart(partitions: Partition[], signal: AbortSignal): Promise<void> {
+    const { namespace, group } = this.#settings.open;
+    const unread = partitions.filter((it) => it.position !== UNKNOWN_OFFSET && it.position === it.committed);
+    if (unread.length === 0) return;
+    const listed = unread.map(({ topic, partition }) => ({ topic, partitions: [partition] }));
+    try {
+      const request = { namespace, group, partitions: listed };
+      const options = { signal, retries: false };
+      const { offsets } = await this.#connection.call(GroupServiceService.fetchOffsets, request, options);
+      for (const stored of offsets) {
+        const partition = this.#member.find(stored);
+        if (!partition || !unread.includes(partition) || partition.needs) continue;
+        if (stored.offset === partition.position) continue;
+        this.#member.fetcher.warnOfMove(partition, stored.offset, partition.position);
+        // Left beyond the log, the offset would skip new records. The position 0 can also stand for a failed lookup.
+        if (partition.position > 0n) partition.committed = stored.offset;
+      }
+    } catch (error) {
+      if (!signal.aborted) this.#warn(`cannot check that the committed offsets are in the log: ${messageOf(error)}`);
+    }
+  }
+
+  #warn(problem: string): void {
+    this.#connection.log(`group ${this.#settings.open.group}: ${problem}`);
+  }
+}
+
+function describe(partitions: Partition[]) {
+  return partitions.map((partition) => partition.describe());
+}

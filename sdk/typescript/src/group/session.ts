@@ -1,0 +1,226 @@
+import { status } from "@grpc/grpc-js";
+import { Backoff } from "../backoff.js";
+import type { Connection } from "../connection.js";
+import { extend, hasReason, type HeadwaterError, isTransient, unavailable } from "../errors.js";
+import {
+  type ConsumeOpen,
+  type ConsumeRequest,
+  type ConsumeResponse,
+  ConsumerServiceService,
+} from "../gen/headwater/v1/consumer_service.js";
+import type { CommittedOffset, GroupOffset } from "../gen/headwater/v1/group_service.js";
+import type { Stream } from "../stream.js";
+
+const TICK_MS = 250;
+/** The broker sends a message at least this often. */
+const BROKER_HEARTBEAT_MS = 5000;
+
+interface Listener {
+  /** Returns the first message of a new stream. */
+  open(): ConsumeOpen;
+  onMessage(message: ConsumeResponse): void;
+  /** The group has removed the member. The session joins again. */
+  onExpired(problem: string): void;
+  onTick(): void;
+  onChange(): void;
+}
+
+/** Keeps a `Consume` stream open: it sends heartbeats, detects a frozen broker, and reconnects. */
+export class Session {
+  /** The stream has delivered an assignment. */
+  isJoined = false;
+  /** The error that has stopped the session. */
+  failure: HeadwaterError | undefined;
+  /** The epoch of the last assignment that the member has applied. */
+  epoch = 0n;
+  /** Stands still while the event loop is blocked. */
+  tickCount = 0;
+  readonly #connection: Connection;
+  readonly #timeoutMs: number;
+  readonly #listener: Listener;
+  readonly #backoff = new Backoff();
+  readonly #commits = new Map<bigint, (results: CommittedOffset[] | undefined) => void>();
+  #commitCount = 0n;
+  #stream: Stream<ConsumeRequest, ConsumeResponse> | undefined;
+  #ticker: NodeJS.Timeout | undefined;
+  #retryAt = 0;
+  #retryTimer: NodeJS.Timeout | undefined;
+  #failingSince: number | undefined;
+  #silentTicks = 0;
+  /** The ticks since the stream was opened, or since a commit was sent or answered. */
+  #waitingTicks = 0;
+  /** The time of the last heartbeat, while the member may be in the group. */
+  #heartbeatAt: number | undefined;
+  #isLeaving = false;
+
+  constructor(connection: Connection, timeoutMs: number, listener: Listener) {
+    this.#connection = connection;
+    this.#timeoutMs = timeoutMs;
+    this.#listener = listener;
+  }
+
+  /** It has a stream, or will open one. */
+  get isRunning(): boolean {
+    return this.#ticker !== undefined;
+  }
+
+  /** Joins the group, unless the session runs or has a failure that nobody has taken. */
+  start(): void {
+    if (this.isRunning || this.failure) return;
+    this.#ticker = setInterval(() => this.#tick(), TICK_MS).unref();
+    this.#failingSince = undefined;
+    this.#connect();
+  }
+
+  /** Ends the stream without leaving the group. */
+  stop(): void {
+    clearInterval(this.#ticker);
+    this.#ticker = undefined;
+    this.#isLeaving = false;
+    this.#disconnect();
+  }
+
+  /** Leaves the group. The session stops when the broker has confirmed that, or the stream has failed. */
+  leave(): void {
+    if (!this.isJoined) {
+      this.stop();
+      return;
+    }
+    this.send({ leave: {} });
+    this.isJoined = false;
+    this.#isLeaving = true;
+    this.#heartbeatAt = undefined;
+  }
+
+  /** Opens a new stream, on which the broker starts every partition again. */
+  reopen(): void {
+    if (!this.isJoined) return;
+    this.#disconnect();
+    this.#connect();
+  }
+
+  /** Drops the message unless the member has joined. A new stream starts from the member's state anyway. */
+  send(message: ConsumeRequest): void {
+    if (this.isJoined) this.#stream?.write(message);
+  }
+
+  heartbeat(): void {
+    if (!this.isJoined) return;
+    this.#heartbeatAt = performance.now();
+    this.send({ heartbeat: { epoch: this.epoch } });
+  }
+
+  /** Resolves with nothing if the stream ends first. The member must have joined. */
+  commit(offsets: GroupOffset[]): Promise<CommittedOffset[] | undefined> {
+    const requestSeq = ++this.#commitCount;
+    if (this.#commits.size === 0) this.#waitingTicks = 0;
+    this.send({ commit: { requestSeq, offsets } });
+    return new Promise((resolve) => this.#commits.set(requestSeq, resolve));
+  }
+
+  /** After a blocked event loop, the broker's notice of the expiry would wait behind the prefetched records. */
+  checkExpiry(now: number): void {
+    if (!this.isJoined || now - (this.#heartbeatAt ?? now) <= this.#timeoutMs) return;
+    this.#expire(
+      `it sent no heartbeat within sessionTimeoutMs (${this.#timeoutMs}), because the event loop was blocked; ` +
+        "use asynchronous calls or each, or raise sessionTimeoutMs",
+    );
+    this.reopen();
+  }
+
+  #connect(): void {
+    this.#silentTicks = 0;
+    this.#waitingTicks = 0;
+    try {
+      this.#stream = this.#connection.stream(ConsumerServiceService.consume, {
+        onMessage: (message) => this.#onMessage(message),
+        onEnd: (error) => this.#onEnd(error),
+      });
+      this.#stream.write({ open: { ...this.#listener.open(), epoch: this.epoch } });
+    } catch (error) {
+      this.#fail(extend(error, "the member has not joined"));
+    }
+  }
+
+  #disconnect(): void {
+    clearTimeout(this.#retryTimer);
+    this.#stream?.cancel();
+    this.#stream = undefined;
+    this.isJoined = false;
+    for (const resolve of this.#commits.values()) resolve(undefined);
+    this.#commits.clear();
+    this.#listener.onChange();
+  }
+
+  #onMessage(message: ConsumeResponse): void {
+    this.#silentTicks = 0;
+    const { assignment, committed, draining } = message;
+    if (this.#isLeaving) return;
+    if (draining) return this.#stream?.abandon("the broker is shutting down, or has lost its cluster");
+    if (assignment && !this.isJoined) this.#onJoined(assignment.epoch);
+    if (committed) {
+      this.#waitingTicks = 0;
+      this.#commits.get(committed.requestSeq)?.(committed.offsets);
+      this.#commits.delete(committed.requestSeq);
+    }
+    this.#listener.onMessage(message);
+    this.#listener.onChange();
+  }
+
+  #onJoined(epoch: bigint): void {
+    this.isJoined = true;
+    this.#heartbeatAt = performance.now();
+    this.#failingSince = undefined;
+    // A group that was deleted and created again counts its epochs anew.
+    if (epoch < this.epoch) this.epoch = 0n;
+  }
+
+  #onEnd(cause: HeadwaterError | undefined): void {
+    if (this.#isLeaving) {
+      this.stop();
+      return;
+    }
+    const error = cause ?? unavailable("the broker has ended the stream");
+    const now = performance.now();
+    // A stream that has lasted was healthy, but one that fails at once must not reconnect in a tight loop.
+    if (now - this.#retryAt > BROKER_HEARTBEAT_MS) this.#backoff.reset();
+    this.#retryAt = now + this.#backoff.next(error);
+    this.#failingSince ??= now;
+    this.#disconnect();
+    if (hasReason(error, "UNKNOWN_MEMBER", "MEMBER_REPLACED")) {
+      this.#expire(`${error.message} (${String(error.reason)})`);
+    } else if (!isTransient(error) || this.#retryAt - this.#failingSince >= this.#connection.retryTimeoutMs) {
+      this.#fail(error);
+      return;
+    } else {
+      this.#connection.warn("retry", `retrying Consume: ${error.message}`);
+    }
+    this.#retryTimer = setTimeout(() => this.#connect(), this.#retryAt - now).unref();
+  }
+
+  #expire(problem: string): void {
+    this.#heartbeatAt = undefined;
+    this.#listener.onExpired(problem);
+  }
+
+  #fail(error: HeadwaterError): void {
+    this.failure = error;
+    this.stop();
+  }
+
+  #tick(): void {
+    this.tickCount++;
+    const now = performance.now();
+    this.checkExpiry(now);
+    const sinceHeartbeatMs = now - (this.#heartbeatAt ?? now);
+    if (sinceHeartbeatMs > this.#timeoutMs) this.#expire(`it has reached no broker for ${this.#timeoutMs} ms`);
+    else if (sinceHeartbeatMs + TICK_MS >= this.#timeoutMs / 3) this.heartbeat();
+
+    const { requestTimeoutMs } = this.#connection;
+    const isWaiting = !this.isJoined || this.#commits.size > 0;
+    const isSilent = ++this.#silentTicks * TICK_MS > BROKER_HEARTBEAT_MS + requestTimeoutMs;
+    const isOverdue = isWaiting && ++this.#waitingTicks * TICK_MS > BROKER_HEARTBEAT_MS + requestTimeoutMs;
+    if (isSilent || isOverdue) this.#stream?.abandon("no response in time", status.DEADLINE_EXCEEDED);
+    this.#listener.onTick();
+  }
+}

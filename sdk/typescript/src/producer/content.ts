@@ -1,0 +1,84 @@
+// Validates the arguments of `send`. JavaScript callers can pass anything.
+import { types } from "node:util";
+import { status } from "@grpc/grpc-js";
+import type { RecordContent } from "../batch/builder.js";
+import { HeadwaterError, invalidOption, messageOf } from "../errors.js";
+import { type Data, type Header, toMilliseconds } from "../records.js";
+
+/** The broker's limit. */
+const HEADERS_MAX = 1000;
+const NO_HEADERS: readonly Header<Data>[] = [];
+
+export interface SendOptions {
+  /** Records with the same key go to the same partition. */
+  key?: Data;
+  /** In an array, names may repeat. */
+  headers?: Readonly<Record<string, Data>> | readonly Header<Data>[];
+  /** A number counts milliseconds since the Unix epoch. Default: now. */
+  timestamp?: Date | number;
+}
+
+export function toContent(value: unknown, options: unknown = {}): RecordContent {
+  if (typeof options !== "object" || options === null || options instanceof Uint8Array) {
+    throw invalidOption(`the options have the type ${typeOf(options)}; pass an object such as { key }`);
+  }
+  const { key = null, headers, timestamp } = options as SendOptions;
+  return {
+    key: typeof key === "string" ? Buffer.from(key) : (checkData("the key", key) as Uint8Array | null),
+    value: checkData("the value", value),
+    headers: headers === undefined ? NO_HEADERS : listHeaders(headers),
+    timestamp: timestamp === undefined ? Date.now() : checkTimestamp(timestamp),
+  };
+}
+
+/** Rejects what `JSON.stringify` would silently omit, or turn into `null` or `{}`. */
+export function toJson(value: unknown): string {
+  const check = (name: string, item: unknown) => {
+    const isOmitted = item === undefined || typeof item === "function" || typeof item === "symbol";
+    const isAltered = (typeof item === "number" && !Number.isFinite(item)) || types.isMap(item) || types.isSet(item);
+    if (!isOmitted && !isAltered) return item;
+    const found = typeof item === "number" ? `is ${item}` : `has the type ${typeOf(item)}`;
+    throw new Error(`${name === "" ? "it" : `its field ${name}`} ${found}`);
+  };
+  try {
+    return JSON.stringify(value, check);
+  } catch (error) {
+    throw invalidOption(`the value cannot be written as JSON: ${messageOf(error)}; use only JSON's types`);
+  }
+}
+
+function checkData(subject: string, data: unknown): Data {
+  if (typeof data === "string" || data instanceof Uint8Array || data === null || types.isUint8Array(data)) return data;
+  throw invalidOption(`${subject} has the type ${typeOf(data)}; it must be a string, a Uint8Array or null`);
+}
+
+function checkTimestamp(timestamp: unknown): number {
+  const milliseconds = toMilliseconds("timestamp", timestamp);
+  if (milliseconds < 0) throw invalidField(`timestamp ${milliseconds} is before 1970`);
+  return milliseconds;
+}
+
+function listHeaders(headers: unknown): Header<Data>[] {
+  let listed: readonly (Partial<Header<unknown>> | null | undefined)[];
+  if (Array.isArray(headers)) listed = Array.from(headers as Header<unknown>[]);
+  // A Map or a fetch `Headers` has no own entries, so it would pass as empty.
+  else if (typeOf(headers) === "Object") {
+    listed = Object.entries(headers as Record<string, unknown>).map(([name, value]) => ({ name, value }));
+  } else throw invalidOption(`headers has the type ${typeOf(headers)}; pass an object or an array of { name, value }`);
+
+  if (listed.length > HEADERS_MAX)
+    throw invalidField(`there are ${listed.length} headers, the limit is ${HEADERS_MAX}`);
+  return listed.map((header) => {
+    if (typeof header?.name !== "string") throw invalidOption("each header must be { name, value } with a string name");
+    return { name: header.name, value: checkData(`the header ${header.name}`, header.value) };
+  });
+}
+
+/** The broker has the same limits for plain records, and gives this reason. */
+function invalidField(message: string): HeadwaterError {
+  return new HeadwaterError(message, { code: status.INVALID_ARGUMENT, reason: "INVALID_FIELD" });
+}
+
+function typeOf(value: unknown): string {
+  return typeof value === "object" ? Object.prototype.toString.call(value).slice("[object ".length, -1) : typeof value;
+}

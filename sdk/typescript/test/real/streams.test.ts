@@ -1,0 +1,89 @@
+import assert from "node:assert/strict";
+import { PassThrough, Readable, Writable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ConsumerRecord, GroupConsumer } from "@headwater/client";
+import { start } from "./site.js";
+
+/** Returns a slow sink of records or batches, which fails once it has processed 500 records. */
+function failingSink(): Writable {
+  let count = 0;
+  return new Writable({
+    objectMode: true,
+    write(chunk: ConsumerRecord | ConsumerRecord[], _, done) {
+      if (count >= 500) {
+        done(new Error("the disk is full"));
+        return;
+      }
+      count += [chunk].flat().length;
+      setTimeout(done, Array.isArray(chunk) ? 200 : 0);
+    },
+  });
+}
+
+async function* flatten(consumer: GroupConsumer): AsyncGenerator<ConsumerRecord> {
+  for await (const batch of consumer) yield* batch;
+}
+
+test("pipeTo commits exactly the records that the sink has processed", async (t) => {
+  const { client, topic, fill, committed } = await start(t);
+  await fill(5000);
+  await assert.rejects(client.group(topic, topic).pipeTo(failingSink()), /the disk is full/);
+  assert.deepEqual(await committed(), [500]);
+});
+
+test("pipeTo converts records, and ends the sink when the consumer stops", async (t) => {
+  const { client, topic, fill, committed } = await start(t);
+  await fill(5);
+  const stop = new AbortController();
+  let text = "";
+  const sink = new Writable({
+    write(chunk: Buffer, _, done) {
+      text += String(chunk);
+      if (text.length === 3) stop.abort();
+      done();
+    },
+  });
+  await client.group(topic, topic, { signal: stop.signal }).pipeTo(sink, ({ value }) => value);
+  assert.deepEqual([text, sink.writableFinished, await committed()], ["012", true, [3]]);
+});
+
+test("pipeTo rejects a stream that only buffers, and one that is destroyed without calling back", async (t) => {
+  const { client, topic, fill, committed } = await start(t);
+  await fill(5);
+  const consumer = client.group(topic, topic);
+  await assert.rejects(consumer.pipeTo(new PassThrough({ objectMode: true })), /also readable/);
+  const sink: Writable = new Writable({ objectMode: true, write: () => void sleep(0).then(() => sink.destroy()) });
+  await assert.rejects(consumer.pipeTo(sink), /Premature close/);
+  assert.deepEqual(await committed(), [0]);
+});
+
+for (const [name, pipe] of [
+  ["Readable.from", (consumer, sink) => pipeline(Readable.from(consumer), sink)],
+  ["pipeline", (consumer, sink) => pipeline(consumer, sink)],
+  [
+    "a generator in a pipeline",
+    (consumer, sink) => pipeline(flatten(consumer), new PassThrough({ objectMode: true }), sink),
+  ],
+] satisfies [string, (consumer: GroupConsumer, sink: Writable) => Promise<void>][]) {
+  test(`${name} reads ahead, so the group commits nothing, and says so`, async (t) => {
+    const { client, topic, fill, committed, warnings } = await start(t);
+    await fill(5000);
+    const consumer = client.group(topic, topic);
+    await assert.rejects(pipe(consumer, failingSink()), /the disk is full/);
+    await consumer.close();
+    assert.deepEqual(await committed(), [0]);
+    assert.match(warnings.join(), /commits nothing.*pipeTo/);
+  });
+}
+
+test("a loop that starts in a stream's listener commits as usual", async (t) => {
+  const { client, topic, fill, committed, warnings } = await start(t);
+  await fill(5);
+  const consume = async () => {
+    for await (const [record] of client.group(topic, topic, { maxRecords: 1 })) if (record?.offset === 2n) break;
+  };
+  await new Promise((resolve) => Readable.from(["start"]).on("data", () => resolve(consume())));
+  assert.deepEqual([await committed(), warnings], [[2], []]);
+});
