@@ -65,7 +65,7 @@ async fn todays_sdks_work_with_the_released_broker() {
 
 /// The command line is a program on the Rust SDK.
 #[test]
-#[ignore = "builds a released commit"]
+#[ignore = "needs Git, and a build of the released commit"]
 fn the_released_command_line_works_with_todays_broker() {
     let program = build(".ci/released", COMMIT).join("headwater");
     let broker = Broker::start();
