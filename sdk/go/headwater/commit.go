@@ -200,10 +200,12 @@ func (g *Group) regainProgress(ctx context.Context, isExplicit bool) error {
 	if len(uncommitted) == 0 {
 		return nil
 	}
-	if err := g.startMember(); err != nil {
-		return err
-	}
-	for !g.isJoined && g.abort != nil && g.wait(ctx) {
+	// The goroutine that gave up the partitions may still be running.
+	for !g.isJoined && ctx.Err() == nil {
+		if err := g.startMember(); err != nil {
+			return err
+		}
+		g.wait(ctx)
 	}
 	var errs []error
 	for _, former := range uncommitted {

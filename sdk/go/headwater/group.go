@@ -255,11 +255,16 @@ func (g *Group) await(ctx, limited context.Context, take func() (bool, error)) e
 		}
 		// The positions may have passed offsets that hold no records.
 		g.finish()
-		if limited == nil || !g.isJoined {
+		switch {
+		case limited == nil || !g.isJoined:
 			g.wait(ctx)
-		} else if limited.Err() == nil {
+		case limited.Err() == nil:
 			g.wait(limited)
-		} else {
+		case time.Now().Before(g.expectedUntil):
+			extended, cancel := context.WithDeadline(ctx, g.expectedUntil)
+			g.wait(extended)
+			cancel()
+		default:
 			return nil
 		}
 	}

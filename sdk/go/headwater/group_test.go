@@ -172,6 +172,46 @@ func TestAPartitionsErrorFollowsItsRecordsAndAPermanentOneEndsTheIteration(t *te
 	})
 }
 
+func TestClosingRejoinsEvenIfTheLeaveAfterAProcessingTimeoutIsUnconfirmed(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		group := f.group(&GroupOptions{ProcessingTimeout: time.Second})
+		result := f.poll(group)
+		first := f.join(1, 0)
+		first.deliver(partitionData(0, 0))
+		<-result
+		time.Sleep(2 * time.Second)
+		closed := start(group.CommitAndClose)
+		synctest.Wait()
+		first.end <- nil
+
+		second := f.join(2, 0)
+		offset, _ := second.commit(nil)
+		synctest.Wait()
+		second.end <- nil
+		equal(f, []any{offset, <-closed}, []any{int64(1), nil})
+	})
+}
+
+func TestAPollWithoutATimeoutWaitsBrieflyForRecordsThatAreOnTheirWay(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		group := f.group(&GroupOptions{DisableAutoCommit: true})
+		drained := start(func() (count int) {
+			for len(must(group.Poll(f.Context(), 0))) > 0 {
+				count++
+			}
+			return count
+		})
+		stream := f.join(1, 0)
+		for offset := range int64(3) {
+			time.Sleep(arrivalTime * 3 / 4)
+			data := partitionData(0, offset)
+			data.HighWatermark = 3
+			stream.deliver(data)
+		}
+		equal(f, <-drained, 3)
+	})
+}
+
 func TestLeavingAFrozenClusterHasAShortBudget(t *testing.T) {
 	withCluster(t, Config{}, func(f *fakeCluster) {
 		group := f.group(nil)

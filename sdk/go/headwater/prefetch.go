@@ -4,11 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/grpc/codes"
 
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
+
+// A poll waits this long beyond its timeout for records that are probably on their way. Otherwise a
+// loop that ends at the first empty batch would stop before the end of the topic.
+const arrivalTime = 500 * time.Millisecond
 
 // prefetch holds the records that the stream has delivered and the application has not.
 type prefetch struct {
@@ -20,6 +25,8 @@ type prefetch struct {
 	unfinished []*assignedPartition
 	// The charged bytes of used chunks, which the broker gets back as credit.
 	credit int64
+	// A read has started, or has left records in the log, shortly before this time.
+	expectedUntil time.Time
 	// The capacity to allocate for a batch, which is the length of the last one.
 	batchCapacity int
 	codecs        codecs
@@ -35,6 +42,8 @@ type chunk struct {
 	logStartOffset int64
 	nextOffset     int64
 	chargedBytes   int64
+	// The log had further records.
+	hasSuccessor bool
 	// The application gets this in place of further records.
 	err error
 }
@@ -68,6 +77,10 @@ func (g *Group) enqueue(p *assignedPartition) {
 		g.ready = append(g.ready, p)
 		g.changed.broadcast()
 	}
+}
+
+func (g *Group) expectRecords() {
+	g.expectedUntil = time.Now().Add(arrivalTime)
 }
 
 func (g *Group) endTurn() {
@@ -111,6 +124,9 @@ func (g *Group) read(record *Record) bool {
 			return false
 		}
 		p.position = max(p.position, current.nextOffset)
+		if current.hasSuccessor {
+			g.expectRecords()
+		}
 		g.dropChunk(p)
 	}
 	return false

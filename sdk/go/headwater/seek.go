@@ -94,6 +94,7 @@ func (g *Group) startSeek(p *assignedPartition, position Position, isJump bool) 
 	g.dropChunks(p)
 	p.seek = &seekRequest{partition: p, position: position, isJump: isJump}
 	g.hasSeeks = true
+	g.expectRecords()
 	g.wake.signal()
 	return p.seek
 }
@@ -109,6 +110,7 @@ func (g *Group) endSeek(p *assignedPartition, err error) {
 // resumeStream handles a stream that starts to read the partition at an offset.
 func (g *Group) resumeStream(p *assignedPartition, offset int64) {
 	p.fetched = offset
+	g.expectRecords()
 	if p.seek != nil && p.seek.isJump {
 		p.seek.isSent = false
 		g.hasSeeks = true

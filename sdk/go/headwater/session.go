@@ -373,6 +373,7 @@ func (s *session) onData(data *v1.PartitionData, chargedBytes int64) {
 		logStartOffset: data.LogStartOffset,
 		nextOffset:     data.NextOffset,
 		chargedBytes:   chargedBytes,
+		hasSuccessor:   data.NextOffset < data.HighWatermark,
 	})
 	g.enqueue(p)
 }
