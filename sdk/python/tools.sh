@@ -11,4 +11,9 @@ install_tools() {
     "$tools/venv/bin/pip" install --quiet --no-deps -r "$sdk/requirements.txt"
     cp "$sdk/requirements.txt" "$tools/venv/installed.txt"
   fi
+  if ! cmp -s "$sdk/requirements-lowest.txt" "$tools/lowest/installed.txt"; then
+    rm -rf "$tools/lowest"
+    "$tools/venv/bin/pip" install --quiet --no-deps --target "$tools/lowest" -r "$sdk/requirements-lowest.txt"
+    cp "$sdk/requirements-lowest.txt" "$tools/lowest/installed.txt"
+  fi
 }

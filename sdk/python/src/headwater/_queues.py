@@ -104,10 +104,11 @@ class Queues:
             backoff_ms=milliseconds("backoff", backoff),
             max_backoff_ms=milliseconds("max_backoff", max_backoff),
             dead_letter_topic=dead_letter_topic and self._config.qualify(dead_letter_topic),
-            copy_records=copy_records,
             isolation=isolation and isolation_name(isolation),
             start=start,
         )
+        if copy_records is not None:
+            settings.copy_records = copy_records
         qualified = map(self._config.qualify, [topics] if isinstance(topics, str) else topics)
         request = pb.DeclareQueueRequest(namespace=namespace, queue=queue, topics=qualified, settings=settings)
         return _decode((await self._transport.call(request, pb.DeclareQueueResponse)).queue)

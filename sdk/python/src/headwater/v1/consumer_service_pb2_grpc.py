@@ -5,7 +5,7 @@ import warnings
 
 from headwater.v1 import consumer_service_pb2 as headwater_dot_v1_dot_consumer__service__pb2
 
-GRPC_GENERATED_VERSION = '1.86.0'
+GRPC_GENERATED_VERSION = '1.76.0'
 GRPC_VERSION = grpc.__version__
 _version_not_supported = False
 
@@ -25,7 +25,7 @@ if _version_not_supported:
     )
 
 
-class ConsumerServiceStub:
+class ConsumerServiceStub(object):
     """Reads records, either standalone or as a member of a consumer group.
     """
 
@@ -57,7 +57,7 @@ class ConsumerServiceStub:
                 _registered_method=True)
 
 
-class ConsumerServiceServicer:
+class ConsumerServiceServicer(object):
     """Reads records, either standalone or as a member of a consumer group.
     """
 
@@ -131,7 +131,7 @@ def add_ConsumerServiceServicer_to_server(servicer, server):
 
 
  # This class is part of an EXPERIMENTAL API.
-class ConsumerService:
+class ConsumerService(object):
     """Reads records, either standalone or as a member of a consumer group.
     """
 

@@ -21,7 +21,7 @@ class ProduceRecordsRequest(_message.Message):
     compression: _types_pb2.Compression
     rack_aware: bool
     records: _containers.RepeatedCompositeFieldContainer[_types_pb2.Record]
-    def __init__(self, topic: _Optional[str] = ..., cursor: _Optional[bytes] = ..., partition: _Optional[int] = ..., compression: _Optional[_Union[_types_pb2.Compression, str]] = ..., rack_aware: _Optional[bool] = ..., records: _Optional[_Iterable[_Union[_types_pb2.Record, _Mapping]]] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., cursor: _Optional[bytes] = ..., partition: _Optional[int] = ..., compression: _Optional[_Union[_types_pb2.Compression, str]] = ..., rack_aware: bool = ..., records: _Optional[_Iterable[_Union[_types_pb2.Record, _Mapping]]] = ...) -> None: ...
 
 class ProduceRecordsResponse(_message.Message):
     __slots__ = ("records", "cursor", "batch_bytes_max", "nearest_address")
@@ -68,10 +68,20 @@ class ProduceRequest(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., acks: _Optional[_Union[_types_pb2.Acks, str]] = ..., compression: _Optional[_Union[_types_pb2.Compression, str]] = ..., producer: _Optional[_Union[_types_pb2.Producer, _Mapping]] = ..., base_sequence: _Optional[int] = ..., expected_offset: _Optional[int] = ..., records: _Optional[_Iterable[_Union[_types_pb2.Record, _Mapping]]] = ..., transactional_id: _Optional[str] = ..., batch: _Optional[bytes] = ...) -> None: ...
 
 class ProduceResponse(_message.Message):
-    __slots__ = ("acks",)
+    __slots__ = ("acks", "failed_records")
     ACKS_FIELD_NUMBER: _ClassVar[int]
+    FAILED_RECORDS_FIELD_NUMBER: _ClassVar[int]
     acks: _containers.RepeatedCompositeFieldContainer[PartitionAck]
-    def __init__(self, acks: _Optional[_Iterable[_Union[PartitionAck, _Mapping]]] = ...) -> None: ...
+    failed_records: _containers.RepeatedCompositeFieldContainer[FailedRecord]
+    def __init__(self, acks: _Optional[_Iterable[_Union[PartitionAck, _Mapping]]] = ..., failed_records: _Optional[_Iterable[_Union[FailedRecord, _Mapping]]] = ...) -> None: ...
+
+class FailedRecord(_message.Message):
+    __slots__ = ("index", "partition")
+    INDEX_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    index: int
+    partition: int
+    def __init__(self, index: _Optional[int] = ..., partition: _Optional[int] = ...) -> None: ...
 
 class PartitionAck(_message.Message):
     __slots__ = ("partition", "base_offset", "last_offset", "append_time_ms", "duplicate", "error")
@@ -87,7 +97,7 @@ class PartitionAck(_message.Message):
     append_time_ms: int
     duplicate: bool
     error: _types_pb2.Error
-    def __init__(self, partition: _Optional[int] = ..., base_offset: _Optional[int] = ..., last_offset: _Optional[int] = ..., append_time_ms: _Optional[int] = ..., duplicate: _Optional[bool] = ..., error: _Optional[_Union[_types_pb2.Error, _Mapping]] = ...) -> None: ...
+    def __init__(self, partition: _Optional[int] = ..., base_offset: _Optional[int] = ..., last_offset: _Optional[int] = ..., append_time_ms: _Optional[int] = ..., duplicate: bool = ..., error: _Optional[_Union[_types_pb2.Error, _Mapping]] = ...) -> None: ...
 
 class ProduceStreamRequest(_message.Message):
     __slots__ = ("open", "batch")

@@ -43,7 +43,7 @@ class QueueSettings(_message.Message):
     copy_records: bool
     isolation: _types_pb2.Isolation
     start: str
-    def __init__(self, lock_duration_ms: _Optional[int] = ..., delivery_limit: _Optional[int] = ..., max_unfinished: _Optional[int] = ..., backoff_ms: _Optional[int] = ..., max_backoff_ms: _Optional[int] = ..., dead_letter_topic: _Optional[str] = ..., copy_records: _Optional[bool] = ..., isolation: _Optional[_Union[_types_pb2.Isolation, str]] = ..., start: _Optional[str] = ...) -> None: ...
+    def __init__(self, lock_duration_ms: _Optional[int] = ..., delivery_limit: _Optional[int] = ..., max_unfinished: _Optional[int] = ..., backoff_ms: _Optional[int] = ..., max_backoff_ms: _Optional[int] = ..., dead_letter_topic: _Optional[str] = ..., copy_records: bool = ..., isolation: _Optional[_Union[_types_pb2.Isolation, str]] = ..., start: _Optional[str] = ...) -> None: ...
 
 class Queue(_message.Message):
     __slots__ = ("namespace", "name", "topics", "settings", "members", "backlog", "partitions")
@@ -97,7 +97,7 @@ class DeclareQueueRequest(_message.Message):
     topics: _containers.RepeatedScalarFieldContainer[str]
     settings: QueueSettings
     replace_settings: bool
-    def __init__(self, namespace: _Optional[str] = ..., queue: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., settings: _Optional[_Union[QueueSettings, _Mapping]] = ..., replace_settings: _Optional[bool] = ...) -> None: ...
+    def __init__(self, namespace: _Optional[str] = ..., queue: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., settings: _Optional[_Union[QueueSettings, _Mapping]] = ..., replace_settings: bool = ...) -> None: ...
 
 class DeclareQueueResponse(_message.Message):
     __slots__ = ("queue",)
@@ -176,14 +176,16 @@ class PullRequest(_message.Message):
     def __init__(self, namespace: _Optional[str] = ..., queue: _Optional[str] = ..., max_records: _Optional[int] = ..., max_bytes: _Optional[int] = ..., max_wait_ms: _Optional[int] = ...) -> None: ...
 
 class PullResponse(_message.Message):
-    __slots__ = ("deliveries", "lock_duration_ms", "warnings")
+    __slots__ = ("deliveries", "lock_duration_ms", "warnings", "run_alone")
     DELIVERIES_FIELD_NUMBER: _ClassVar[int]
     LOCK_DURATION_MS_FIELD_NUMBER: _ClassVar[int]
     WARNINGS_FIELD_NUMBER: _ClassVar[int]
+    RUN_ALONE_FIELD_NUMBER: _ClassVar[int]
     deliveries: _containers.RepeatedCompositeFieldContainer[Delivery]
     lock_duration_ms: int
     warnings: _containers.RepeatedCompositeFieldContainer[_types_pb2.Error]
-    def __init__(self, deliveries: _Optional[_Iterable[_Union[Delivery, _Mapping]]] = ..., lock_duration_ms: _Optional[int] = ..., warnings: _Optional[_Iterable[_Union[_types_pb2.Error, _Mapping]]] = ...) -> None: ...
+    run_alone: bool
+    def __init__(self, deliveries: _Optional[_Iterable[_Union[Delivery, _Mapping]]] = ..., lock_duration_ms: _Optional[int] = ..., warnings: _Optional[_Iterable[_Union[_types_pb2.Error, _Mapping]]] = ..., run_alone: bool = ...) -> None: ...
 
 class ReceiveRequest(_message.Message):
     __slots__ = ("namespace", "queue", "credit", "drain")
@@ -195,19 +197,21 @@ class ReceiveRequest(_message.Message):
     queue: str
     credit: int
     drain: bool
-    def __init__(self, namespace: _Optional[str] = ..., queue: _Optional[str] = ..., credit: _Optional[int] = ..., drain: _Optional[bool] = ...) -> None: ...
+    def __init__(self, namespace: _Optional[str] = ..., queue: _Optional[str] = ..., credit: _Optional[int] = ..., drain: bool = ...) -> None: ...
 
 class ReceiveResponse(_message.Message):
-    __slots__ = ("deliveries", "lock_duration_ms", "warnings", "drained")
+    __slots__ = ("deliveries", "lock_duration_ms", "warnings", "drained", "run_alone")
     DELIVERIES_FIELD_NUMBER: _ClassVar[int]
     LOCK_DURATION_MS_FIELD_NUMBER: _ClassVar[int]
     WARNINGS_FIELD_NUMBER: _ClassVar[int]
     DRAINED_FIELD_NUMBER: _ClassVar[int]
+    RUN_ALONE_FIELD_NUMBER: _ClassVar[int]
     deliveries: _containers.RepeatedCompositeFieldContainer[Delivery]
     lock_duration_ms: int
     warnings: _containers.RepeatedCompositeFieldContainer[_types_pb2.Error]
     drained: bool
-    def __init__(self, deliveries: _Optional[_Iterable[_Union[Delivery, _Mapping]]] = ..., lock_duration_ms: _Optional[int] = ..., warnings: _Optional[_Iterable[_Union[_types_pb2.Error, _Mapping]]] = ..., drained: _Optional[bool] = ...) -> None: ...
+    run_alone: bool
+    def __init__(self, deliveries: _Optional[_Iterable[_Union[Delivery, _Mapping]]] = ..., lock_duration_ms: _Optional[int] = ..., warnings: _Optional[_Iterable[_Union[_types_pb2.Error, _Mapping]]] = ..., drained: bool = ..., run_alone: bool = ...) -> None: ...
 
 class Acknowledgement(_message.Message):
     __slots__ = ("receipt", "outcome", "delay_ms", "reason")
@@ -261,7 +265,7 @@ class RedriveRequest(_message.Message):
     page_token: str
     dry_run: bool
     skip_failed: bool
-    def __init__(self, namespace: _Optional[str] = ..., queue: _Optional[str] = ..., max_records: _Optional[int] = ..., page_token: _Optional[str] = ..., dry_run: _Optional[bool] = ..., skip_failed: _Optional[bool] = ...) -> None: ...
+    def __init__(self, namespace: _Optional[str] = ..., queue: _Optional[str] = ..., max_records: _Optional[int] = ..., page_token: _Optional[str] = ..., dry_run: bool = ..., skip_failed: bool = ...) -> None: ...
 
 class RedriveResponse(_message.Message):
     __slots__ = ("redriven", "skipped", "next_page_token")
