@@ -1,98 +1,125 @@
-"""Measures the blocking SDK and kafka-python with the same records and guarantees.
+"""Measures the blocking SDK and confluent-kafka with the same records, and with their default settings.
 
-A producer is timed from after its first acknowledgement until its last. A consumer is timed from the arrival of its
-first batch, whose records are not counted unless there are no others, until it has committed its last.
+A producer is timed from after its first acknowledgement until its last, and checks the result of each record. A
+consumer is timed from its first batch, whose records are not counted, until it has committed its last. CPU time is
+that of all threads.
 """
 
 import argparse
 import os
 import uuid
-from collections.abc import Callable, Iterable, Iterator
-from time import perf_counter
-from typing import Any
+from collections import deque
+from collections.abc import Callable, Iterable
+from concurrent.futures import Future
+from time import perf_counter, process_time
 
-from kafka import KafkaConsumer, KafkaProducer
+import confluent_kafka
 
 import headwater
 
 KEYS = [f"k{number}".encode() for number in range(1024)]
-POLL_RECORDS_MAX = 5000
+# The SDK's default batch. confluent-kafka's `consume` has no useful default.
+BATCH_RECORDS = 500
+# As many unchecked results as librdkafka's queue holds by default.
+UNCHECKED_MAX = 100_000
+CHECK_INTERVAL = 1000
 
 
-def time_producer(send: Callable[..., object], flush: Callable[[], None], count: int, value: bytes) -> float:
-    send(value=value, key=KEYS[0])
-    flush()
-    started = perf_counter()
+class Stopwatch:
+    def __init__(self) -> None:
+        self._wall = perf_counter()
+        self._cpu = process_time()
+
+    def report(self, count: int) -> None:
+        print(round(count / (perf_counter() - self._wall)), f"{(process_time() - self._cpu) / count * 1e6:.2f}")
+
+
+def headwater_produce(address: str, topic: str, count: int, value_bytes: int) -> None:
+    value = os.urandom(value_bytes)
+    with headwater.Client(address) as client:
+        producer = client.producer(topic)
+        producer.send(value, key=KEYS[0]).result()
+        unchecked: deque[Future[headwater.RecordMetadata]] = deque()
+        stopwatch = Stopwatch()
+        for number in range(1, count):
+            unchecked.append(producer.send(value, key=KEYS[number % len(KEYS)]))
+            if len(unchecked) > UNCHECKED_MAX:
+                unchecked.popleft().result()
+        producer.flush()
+        while unchecked:
+            unchecked.popleft().result()
+        stopwatch.report(count - 1)
+
+
+def confluent_produce(address: str, topic: str, count: int, value_bytes: int) -> None:
+    value = os.urandom(value_bytes)
+    producer = confluent_kafka.Producer({"bootstrap.servers": address})
+
+    def check(error: confluent_kafka.KafkaError | None, _: confluent_kafka.Message) -> None:
+        if error:
+            raise confluent_kafka.KafkaException(error)
+
+    producer.produce(topic, value, KEYS[0], on_delivery=check)
+    producer.flush()
+    stopwatch = Stopwatch()
     for number in range(1, count):
-        send(value=value, key=KEYS[number % len(KEYS)])
-    flush()
-    return (count - 1) / (perf_counter() - started)
+        while True:
+            try:
+                producer.produce(topic, value, KEYS[number % len(KEYS)], on_delivery=check)
+                break
+            except BufferError:
+                producer.poll(0.1)
+        if not number % CHECK_INTERVAL:
+            producer.poll(0)
+    producer.flush()
+    stopwatch.report(count - 1)
 
 
-def time_consumer(batches: Iterable[list[Any]], commit: Callable[[], None], count: int, value_bytes: int) -> float:
-    started, untimed, received = 0.0, 0, 0
-    for batch in batches:
+def time_consumer(sizes: Iterable[list[int]], commit: Callable[[], object], count: int, value_bytes: int) -> None:
+    """`sizes` has the lengths of each batch's values."""
+    stopwatch = Stopwatch()
+    untimed = received = 0
+    for batch in sizes:
         if not received:
-            started, untimed = perf_counter(), len(batch)
-        if any(len(record.value) != value_bytes for record in batch):
+            stopwatch = Stopwatch()
+            untimed = len(batch)
+        if batch.count(value_bytes) != len(batch):
             raise ValueError(f"the topic has a value whose size is not {value_bytes} bytes")
         received += len(batch)
         if received >= count:
             break
     commit()
-    return (received - untimed or received) / (perf_counter() - started)
+    stopwatch.report(received - untimed)
 
 
-def headwater_produce(address: str, topic: str, count: int, value_bytes: int) -> float:
+def headwater_consume(address: str, topic: str, count: int, value_bytes: int) -> None:
     with headwater.Client(address) as client:
-        producer = client.producer(topic, compression="none")
-        return time_producer(producer.send, producer.flush, count, os.urandom(value_bytes))
+        consumer = client.group(f"bench-{uuid.uuid4()}", topic)
+        sizes = ([len(record.value or b"") for record in batch] for batch in consumer)
+        time_consumer(sizes, consumer.commit, count, value_bytes)
 
 
-def headwater_consume(address: str, topic: str, count: int, value_bytes: int) -> float:
-    with headwater.Client(address) as client:
-        consumer = client.group(f"bench-{uuid.uuid4()}", topic, max_records=POLL_RECORDS_MAX)
-        return time_consumer(consumer, lambda: consumer.close(commit=True), count, value_bytes)
-
-
-def kafka_produce(address: str, topic: str, count: int, value_bytes: int) -> float:
-    producer = KafkaProducer(
-        bootstrap_servers=address, acks="all", enable_idempotence=True, batch_size=256 << 10, linger_ms=10
+def confluent_consume(address: str, topic: str, count: int, value_bytes: int) -> None:
+    consumer = confluent_kafka.Consumer(
+        {"bootstrap.servers": address, "group.id": f"bench-{uuid.uuid4()}", "auto.offset.reset": "earliest"}
     )
-    failures: list[Exception] = []
+    consumer.subscribe([topic])
 
-    def send(value: bytes, key: bytes) -> None:
-        producer.send(topic, value=value, key=key).add_errback(failures.append)
-
-    rate = time_producer(send, producer.flush, count, os.urandom(value_bytes))
-    producer.close()
-    if failures:
-        raise failures[0]
-    return rate
-
-
-def kafka_consume(address: str, topic: str, count: int, value_bytes: int) -> float:
-    consumer = KafkaConsumer(
-        topic,
-        bootstrap_servers=address,
-        group_id=f"bench-{uuid.uuid4()}",
-        auto_offset_reset="earliest",
-        max_poll_records=POLL_RECORDS_MAX,
-    )
-
-    def batches() -> Iterator[list[Any]]:
+    def sizes() -> Iterable[list[int]]:
+        remaining = count
         while True:
-            if partitions := consumer.poll(timeout_ms=1000):
-                yield [record for records in partitions.values() for record in records]
+            # `consume` waits for a full batch. The value of an error has another size.
+            batch = consumer.consume(min(BATCH_RECORDS, remaining), timeout=1)
+            remaining -= len(batch)
+            yield [len(message.value() or b"") for message in batch]
 
-    rate = time_consumer(batches(), consumer.commit, count, value_bytes)
+    time_consumer(sizes(), lambda: consumer.commit(asynchronous=False), count, value_bytes)
     consumer.close()
-    return rate
 
 
 BENCHMARKS = {
     "headwater": {"produce": headwater_produce, "consume": headwater_consume},
-    "kafka": {"produce": kafka_produce, "consume": kafka_consume},
+    "confluent-kafka": {"produce": confluent_produce, "consume": confluent_consume},
 }
 
 parser = argparse.ArgumentParser(prog="run")
@@ -103,4 +130,6 @@ parser.add_argument("topic")
 parser.add_argument("count", type=int)
 parser.add_argument("value_bytes", type=int)
 args = parser.parse_args()
-print(round(BENCHMARKS[args.client][args.action](args.address, args.topic, args.count, args.value_bytes)))
+if args.count <= BATCH_RECORDS:
+    parser.error(f"count must be above {BATCH_RECORDS}")
+BENCHMARKS[args.client][args.action](args.address, args.topic, args.count, args.value_bytes)

@@ -2,8 +2,11 @@
 
 import headwater
 
+
+def bill(record: headwater.Record) -> None:
+    print(record.topic_name, record.partition, record.offset, record.key, record.value)
+
+
 with headwater.Client() as client:
     client.producer("orders").send("tea", key="alice").result()
-    for batch in client.group("billing", ["orders"]):
-        for record in batch:
-            print(record.partition, record.offset, record.key, record.value)
+    client.group("billing", ["orders"]).each(bill)

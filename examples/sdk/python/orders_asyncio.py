@@ -2,16 +2,19 @@
 
 import asyncio
 
+import headwater
 from headwater import aio
+
+
+async def bill(record: headwater.Record) -> None:
+    print(record.topic_name, record.partition, record.offset, record.key, record.value)
 
 
 async def main() -> None:
     async with aio.Client() as client:
         stored = await client.producer("orders").send("tea", key="alice")
         await stored
-        async for batch in client.group("billing", ["orders"]):
-            for record in batch:
-                print(record.partition, record.offset, record.key, record.value)
+        await client.group("billing", ["orders"]).each(bill)
 
 
 asyncio.run(main())

@@ -2,7 +2,9 @@
 
 import asyncio
 import itertools
+import os
 import sys
+from contextlib import suppress
 from functools import partial
 
 import events
@@ -33,12 +35,64 @@ async def produce(client: aio.Client, topic: str, prefix: str, *, in_rack: bool 
         future.add_done_callback(partial(report, value))
 
 
-async def consume(client: aio.Client, group: str, topic: str) -> None:
-    consumer = client.group(group, topic, processing_timeout=events.PROCESSING_TIMEOUT)
-    events.on_end_of_input(partial(asyncio.get_running_loop().call_soon_threadsafe, consumer.stop))
+async def flush_concurrently(client: aio.Client, topic: str, count: int) -> None:
+    producer = client.producer(topic)
+
+    async def call(number: int) -> None:
+        try:
+            await producer.send(events.flusher_value(number), key=f"k{number}")
+            await producer.flush()
+            events.emit("flushed", number)
+        except headwater.Error:
+            events.emit("failed", number)
+
+    await asyncio.gather(*map(call, range(count)))
+
+
+async def send_mixed(client: aio.Client, topic: str, count: int) -> None:
+    producer = client.producer(topic)
+    results = {value: await producer.send(value, key=key) for value, key in events.mixed_records(count)}
+    for value, result in results.items():
+        await asyncio.wait([result])
+        events.emit_result(value, result)
+    with suppress(headwater.FlushError):  # Its records are printed.
+        await producer.flush()
+
+
+async def send_burst(client: aio.Client, topic: str, count: int) -> None:
+    producer = client.producer(topic)
+    for value, key in events.burst_records(count):
+        (await producer.send(value, key=key)).add_done_callback(partial(events.emit_result, value))
+    await asyncio.to_thread(sys.stdin.read)
+    events.exit_without_flushing()
+
+
+async def consume(client: aio.Client, group: str, topic: str, delay: float, processing_timeout: float) -> None:
+    consumer = client.group(group, topic, processing_timeout=processing_timeout)
+    events.on_end_of_input(consumer.stop)
+    async for batch in consumer:
+        for record in batch:
+            await asyncio.sleep(delay)
+            events.emit_record(record)
+
+
+async def consume_each(client: aio.Client, group: str, topic: str) -> None:
+    async with client.group(group, topic) as consumer:
+        events.on_end_of_input(consumer.stop)
+        await consumer.each(partial(events.handle_record, topic))
+
+
+async def consume_manually(client: aio.Client, group: str, topic: str) -> None:
+    consumer = client.group(
+        group, topic, auto_commit=False, on_assign=events.emit_assigned, on_revoke=events.emit_revoked
+    )
+    events.on_end_of_input(consumer.stop)
     async for batch in consumer:
         for record in batch:
             events.emit_record(record)
+            if events.text_of(record).startswith("commit"):
+                await consumer.commit(record)
+                events.emit("committed", events.text_of(record))
 
 
 async def work(client: aio.Client, queue: str, max_processing_ms: str) -> None:
@@ -50,11 +104,16 @@ async def work(client: aio.Client, queue: str, max_processing_ms: str) -> None:
         ended.set()
 
     async def handle(job: aio.Delivery) -> None:
-        value = (job.record.value or b"").decode()
+        value = events.text_of(job.record)
         events.emit("started", value, job.delivery_count)
         match value:
             case "return":
                 pass
+            case "wait":
+                await asyncio.sleep(events.WAIT_DELAY)
+            case "crash":
+                await asyncio.sleep(events.CRASH_DELAY)
+                os._exit(events.CRASH_STATUS)
             case "fail":
                 raise RuntimeError("out of tea")
             case "reject":
@@ -102,7 +161,22 @@ async def run(client: aio.Client) -> None:
         case ["produce-in-rack", topic, prefix]:
             await produce(client, topic, prefix, in_rack=True)
         case ["consume", group, topic]:
-            await consume(client, group, topic)
+            await consume(client, group, topic, 0, events.PROCESSING_TIMEOUT)
+        case ["flushers", topic, count]:
+            await flush_concurrently(client, topic, int(count))
+        case ["mixed", topic, count]:
+            await send_mixed(client, topic, int(count))
+        case ["idiom", topic, count]:
+            for number in range(int(count)):
+                await client.producer(topic).send(str(number), key="k")
+        case ["burst", topic, count]:
+            await send_burst(client, topic, int(count))
+        case ["slow", group, topic, handler_ms, processing_ms]:
+            await consume(client, group, topic, int(handler_ms) / 1000, int(processing_ms) / 1000)
+        case ["each", group, topic]:
+            await consume_each(client, group, topic)
+        case ["manual", group, topic]:
+            await consume_manually(client, group, topic)
         case ["read", topic, "offset", partition, offset]:
             async for record in client.read(topic, partition=int(partition), start=int(offset)):
                 events.emit_record(record)

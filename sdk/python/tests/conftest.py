@@ -6,7 +6,7 @@ import pytest
 
 import headwater
 from fake import FakeBroker
-from headwater import _contexts
+from headwater import _contexts, _loop
 
 
 @pytest.fixture(autouse=True)
@@ -49,7 +49,7 @@ def connect(broker):
     yield connect
     for client in clients:
         # No test is left to answer the calls of an orderly close.
-        headwater._blocking._loop_thread().loop.call_soon_threadsafe(client._inner._transport.close)
+        _loop.call_soon(client._inner._abort)
         with suppress(headwater.Error):
             client.close()
 

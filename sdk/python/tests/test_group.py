@@ -1,105 +1,155 @@
+"""Faults that one real broker cannot show."""
+
 from datetime import datetime, timezone
 
 import pytest
 from grpc import StatusCode
 
 import headwater
-from fake import partition_data
+from fake import TIMEOUT
+from headwater._batch_format import NO_HEADERS, encode_records
 
 
-def deliver(broker, cursor, *offsets):
-    return broker.expect("Poll").respond(cursor=cursor, partitions=[partition_data(*offsets)] if offsets else [])
+@pytest.fixture(autouse=True)
+def topic(broker):
+    broker.serve_topic()
 
 
-def expect_leave(broker):
-    request = broker.expect("Poll").respond()
-    assert request.leave
-    return request.cursor
+def accept(broker, *partitions, epoch=1):
+    """Each partition is the fields of an `AssignedPartition`."""
+    stream = broker.expect("Consume")
+    stream.send(opened={})
+    stream.send(assignment={"epoch": epoch, "partitions": [{"topic": "shop/orders", **it} for it in partitions]})
+    return stream
 
 
-def test_a_poll_carries_the_options_and_returns_all_fields(client, broker, background, caplog):
+def batch_at(offset, count):
+    return offset.to_bytes(8, "big") + encode_records([(None, b"tea", NO_HEADERS, 0)] * count, 0).to_batch(0, 0, 0)[8:]
+
+
+def send_records(stream, offset, count, **fields):
+    stream.send(
+        data={"topic": "shop/orders", "batches": batch_at(offset, count), "next_offset": offset + count, **fields}
+    )
+
+
+def offsets(result):
+    return [record.offset for record in result.result(TIMEOUT)]
+
+
+def test_the_stream_carries_the_options(client, broker, background):
     start = datetime.fromtimestamp(2, timezone.utc)
-    consumer = client.group("bank/billing", "orders", start=start, processing_timeout=1.5)
-    result = background(consumer.poll, 0)
-    record = {"offset": 7, "key": b"", "timestamp_ms": 2000, "headers": [{"name": "a"}]}
-    data = {"topic": "shop/orders", "partition": 2, "records": [record]}
-    request = broker.expect("Poll").respond(cursor=b"1", partitions=[data], warnings=[{"reason": "UNKNOWN_MEMBER"}])
-    assert (request.namespace, request.group, request.topics) == ("bank", "billing", ["shop/orders"])
-    assert (request.start.timestamp_ms, request.processing_timeout_ms, request.max_wait_ms) == (2000, 1500, 0)
-    assert request.member_id
-    assert result.result() == [headwater.Record("shop/orders", 2, 7, b"", None, (("a", None),), 2000)]
-    assert result.result()[0].timestamp == start
-    assert "UNKNOWN_MEMBER" in caplog.text
+    background(client.group("bank/billing", "orders", start=start, processing_timeout=1.5).poll)
+    opening = broker.expect("Consume").request.open
+    assert (opening.namespace, opening.group, opening.topics) == ("bank", "billing", ["shop/orders"])
+    assert (opening.start.timestamp_ms, opening.session_timeout_ms, opening.rebalance_timeout_ms) == (
+        2000,
+        10_000,
+        3000,
+    )
+    assert opening.client_id == "headwater-python"
+    assert opening.member_id
 
 
-def test_a_batch_is_committed_by_the_request_for_the_next(client, broker, background):
-    batches = iter(client.group("billing", ["orders"]))
-    result = background(lambda: [[record.offset for record in next(batches)] for _ in range(2)])
-    assert deliver(broker, b"empty").cursor == b""
-    assert deliver(broker, b"first", 0, 1).cursor == b"empty"
-    lost = broker.expect("Poll").fail(StatusCode.UNAVAILABLE)
-    assert (lost.cursor, lost.max_wait_ms) == (b"first", 5000)
-    assert deliver(broker, b"second", 2) == lost
-    assert result.result() == [[0, 1], [2]]
-
-
-def test_an_empty_poll_returns_after_its_timeout(client, broker, background):
-    result = background(client.group("billing", ["orders"]).poll, 0)
-    deliver(broker, b"empty")
-    assert result.result() == []
-
-
-def test_a_failed_batch_is_not_committed_by_a_new_loop_or_by_closing(client, broker, background):
-    def consume():
-        with client, client.group("billing", ["orders"]) as consumer:
-            for _ in consumer:
-                break
-            for _ in consumer:
-                raise KeyError
-
-    result = background(consume)
-    deliver(broker, b"joined")
-    deliver(broker, b"first", 0)
-    assert deliver(broker, b"first", 0).cursor == b"joined"
-    assert expect_leave(broker) == b"joined"
-    assert isinstance(result.exception(), KeyError)
-
-
-def test_closing_commits_a_batch_that_is_declared_finished(client, broker, background):
-    consumer = client.group("billing", ["orders"])
-    result = background(lambda: (consumer.poll(), consumer.close(commit=True)))
-    deliver(broker, b"first", 0)
-    assert expect_leave(broker) == b"first"
-    result.result()
-    with pytest.raises(headwater.Error, match="consumer is closed"):
-        consumer.poll()
-
-
-def test_stopping_ends_the_loop_after_the_batch_and_closing_commits_it(client, broker, background):
-    def consume():
-        with client:
-            consumer = client.group("billing", ["orders"])
-            for _ in consumer:
-                consumer.stop()
-
-    result = background(consume)
-    deliver(broker, b"first", 0)
-    assert expect_leave(broker) == b"first"
-    result.result()
-
-
-def test_closing_from_another_thread_interrupts_a_waiting_poll(client, broker, background):
-    consumer = client.group("billing", ["orders"])
-    batches = background(list, consumer)
-    deliver(broker, b"first", 0)
-    waiting = broker.expect("Poll")
-    closing = background(consumer.close)
-    assert expect_leave(broker) == b"first"
-    assert len(batches.result()) == 1
-    waiting.ended.result(5)
-    closing.result()
-
-
-def test_a_consumer_that_never_polled_does_not_leave(client, broker):
+def test_a_consumer_that_never_read_does_not_join(client, broker):
     client.group("billing", ["orders"]).close()
     assert broker.calls.empty()
+
+
+def test_a_new_stream_resumes_after_the_delivered_records_and_repeats_the_commit(client, broker, background):
+    consumer = client.group("billing", "orders", max_records=2)
+    result = background(consumer.poll, TIMEOUT)
+    first = accept(broker, {"next_offset": 1}, epoch=7)
+    send_records(first, 0, 5)
+    assert offsets(result) == [1, 2]
+    committing = background(consumer.commit)
+    assert first.expect("commit").offsets[0].offset == 3
+    first.fail(StatusCode.UNAVAILABLE)
+    second = accept(broker, {"next_offset": 3}, epoch=7)
+    opening = second.request.open
+    assert (opening.member_id, opening.epoch, opening.positions[0].offset) == (first.request.open.member_id, 7, 3)
+    assert second.expect("commit").offsets[0].offset == 3
+    assert not committing.done()
+    second.send(committed={"offsets": [{}]})
+    committing.result(TIMEOUT)
+    send_records(second, 0, 5)
+    assert offsets(background(consumer.poll, TIMEOUT)) == [3, 4]
+
+
+@pytest.mark.parametrize("is_listed_as_offline", [True, False])
+def test_an_unavailable_partition_only_warns_and_is_tried_again(
+    client, broker, background, caplog, is_listed_as_offline
+):
+    consumer = client.group("billing", "orders", auto_commit=False)
+    result = background(consumer.poll, TIMEOUT)
+    stream = accept(broker, {}, {"partition": 1, **({"leader_address": ""} if is_listed_as_offline else {})})
+    if not is_listed_as_offline:
+        stream.send(data={"topic": "shop/orders", "partition": 1, "error": {"code": 14, "reason": "PARTITION_OFFLINE"}})
+    send_records(stream, 0, 1)
+    assert offsets(result) == [0]
+    assert "PARTITION_OFFLINE" in caplog.text
+    stream = accept(broker, {"next_offset": 1}, {"partition": 1, "next_offset": 40})
+    # The start that the broker has announced for the unavailable partition was arbitrary.
+    assert [it.partition for it in stream.request.open.positions] == [0]
+    send_records(stream, 39, 2, partition=1)
+    assert offsets(background(consumer.poll, TIMEOUT)) == [40]
+
+
+def test_a_position_beyond_the_log_moves_to_its_end(client, broker, background, caplog):
+    result = background(client.group("billing", "orders", auto_commit=False).poll, TIMEOUT)
+    stream = accept(broker, {"next_offset": 9})
+    error = {"code": 11, "reason": "OFFSET_OUT_OF_RANGE"}
+    stream.send(data={"topic": "shop/orders", "next_offset": 9, "high_watermark": 5, "error": error})
+    assert stream.expect("seek").position.offset == 5
+    stream.send(sought={"topic": "shop/orders"})
+    send_records(stream, 5, 1)
+    assert offsets(result) == [5]
+    assert "reading continues at 5" in caplog.text
+
+
+@pytest.mark.parametrize(
+    ("fields", "reason"),
+    [
+        ({"error": {"code": 15, "reason": "DATA_LOSS"}}, "DATA_LOSS"),
+        ({"batches": batch_at(1, 1).replace(b"tea", b"sea"), "next_offset": 2}, "INVALID_BATCH"),
+    ],
+)
+def test_damage_is_raised_after_the_records_before_it(client, broker, background, fields, reason):
+    consumer = client.group("billing", "orders", auto_commit=False)
+    result = background(consumer.poll, TIMEOUT)
+    stream = accept(broker, {})
+    send_records(stream, 0, 1)
+    stream.send(data={"topic": "shop/orders", **fields})
+    send_records(stream, 2, 1)
+    assert offsets(result) == [0]
+    with pytest.raises(headwater.Error, match=reason):
+        consumer.poll(TIMEOUT)
+
+
+def test_a_rejected_commit_is_logged_and_raised(client, broker, background, caplog):
+    consumer = client.group("billing", "orders", auto_commit=False)
+    result = background(consumer.poll, TIMEOUT)
+    stream = accept(broker, {})
+    send_records(stream, 0, 1)
+    committing = background(consumer.commit, result.result(TIMEOUT)[0])
+    stream.expect("commit")
+    stream.send(committed={"offsets": [{"error": {"code": 9, "reason": "STALE_ASSIGNMENT"}}]})
+    assert committing.exception(TIMEOUT).reason == "STALE_ASSIGNMENT"
+    assert "committing offset 1 failed" in caplog.text
+
+
+def test_a_revocation_is_acknowledged_only_after_the_commit(client, broker, background):
+    consumer = client.group("billing", "orders", max_records=1, session_timeout=1)
+    result = background(consumer.poll, TIMEOUT)
+    stream = accept(broker, {})
+    send_records(stream, 0, 2)
+    assert offsets(result) == [0]
+    stream.send(assignment={"epoch": 2})
+    assert [stream.expect("heartbeat").epoch for _ in range(5)] == [1] * 5
+    result = background(consumer.poll, 0)
+    assert stream.expect("commit").offsets[0].offset == 1
+    assert stream.expect("heartbeat").epoch == 1
+    stream.send(committed={"offsets": [{}]})
+    while stream.expect("heartbeat").epoch != 2:
+        pass
+    assert offsets(result) == []

@@ -1,137 +1,162 @@
-from datetime import datetime, timezone
+"""Faults that one real broker cannot show. The fake hides the topic's codec, so batches arrive as plain records."""
+
+import queue
+import threading
+from contextlib import suppress
 
 import pytest
 from grpc import StatusCode
 
 import headwater
-from fake import TIMEOUT, acknowledge, open_cursor
-from headwater.v1 import types_pb2
+from fake import TIMEOUT, acknowledge
+
+# A record of one byte exceeds such a batch.
+ONE_RECORD = 93
 
 
-def test_a_record_is_sent_with_all_its_fields(client, broker):
-    producer = client.producer("orders", partition=0, compression="zstd")
-    moment = datetime(1970, 1, 1, 0, 0, 1, 1000, timezone.utc)
-    future = producer.send(None, key="ä", headers={"a": b"", "b": None}, timestamp=moment)
-    open_cursor(broker)
-    call = broker.expect("ProduceRecords")
-    acknowledge(call)
-    assert future.result() == (1, 0)
-    request, headers = call.request, [{"name": "a", "value": b""}, {"name": "b"}]
-    assert (request.topic, request.cursor, request.compression) == ("shop/orders", b"c0", types_pb2.COMPRESSION_ZSTD)
-    assert request.HasField("partition")
-    assert list(request.records) == [types_pb2.Record(key="ä".encode(), headers=headers, timestamp_ms=1001)]
+@pytest.fixture(autouse=True)
+def topic(broker):
+    broker.serve_topic()
 
 
-def test_invalid_input_fails_in_the_caller(client):
-    with pytest.raises(TypeError, match="not int"):
-        client.producer("orders").send(7)
+def summary(batch):
+    return batch.producer.id, batch.base_sequence, b"".join(it.value for it in batch.records)
+
+
+def send_in_flight(client, broker, values):
+    producer = client.producer("orders", batch_bytes=ONE_RECORD)
+    results = [producer.send(value) for value in values]
+    stream = broker.accept_producer()
+    return producer, results, stream, [stream.expect("batch") for _ in values]
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        {"value": 7},
+        {"value": "a", "key": 0},
+        {"value": "a", "headers": ["ab"]},
+        {"value": "a", "headers": {None: "b"}},
+        {"value": "a", "headers": {"a": 0}},
+        {"value": "a", "headers": 0},
+        {"value": "a", "timestamp": 0},
+    ],
+)
+def test_a_wrong_type_fails_in_the_caller(client, arguments):
+    with pytest.raises(TypeError):
+        client.producer("orders").send(**arguments)
+
+
+def test_a_wrong_option_fails_in_the_caller(client):
     with pytest.raises(headwater.Error, match="one of none, gzip"):
         client.producer("orders", compression="zip")
+    with pytest.raises(headwater.Error, match="at least 0"):
+        client.producer("orders").flush(-1)
 
 
-def test_a_retry_is_unchanged_and_later_records_form_the_next_request(client, broker):
-    producer = client.producer("orders")
-    producer.send("a")
-    open_cursor(broker)
-    lost = broker.expect("ProduceRecords")
-    producer.send("b")
+def test_batches_in_flight_are_resent_unchanged_on_a_new_stream(client, broker):
+    _, results, stream, lost = send_in_flight(client, broker, "abc")
+    assert list(map(summary, lost)) == [(1, 0, b"a"), (1, 1, b"b"), (1, 2, b"c")]
+    stream.fail(StatusCode.UNAVAILABLE)
+    stream = broker.accept_producer()
+    for batch in lost:
+        repeated = acknowledge(stream, stream.expect("batch"))
+        assert (summary(repeated), repeated.records) == (summary(batch), batch.records)
+    assert all(it.result(TIMEOUT) for it in results)
+
+
+def test_later_batches_take_the_sequences_of_a_rejected_one(client, broker):
+    _, results, stream, sent = send_in_flight(client, broker, "ab")
+    acknowledge(stream, sent[0], error="DENIED")
+    acknowledge(stream, sent[1], error="ORDER_BROKEN")
+    repeated = acknowledge(stream, stream.expect("batch"))
+    assert summary(repeated) == (1, 0, b"b")
+    assert repeated.window > sent[1].window
+    assert str(results[0].exception(TIMEOUT)) == "DENIED: "
+    assert results[1].result(TIMEOUT)
+
+
+def test_a_batch_in_doubt_that_fails_says_so_and_retires_its_sequences(client, broker):
+    producer, results, stream, sent = send_in_flight(client, broker, "ab")
+    acknowledge(stream, sent[0], error="OUTCOME_UNKNOWN", retriable=True)
+    acknowledge(stream, stream.expect("batch"), error="DENIED")
+    assert all("may be stored" in it.exception(TIMEOUT).message for it in results)
     producer.send("c")
-    lost.fail(StatusCode.UNAVAILABLE)
-    repeated = broker.expect("ProduceRecords")
-    assert repeated.request == lost.request
-    acknowledge(repeated, cursor=b"c1")
-    call = broker.expect("ProduceRecords")
-    assert (call.request.cursor, acknowledge(call)) == (b"c1", [b"b", b"c"])
+    assert summary(stream.expect("batch")) == (2, 0, b"c")
 
 
-@pytest.mark.parametrize(("own_limit", "topic_limit"), [(127, 1000), (1000, 127)])
-def test_a_request_stays_within_the_byte_limits_and_a_large_record_goes_alone(client, broker, own_limit, topic_limit):
-    producer = client.producer("orders", batch_bytes=own_limit)
-    for value in ("a", "b", "c", "dd", "e" * 200, "f"):
+def test_a_partition_that_has_forgotten_the_producer_gets_a_new_identity(client, broker):
+    _, _, stream, sent = send_in_flight(client, broker, "ab")
+    acknowledge(stream, sent[0])
+    acknowledge(stream, sent[1], error="UNKNOWN_PRODUCER")
+    assert summary(stream.expect("batch")) == (2, 0, b"b")
+
+
+@pytest.mark.parametrize("is_rejected", [True, False])
+def test_only_an_unanswered_batch_may_be_stored_at_its_deadline(connect, broker, is_rejected):
+    _, (result,), stream, sent = send_in_flight(connect(retry_timeout=2), broker, "a")
+
+    def reject_all():
+        while not result.done():
+            for batch in sent:
+                acknowledge(stream, batch, error="PARTITION_OFFLINE", retriable=True)
+            sent.clear()
+            with suppress(queue.Empty):
+                sent.append(stream.requests.get(timeout=0.01).batch)
+
+    if is_rejected:
+        reject_all()
+    error = result.exception(TIMEOUT)
+    assert error.reason == ("PARTITION_OFFLINE" if is_rejected else "DEADLINE_EXCEEDED")
+    assert ("may be stored" in error.message) != is_rejected
+
+
+def test_a_silent_broker_is_left_for_the_next(connect, broker, other_broker):
+    other_broker.serve_topic()
+    client = connect(f"{broker.address},{other_broker.address}", request_timeout=1)
+    _, _, _, (lost,) = send_in_flight(client, broker, "a")
+    assert summary(other_broker.accept_producer().expect("batch")) == summary(lost)
+
+
+def test_a_partition_that_hangs_leaves_credit_to_the_others(client, broker):
+    broker.serve_topic(leaders=[1, 1])
+    producer = client.producer("orders", batch_bytes=1000)
+    for _ in range(20):
+        producer.send(b"x" * 900, key="a")
+    stream = broker.accept_producer(credit_bytes=4000)
+    assert [stream.expect("batch").partition for _ in range(2)] == [0, 0]
+    for _ in range(3):
+        result = producer.send(b"x" * 900, key="d")
+        assert acknowledge(stream, stream.expect("batch")).partition == 1
+        result.result(TIMEOUT)
+
+
+@pytest.mark.parametrize(("batch_bytes", "credit_bytes"), [(127, 1 << 20), (1 << 20, 127)])
+def test_a_batch_stays_within_its_limit_and_the_credit(client, broker, background, batch_bytes, credit_bytes):
+    producer = client.producer("orders", batch_bytes=batch_bytes, linger=1000)
+    for value in ("a", "b", "c" * 200, "d"):
         producer.send(value)
-    open_cursor(broker, batch_bytes_max=topic_limit)
-    batches = [acknowledge(broker.expect("ProduceRecords"), batch_bytes_max=topic_limit) for _ in range(5)]
-    assert batches == [[b"a", b"b"], [b"c"], [b"dd"], [b"e" * 200], [b"f"]]
-
-
-def test_a_request_has_at_most_100_000_records_and_headers(client, broker):
-    producer = client.producer("orders", batch_bytes=4 << 20)
-    for headers in ([("", None)] * 99_998, (), ()):
-        producer.send("a", headers=headers)
-    open_cursor(broker, batch_bytes_max=4 << 20)
-    assert [len(acknowledge(broker.expect("ProduceRecords"))) for _ in range(2)] == [2, 1]
-
-
-def test_a_flush_or_a_full_batch_ends_the_linger(client, broker, background):
-    producer = client.producer("orders", linger=1000, batch_bytes=200)
-    producer.send("a")
     flushed = background(producer.flush)
-    open_cursor(broker)
-    acknowledge(broker.expect("ProduceRecords"))
-    flushed.result()
-    producer.send("b")
-    producer.send("c" * 200)
-    assert acknowledge(broker.expect("ProduceRecords")) == [b"b"]
+    stream = broker.accept_producer(credit_bytes)
+    assert [summary(acknowledge(stream, stream.expect("batch")))[2] for _ in range(3)] == [b"ab", b"c" * 200, b"d"]
+    flushed.result(TIMEOUT)
 
 
-def test_a_failure_drops_the_cursor_and_is_raised_by_one_flush(client, broker):
-    producer = client.producer("orders")
-    failed = producer.send("a")
-    open_cursor(broker)
-    call = broker.expect("ProduceRecords")
-    producer.send("b")
-    call.fail(StatusCode.PERMISSION_DENIED, "DENIED")
-    open_cursor(broker, b"new")
-    call = broker.expect("ProduceRecords")
-    assert (call.request.cursor, acknowledge(call)) == (b"new", [b"b"])
-    assert "may be stored" in failed.exception().message
-    with pytest.raises(headwater.Error, match="DENIED"):
-        producer.flush()
-    producer.flush()
+def test_plain_batches_have_at_most_100_000_records_and_headers(client, broker, background):
+    producer = client.producer("orders", linger=1000)
+    for headers in ([("", None)] * 99_999, ()):
+        producer.send("a", headers=headers)
+    background(producer.flush)
+    stream = broker.accept_producer()
+    assert [len(acknowledge(stream, stream.expect("batch")).records) for _ in range(2)] == [1, 1]
 
 
-def test_a_replaced_topic_gets_the_records_only_after_a_first_attempt(client, broker):
-    future = client.producer("orders").send("a")
-    open_cursor(broker)
-    broker.expect("ProduceRecords").fail(StatusCode.NOT_FOUND, "TOPIC_REPLACED")
-    open_cursor(broker, b"new")
-    assert acknowledge(broker.expect("ProduceRecords")) == [b"a"]
-    assert future.result() == (1, 0)
-
-    future = client.producer("orders").send("b")
-    open_cursor(broker)
-    broker.expect("ProduceRecords").fail(StatusCode.UNAVAILABLE)
-    broker.expect("ProduceRecords").fail(StatusCode.NOT_FOUND, "TOPIC_REPLACED")
-    assert future.exception(TIMEOUT).reason == "TOPIC_REPLACED"
-
-
-def test_closing_the_client_flushes_and_raises_an_ignored_failure(client, broker, background):
-    producer = client.producer("orders")
-    producer.send("a")
-    closing = background(client.close)
-    broker.expect("ProduceRecords").fail(StatusCode.NOT_FOUND, "TOPIC_NOT_FOUND")
-    assert str(closing.exception()) == "TOPIC_NOT_FOUND: injected"
-    with pytest.raises(headwater.Error, match="producer is closed"):
-        producer.send("b")
-
-
-def test_threads_share_a_small_queue_and_keep_their_order(client, broker, background):
-    producer = client.producer("orders", queue_bytes=10_000)
-    senders = [background(lambda name: [producer.send(f"{name}{n:02}") for n in range(50)], name) for name in "ab"]
-    open_cursor(broker)
-    values = []
-    while len(values) < 100:
-        batch = acknowledge(broker.expect("ProduceRecords"))
-        assert len(batch) <= 3
-        values += batch
-    assert all(future.result() for sender in senders for future in sender.result())
-    assert sorted(values, key=lambda value: value[0]) == sorted(set(values))
-
-
-def test_a_callback_that_would_deadlock_fails(client, broker, caplog):
-    producer = client.producer("orders")
-    producer.send("a").add_done_callback(lambda _: producer.flush())
-    open_cursor(broker)
-    acknowledge(broker.expect("ProduceRecords"))
-    producer.flush()
-    assert "must not wait" in caplog.text
+def test_a_locked_future_does_not_block_the_loop(client, broker, background):
+    producer, (result,), stream, (batch,) = send_in_flight(client, broker, "a")
+    called = threading.Event()
+    result.add_done_callback(lambda _: called.set())
+    # As when a signal handler has interrupted a method of the future.
+    with result._condition:
+        acknowledge(stream, batch)
+        producer.flush(TIMEOUT)
+    assert called.wait(TIMEOUT)

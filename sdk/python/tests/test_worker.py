@@ -14,9 +14,9 @@ from headwater.v1.queue_service_pb2 import DeliveryOutcome
 NOT_LOCKED = [{"index": 0, "error": {"code": 9, "reason": "RECORD_NOT_LOCKED"}}]
 
 
-def deliver(call, *offsets, lock_ms=60_000):
+def deliver(call, *offsets, lock_ms=60_000, run_alone=False):
     deliveries = [{"record": {"partition": 2, "offset": it}, "receipt": bytes([it])} for it in offsets]
-    return call.respond(deliveries=deliveries, lock_duration_ms=lock_ms)
+    return call.respond(deliveries=deliveries, lock_duration_ms=lock_ms, run_alone=run_alone)
 
 
 def confirm(broker, **fields):
@@ -59,6 +59,37 @@ def test_a_coroutine_that_never_ran_is_not_accepted(client, broker, background):
     running = background(client.worker("jobs").run, lambda job: asyncio.sleep(0))
     deliver(broker.expect("Pull"), 0)
     assert confirm(broker)[0][0] == "RELEASE"
+    end(broker, running)
+
+
+def test_a_generator_that_never_ran_is_not_accepted(client, broker, background):
+    def generator(_):
+        yield
+
+    running = background(client.worker("jobs").run, lambda job: generator(job))
+    deliver(broker.expect("Pull"), 0)
+    assert confirm(broker)[0][0] == "RELEASE"
+    end(broker, running)
+    with pytest.raises(headwater.Error, match="generator"):
+        client.worker("jobs").run(generator)
+
+
+def test_suspect_jobs_run_alone_and_keep_their_locks_while_they_wait(client, broker, background):
+    started, finish = queue.Queue(), threading.Semaphore(0)
+    worker = client.worker("jobs", concurrency=8)
+    running = background(worker.run, lambda job: (started.put(job), finish.acquire(timeout=TIMEOUT)))
+    deliver(broker.expect("Pull"), 0)
+    deliver(broker.expect("Pull"), 1, 2, lock_ms=3000, run_alone=True)
+    renewed = []
+    while len(renewed) < 2:
+        renewed += confirm(broker, lock_duration_ms=60_000)
+    assert renewed == [("RENEW", "", None)] * 2
+    for _ in range(3):
+        started.get(timeout=TIMEOUT)
+        finish.release()
+        call = broker.expect("Acknowledge")
+        assert started.empty()
+        call.respond()
     end(broker, running)
 
 

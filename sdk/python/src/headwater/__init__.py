@@ -1,10 +1,12 @@
 """The blocking client for Headwater. `headwater.aio` has the same API for asyncio."""
 
-from headwater._blocking import Client, Delivery, GroupConsumer, Producer, Queues, Topics, Worker
+from headwater._blocking import Client, Delivery, Queues, Topics, Worker
 from headwater._config import ClientOptions
-from headwater._errors import Error, LockLostError
+from headwater._errors import Error, FailedRecord, FlushError, LockLostError
+from headwater._group import BlockingGroupConsumer as GroupConsumer
+from headwater._producer import BlockingProducer as Producer
 from headwater._queues import Queue, QueuePartition, QueueSettings, RedriveResult
-from headwater._records import Record, RecordMetadata
+from headwater._records import Record, RecordMetadata, TopicPartition
 from headwater._topics import Topic
 
 __all__ = [
@@ -12,6 +14,8 @@ __all__ = [
     "ClientOptions",
     "Delivery",
     "Error",
+    "FailedRecord",
+    "FlushError",
     "GroupConsumer",
     "LockLostError",
     "Producer",
@@ -23,6 +27,7 @@ __all__ = [
     "RecordMetadata",
     "RedriveResult",
     "Topic",
+    "TopicPartition",
     "Topics",
     "Worker",
 ]

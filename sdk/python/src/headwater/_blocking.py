@@ -1,57 +1,26 @@
-"""The blocking API. It runs the asyncio client on a background thread, which all clients of a process share."""
+"""The blocking API. It waits for the asyncio client's coroutines, which it runs on the SDK's event loop."""
 
 import asyncio
+import contextvars
 import functools
-import inspect
-import math
-import os
-import threading
 from collections.abc import Callable, Coroutine, Iterator
-from concurrent.futures import Future, ThreadPoolExecutor
-from datetime import datetime
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from typing_extensions import Self, Unpack
 
 from headwater import aio
 from headwater._config import ClientOptions
-from headwater._errors import invalid_setting
-from headwater._producer import Entry
-from headwater._records import Data, Headers, Record, RecordMetadata, encode
+from headwater._group import BlockingGroupConsumer
+from headwater._handlers import require_finished, require_handler
+from headwater._loop import run
+from headwater._producer import BlockingProducer
+from headwater._producing.handle import flush_timeout
+from headwater._records import Record
 
 P = ParamSpec("P")
 T = TypeVar("T")
 U = TypeVar("U")
-
-_ASYNC_HANDLER = "the handler is asynchronous; run it with a client from headwater.aio"
-
-
-class _LoopThread(threading.Thread):
-    def __init__(self) -> None:
-        super().__init__(name="headwater", daemon=True)
-        self.loop = asyncio.new_event_loop()
-        self.start()
-
-    def run(self) -> None:
-        self.loop.run_forever()
-
-
-_loop_thread = functools.cache(_LoopThread)
-_loop_thread_lock = threading.Lock()
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=_loop_thread.cache_clear)
-
-
-def _run(coroutine: Coroutine[Any, Any, T]) -> T:
-    thread = _loop_thread()
-    if threading.current_thread() is thread:
-        coroutine.close()
-        raise RuntimeError("a callback runs on the SDK's thread and must not wait for it; use another thread")
-    future = asyncio.run_coroutine_threadsafe(coroutine, thread.loop)
-    try:
-        return future.result()
-    finally:
-        future.cancel()  # Stops the coroutine after a KeyboardInterrupt.
 
 
 def _blocking(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate[Any, P], T]:
@@ -59,7 +28,7 @@ def _blocking(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> 
 
     @functools.wraps(method)
     def wrapper(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> T:
-        return _run(method(self._inner, *args, **kwargs))
+        return run(method(self._inner, *args, **kwargs))
 
     return wrapper
 
@@ -68,77 +37,10 @@ def _wrapping(method: Callable[Concatenate[Any, P], T], wrap: Callable[[T], U]) 
     """Like `_blocking`, for a plain method that returns an asyncio object."""
 
     @functools.wraps(method)
-    async def create(inner: Any, /, *args: P.args, **kwargs: P.kwargs) -> U:
-        return wrap(method(inner, *args, **kwargs))
+    def wrapper(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> U:
+        return wrap(method(self._inner, *args, **kwargs))
 
-    return _blocking(create)
-
-
-class Producer:
-    """Batches the records for one topic, and stores each once and in order. Thread-safe."""
-
-    def __init__(self, inner: aio.Producer) -> None:
-        self._inner = inner
-
-    def send(
-        self, value: Data, *, key: Data = None, headers: Headers = (), timestamp: datetime | None = None
-    ) -> Future[RecordMetadata]:
-        """Queues a record, waiting while the queue is full, and returns the future of its location.
-
-        Text is encoded as UTF-8. The future cannot be cancelled. Its callbacks run on the SDK's thread, and must
-        not block.
-        """
-        future: Future[RecordMetadata] = Future()
-        future.set_running_or_notify_cancel()
-        entry = Entry(*encode(value, key, headers, timestamp), future)
-        if not self._inner._offer(entry):
-            _run(self._inner._put(entry))
-        return future
-
-    flush = _blocking(aio.Producer.flush)
-    close = _blocking(aio.Producer.close)
-
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
-
-
-class GroupConsumer:
-    """Delivers batches at least once, and commits each when the next is requested.
-
-    One thread reads. Other threads and signal handlers may call `stop` and `close`.
-    """
-
-    def __init__(self, inner: aio.GroupConsumer) -> None:
-        self._inner = inner
-
-    def __iter__(self) -> Iterator[list[Record]]:
-        """Yields non-empty batches until `stop` or `close`. A new loop repeats a batch that the last one left."""
-        while batch := self._inner._receive(_run(self._inner._next_response(math.inf))):
-            yield batch
-            self._inner._finish()
-
-    def poll(self, timeout: float = 5) -> list[Record]:
-        """Commits the previous batch and returns the next, which is empty after `timeout` seconds or an interruption.
-
-        Retries of a failed call can take longer than `timeout`.
-        """
-        self._inner._begin_poll()
-        return self._inner._receive(_run(self._inner._next_response(timeout)))
-
-    def stop(self) -> None:
-        """Interrupts a waiting poll, and ends the iteration after the current batch, which `close` then commits."""
-        _loop_thread().loop.call_soon_threadsafe(self._inner.stop)
-
-    close = _blocking(aio.GroupConsumer.close)
-
-    def __enter__(self) -> Self:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
+    return wrapper
 
 
 class Delivery:
@@ -179,14 +81,18 @@ class Worker:
         A delivery without an outcome is accepted when its handler returns, and released when it raises.
         A worker runs only once.
         """
-        if inspect.iscoroutinefunction(handler):
-            raise invalid_setting(_ASYNC_HANDLER)
+        require_handler(handler, is_blocking=True)
+
+        def submit(delivery: aio.Delivery) -> asyncio.Future[None]:
+            # The context carries the record's trace to the pool's thread.
+            return asyncio.wrap_future(pool.submit(contextvars.copy_context().run, _handle, handler, delivery))
+
         with ThreadPoolExecutor(self._inner._concurrency, "headwater-worker") as pool, self:
-            _run(self._inner._run_shielded(lambda it: asyncio.wrap_future(pool.submit(_handle, handler, it))))
+            run(self._inner._run_shielded(submit))
 
     def stop(self) -> None:
         """Lets the running handlers finish, and returns all other deliveries to the queue. It does not wait."""
-        _loop_thread().loop.call_soon_threadsafe(self._inner.stop)
+        self._inner.stop()
 
     close = _blocking(aio.Worker.close)
 
@@ -205,13 +111,17 @@ def _handle(handler: Callable[[Delivery], object], delivery: aio.Delivery) -> No
             raise
         # `SystemExit` would end the SDK's thread, and an asyncio future cannot hold `StopIteration`.
         raise RuntimeError(f"the handler raised {error!r}") from error
-    if inspect.iscoroutine(result):
-        result.close()
-        raise invalid_setting(_ASYNC_HANDLER)
+    require_finished(result)
+
+
+def _checked_consumer(inner: aio.GroupConsumer) -> BlockingGroupConsumer:
+    for hook in inner._reader.hooks:
+        require_handler(hook, is_blocking=True)
+    return BlockingGroupConsumer(inner)
 
 
 def _iterate(reader: aio.Reader) -> Iterator[Record]:
-    while _run(reader._refill()):
+    while run(reader._refill()):
         while reader._unread:
             yield reader._unread.popleft()
 
@@ -247,7 +157,7 @@ class Queues:
 
 
 class Client:
-    """A thread-safe client of one cluster. It connects at its first call, and does not survive a fork.
+    """A thread-safe client of one cluster. It connects at its first call, and again in a forked child.
 
     Args:
         endpoint: Comma-separated broker addresses. Defaults to `HEADWATER_ENDPOINT`, or the context's, or
@@ -259,14 +169,29 @@ class Client:
         self._inner = aio.Client(endpoint, **options)
         self.topics = Topics(self._inner.topics)
         self.queues = Queues(self._inner.queues)
-        with _loop_thread_lock:  # The cache alone would let two first clients start a thread each.
-            _loop_thread()
 
-    producer = _wrapping(aio.Client.producer, Producer)
-    group = _wrapping(aio.Client.group, GroupConsumer)
+    producer = _wrapping(aio.Client.producer, BlockingProducer)
+    group = _wrapping(aio.Client.group, _checked_consumer)
     worker = _wrapping(aio.Client.worker, Worker)
     read = _wrapping(aio.Client.read, _iterate)
-    close = _blocking(aio.Client.close)
+
+    def close(self, timeout: float | None = None) -> None:
+        """Waits for the workers, flushes the producers, and closes the consumers. No unfinished batch is committed.
+
+        Raises `FlushError` for the failed records that no flush has reported.
+
+        Args:
+            timeout: The seconds for the flush, after which the remaining records fail. Defaults as in `flush`.
+        """
+        inner = self._inner
+        timeout = flush_timeout(inner._transport.config, timeout)
+        with inner._closing():
+            run(inner._close_workers())
+            try:
+                for consumer in inner._own_consumers():
+                    BlockingGroupConsumer(consumer)._begin_close()
+            finally:
+                run(inner._shut_down(timeout))
 
     def __enter__(self) -> Self:
         return self

@@ -12,6 +12,7 @@ from typing import Any, TypedDict
 from headwater._contexts import load_context
 from headwater._credentials import Login, Tls
 from headwater._errors import invalid_setting, require_positive
+from headwater._tracing import Tracing
 
 _PORT_DEFAULT = 7650
 _ADDRESS = re.compile(r"(?:(https?)://)?(\[[0-9a-f:.]+\]|[\w.-]+)(?::([0-9]{1,5}))?/*", re.IGNORECASE)
@@ -45,6 +46,8 @@ class ClientOptions(TypedDict, total=False):
     """The seconds that one attempt may take, beside the time that it waits for records. Default: 10."""
     retry_timeout: float
     """The seconds after which a call is no longer retried. Default: 120."""
+    opentelemetry: bool
+    """Carries the trace context from `send` to handlers, in headers. It needs the package `opentelemetry-api`."""
 
 
 @dataclass(frozen=True)
@@ -57,6 +60,7 @@ class Config:
     is_loopback_only: bool
     request_timeout: float
     retry_timeout: float
+    tracing: Tracing | None
 
     def allows(self, address: str) -> bool:
         """Whether the login may be sent to an advertised `host:port`."""
@@ -99,7 +103,9 @@ def resolve(endpoint: str | None, options: ClientOptions) -> Config:
     if not re.fullmatch("[ -~]{0,255}", rack):
         raise invalid_setting("rack must be at most 255 printable ASCII characters")
     addresses = [f"{host}:{port}" for host, port in zip(hosts, ports, strict=True)]
-    return Config(addresses, settings.get("namespace", ""), tls, login, rack, is_loopback_only, **timeouts)
+    tracing = Tracing() if settings.get("opentelemetry") else None
+    namespace = settings.get("namespace", "")
+    return Config(addresses, namespace, tls, login, rack, is_loopback_only, tracing=tracing, **timeouts)
 
 
 def _override(lower: dict[str, Any], upper: dict[str, Any]) -> dict[str, Any]:

@@ -1,6 +1,7 @@
 """A record that a worker holds, and the renewal of its lock."""
 
 import asyncio
+import math
 from dataclasses import dataclass
 from time import monotonic
 
@@ -37,13 +38,14 @@ class Delivery:
         is_lock_lost: Turns true when the lock ends before an outcome. A long handler should then give up.
     """
 
-    def __init__(self, holder: Holder, message: pb.Delivery, lock_duration: float) -> None:
-        self.record: Record = decode_records(message.topic, message.record.partition, [message.record])[0]
+    def __init__(self, holder: Holder, message: pb.Delivery, topic_name: str, lock_duration: float) -> None:
+        self.record: Record = decode_records(topic_name, message.topic, message.record.partition, [message.record])[0]
         self.delivery_count = message.delivery_count
         self.is_lock_lost = False
         self._holder = holder
         self._receipt = message.receipt
         self._confirmation: asyncio.Future[float] | None = None
+        self._start()
         self._renewing = asyncio.create_task(self._renew(lock_duration))
 
     async def accept(self) -> None:
@@ -60,6 +62,14 @@ class Delivery:
     async def reject(self, reason: str) -> None:
         """Makes the record a dead letter, without further deliveries."""
         await self._acknowledge(pb.DELIVERY_OUTCOME_REJECT, reason)
+
+    def _start(self) -> None:
+        """Starts the processing time."""
+        self._renews_until = monotonic() + self._holder.max_processing_time
+
+    def _postpone(self) -> None:
+        """Renews the lock without a limit, until the next `_start`."""
+        self._renews_until = math.inf
 
     async def _acknowledge(self, outcome: pb.DeliveryOutcome, reason: str = "", delay_ms: int | None = None) -> None:
         if self._confirmation:
@@ -78,9 +88,9 @@ class Delivery:
 
     async def _renew(self, lock_duration: float) -> None:
         entry = pb.Acknowledgement(receipt=self._receipt, outcome=pb.DELIVERY_OUTCOME_RENEW)
-        renews_until, expires_at = monotonic() + self._holder.max_processing_time, monotonic() + lock_duration
+        expires_at = monotonic() + lock_duration
         # Before Python 3.12, `wait_for` can swallow the cancellation.
-        while self._confirmation is None and monotonic() + lock_duration / 3 < min(renews_until, expires_at):
+        while self._confirmation is None and monotonic() + lock_duration / 3 < min(self._renews_until, expires_at):
             await asyncio.sleep(lock_duration / 3)
             try:
                 lock_duration = await asyncio.wait_for(self._holder.renewals.send(entry), expires_at - monotonic())

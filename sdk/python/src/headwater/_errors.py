@@ -1,13 +1,16 @@
 """The SDK's error type, and its conversion from gRPC's."""
 
+import logging
 from collections.abc import Iterable, Mapping
-from typing import cast
+from typing import NamedTuple, cast
 
 import grpc
 from google.rpc import error_details_pb2, status_pb2
 from grpc import StatusCode
 
 from headwater.v1 import types_pb2
+
+log = logging.getLogger("headwater")
 
 _CODES = {code.value[0]: code for code in StatusCode}
 _ALWAYS_RETRIABLE = (StatusCode.UNAVAILABLE, StatusCode.DEADLINE_EXCEEDED)
@@ -55,6 +58,35 @@ class LockLostError(Error):
     """
 
 
+class FailedRecord(NamedTuple):
+    """A record that was not acknowledged. `key` and `value` are cut to their first 256 bytes."""
+
+    topic: str
+    key: bytes | None
+    value: bytes | None
+    error: Exception
+
+
+class FlushError(Error):
+    """Records of a flush have failed, or are still pending at its deadline.
+
+    The code and the reason are those of the first failure, or else `DEADLINE_EXCEEDED`.
+
+    Attributes:
+        failed_count: The number of failed records.
+        failed: At most 100 of them.
+        pending_count: The number of records without a result, which the producer keeps sending.
+    """
+
+    failed_count = 0
+    failed: tuple[FailedRecord, ...] = ()
+    pending_count = 0
+
+
+def timed_out(message: str) -> Error:
+    return Error(StatusCode.DEADLINE_EXCEEDED, "", message, retry_after=0)
+
+
 def invalid_setting(message: str) -> Error:
     return Error(StatusCode.INVALID_ARGUMENT, "INVALID_SETTING", message)
 
@@ -67,6 +99,12 @@ def require_positive(**settings: float) -> None:
     for name, value in settings.items():
         if not value > 0:
             raise invalid_setting(f"{name} is {value}, but must be greater than 0")
+
+
+def require_type(kind: type, **settings: object) -> None:
+    for name, value in settings.items():
+        if not isinstance(value, kind):
+            raise TypeError(f"{name} must be {kind.__name__}, not {type(value).__name__}")
 
 
 def from_entry(entry: types_pb2.Error) -> Error:

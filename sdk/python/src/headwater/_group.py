@@ -1,72 +1,293 @@
-"""A member of a consumer group, built on `Poll`."""
+"""The group consumers of the blocking and the asyncio API. They run handlers and hooks in the reader's thread."""
 
 import asyncio
 import math
-from collections.abc import AsyncIterator, Callable
+import threading
+from collections.abc import AsyncIterator, Callable, Iterable, Iterator
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from time import monotonic
+from typing import TypeAlias
 
 from typing_extensions import Self
 
-from headwater._errors import closed, from_entry
-from headwater._records import Record, decode
-from headwater._transport import Transport
-from headwater.v1.consumer_service_pb2 import PollRequest, PollResponse
+from headwater._consuming.handout import Batch, Change
+from headwater._consuming.member import Member
+from headwater._errors import closed, require_type
+from headwater._handlers import finish, require_finished, require_handler
+from headwater._loop import delegate, run
+from headwater._records import Record, Start, TopicPartition, position
+from headwater._tracing import Tracing
 
-_WAIT_MAX = 5.0
-_LEAVE_TIMEOUT = 10.0
+AssignHook: TypeAlias = Callable[[list[TopicPartition]], object]
+RevokeHook: TypeAlias = Callable[[list[TopicPartition], bool], object]
+
+_POLL_TIMEOUT = 5.0
+_NO_CONTEXT = nullcontext()
+
+
+class _Reader:
+    """The steps that both APIs take in the reader's thread."""
+
+    def __init__(
+        self, member: Member, on_assign: AssignHook | None, on_revoke: RevokeHook | None, tracing: Tracing | None
+    ) -> None:
+        self.unchecked_member = member
+        self.hooks = [it for it in (on_assign, on_revoke) if it is not None]
+        self.identity: threading.Thread | asyncio.Task[object] | None = None
+        self._on_assign = on_assign
+        self._on_revoke = on_revoke
+        self._tracing = tracing
+
+    @property
+    def member(self) -> Member:
+        if self.unchecked_member.is_inherited:
+            raise RuntimeError("this consumer belongs to the parent process; call client.group after the fork")
+        return self.unchecked_member
+
+    @property
+    def assignment(self) -> list[TopicPartition]:
+        return sorted(it.name for it in list(self.member.held.values()))
+
+    def finish_batch(self) -> None:
+        if batch := self.member.batch:
+            batch.finished_count = batch.delivered_count
+
+    def begin_poll(self) -> None:
+        self.finish_batch()
+        if self.member.is_stopped:
+            raise closed("consumer")
+
+    def deliver(self, batch: Batch | None) -> list[Record]:
+        if batch is None:
+            return []
+        batch.delivered_count = len(batch.records)
+        return batch.records.copy()
+
+    def records(self, batch: Batch) -> Iterator[Record]:
+        """Counts a record as finished when the next is requested."""
+        member = self.member
+        for count, record in enumerate(batch.records, 1):
+            if batch.is_interrupted or member.is_stopped:
+                return
+            batch.delivered_count = count
+            yield record
+            batch.finished_count = count
+
+    def context_of(self, record: Record) -> AbstractContextManager[None]:
+        return self._tracing.context_of(record) if self._tracing else _NO_CONTEXT
+
+    @contextmanager
+    def hook(self, change: Change) -> Iterator[object]:
+        """Calls a hook, and yields its result. One that fails is repeated for a gain, but not for a revocation."""
+        names = sorted(it.name for it in change.partitions)
+        change.is_running = True
+        try:
+            if change.is_gain:
+                yield self._on_assign(names) if self._on_assign else None
+                change.is_done = True
+            else:
+                change.is_done = True
+                yield self._on_revoke(names, change.is_lost) if self._on_revoke else None
+        finally:
+            change.is_running = False
+
+    def is_elsewhere(self, caller: object) -> bool:
+        reader = self.identity
+        if reader is None or reader is caller:
+            return False
+        return reader.is_alive() if isinstance(reader, threading.Thread) else not reader.done()
+
+
+class BlockingGroupConsumer:
+    """Delivers records at least once, to `each` or in batches.
+
+    One thread reads. Other threads and signal handlers may call the other methods.
+    """
+
+    def __init__(self, inner: "GroupConsumer") -> None:
+        self._reader = inner._reader
+
+    def each(self, handler: Callable[[Record], object]) -> None:
+        """Calls the handler for each record until `stop` or `close`, and commits the records that it has finished.
+
+        An exception ends the call, and its record is delivered again.
+        """
+        require_handler(handler, is_blocking=True)
+        reader = self._reader
+        reader.member.is_in_each = True
+        try:
+            while batch := self._next(math.inf):
+                for record in reader.records(batch):
+                    with reader.context_of(record):
+                        if (result := handler(record)) is not None:
+                            require_finished(result)
+        finally:
+            run(reader.member.end_each())
+            self._call_hooks(run(reader.member.farewell()))
+
+    def __iter__(self) -> Iterator[list[Record]]:
+        """Yields non-empty batches until `stop` or `close`. A new loop repeats a batch that the last one left."""
+        while batch := self._next(math.inf):
+            yield self._reader.deliver(batch)
+            batch.finished_count = batch.delivered_count
+        self._call_hooks(run(self._reader.member.farewell()))
+
+    def poll(self, timeout: float = _POLL_TIMEOUT) -> list[Record]:
+        """Finishes the previous batch and returns the next, which is empty after `timeout` seconds or an interruption.
+
+        The first poll also waits until the member has joined.
+        """
+        self._reader.begin_poll()
+        return self._reader.deliver(self._next(timeout))
+
+    def commit(self, record: Record | None = None) -> None:
+        """Commits a record and the earlier ones of its partition, or else all delivered records.
+
+        Waits for the broker, and raises `NOT_ASSIGNED` if another member has taken a partition.
+        """
+        run(self._reader.member.commit(_checked(record)))
+
+    def pause(self, partitions: Iterable[tuple[str, int]] | None = None) -> None:
+        """Delivers no further records of these partitions, or of all assigned ones, until `resume`."""
+        run(self._reader.member.set_paused(_names(partitions), is_paused=True))
+
+    def resume(self, partitions: Iterable[tuple[str, int]] | None = None) -> None:
+        """Continues these partitions, or all paused ones."""
+        run(self._reader.member.set_paused(_names(partitions), is_paused=False))
+
+    def seek(self, partition: tuple[str, int], to: Start | int) -> None:
+        """Continues an assigned partition at an offset, a time or a bound."""
+        run(self._reader.member.seek(_name(partition), position(to)))
+
+    @property
+    def assignment(self) -> list[TopicPartition]:
+        """The partitions of this member. It is empty before the first read."""
+        return self._reader.assignment
+
+    def stop(self) -> None:
+        """Interrupts a waiting read. Ends `each` after the current record, and a loop after the current batch."""
+        self._reader.unchecked_member.stop()
+
+    def close(self, *, commit: bool = False) -> None:
+        """Stops, and leaves the group. An unfinished batch is delivered again, unless `commit` declares it finished."""
+        if self._reader.unchecked_member.is_inherited:
+            return
+        try:
+            self._begin_close(commit)
+        finally:
+            run(self._reader.member.close(commit=commit))
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def _begin_close(self, commit: bool = False) -> None:
+        reader = self._reader
+        if commit:
+            reader.finish_batch()
+        self.stop()
+        is_elsewhere = reader.is_elsewhere(threading.current_thread())
+        self._call_hooks(run(reader.member.begin_close(is_reader_elsewhere=is_elsewhere)))
+
+    def _next(self, timeout: float) -> Batch | None:
+        self._reader.identity = threading.current_thread()
+        deadline = monotonic() + timeout
+        while isinstance(work := run(self._reader.member.next(deadline)), Change):
+            self._call_hooks([work])
+        return work
+
+    def _call_hooks(self, changes: list[Change]) -> None:
+        for change in changes:
+            with self._reader.hook(change) as result:
+                require_finished(result)
 
 
 class GroupConsumer:
-    """Delivers batches at least once, and commits each when the next is requested. Created by `Client.group`.
+    """Delivers records at least once, to `each` or in batches. Created by `Client.group`.
 
-    One task reads. Others may call `stop` and `close`.
+    One task reads. Others may call the other methods. Handlers and hooks may be plain or coroutine functions.
     """
 
     def __init__(
-        self, transport: Transport, template: PollRequest, on_close: Callable[["GroupConsumer"], None]
+        self, member: Member, on_assign: AssignHook | None, on_revoke: RevokeHook | None, tracing: Tracing | None
     ) -> None:
-        self._transport = transport
-        self._template = template
-        self._on_close = on_close
-        # Requests carry the finished cursor, which commits its records. Only the reading thread or task advances
-        # the received cursor past records, so that an interrupted poll cannot commit them.
-        self._finished_cursor = self._received_cursor = b""
-        self._may_be_member = False
-        self._stopped = asyncio.Event()
-        self._closing = asyncio.Lock()
+        self._reader = _Reader(member, on_assign, on_revoke, tracing)
+        for hook in self._reader.hooks:
+            require_handler(hook, is_blocking=False)
+
+    async def each(self, handler: Callable[[Record], object]) -> None:
+        """Calls the handler for each record until `stop` or `close`, and commits the records that it has finished.
+
+        An exception or a cancellation ends the call, and an unfinished record is delivered again.
+        """
+        require_handler(handler, is_blocking=False)
+        reader = self._reader
+        reader.member.is_in_each = True
+        try:
+            while batch := await self._next(math.inf):
+                for record in reader.records(batch):
+                    with reader.context_of(record):
+                        await finish(handler(record))
+                    batch.finished_count = batch.delivered_count
+                    # A handler that never suspends would delay a cancellation, and all other tasks.
+                    await asyncio.sleep(0)
+        finally:
+            await delegate(reader.member.end_each())
+            await self._call_hooks(await delegate(reader.member.farewell()))
 
     async def __aiter__(self) -> AsyncIterator[list[Record]]:
         """Yields non-empty batches until `stop` or `close`. A new loop repeats a batch that the last one left."""
-        while batch := self._receive(await self._next_response(math.inf)):
-            yield batch
-            self._finish()
+        while batch := await self._next(math.inf):
+            yield self._reader.deliver(batch)
+            batch.finished_count = batch.delivered_count
+        await self._call_hooks(await delegate(self._reader.member.farewell()))
 
-    async def poll(self, timeout: float = _WAIT_MAX) -> list[Record]:
-        """Commits the previous batch and returns the next, which is empty after `timeout` seconds or an interruption.
+    async def poll(self, timeout: float = _POLL_TIMEOUT) -> list[Record]:
+        """Finishes the previous batch and returns the next, which is empty after `timeout` seconds or an interruption.
 
-        Retries of a failed call can take longer than `timeout`.
+        The first poll also waits until the member has joined.
         """
-        self._begin_poll()
-        return self._receive(await self._next_response(timeout))
+        self._reader.begin_poll()
+        return self._reader.deliver(await self._next(timeout))
+
+    async def commit(self, record: Record | None = None) -> None:
+        """Commits a record and the earlier ones of its partition, or else all delivered records.
+
+        Waits for the broker, and raises `NOT_ASSIGNED` if another member has taken a partition.
+        """
+        await delegate(self._reader.member.commit(_checked(record)))
+
+    async def pause(self, partitions: Iterable[tuple[str, int]] | None = None) -> None:
+        """Delivers no further records of these partitions, or of all assigned ones, until `resume`."""
+        await delegate(self._reader.member.set_paused(_names(partitions), is_paused=True))
+
+    async def resume(self, partitions: Iterable[tuple[str, int]] | None = None) -> None:
+        """Continues these partitions, or all paused ones."""
+        await delegate(self._reader.member.set_paused(_names(partitions), is_paused=False))
+
+    async def seek(self, partition: tuple[str, int], to: Start | int) -> None:
+        """Continues an assigned partition at an offset, a time or a bound."""
+        await delegate(self._reader.member.seek(_name(partition), position(to)))
+
+    @property
+    def assignment(self) -> list[TopicPartition]:
+        """The partitions of this member. It is empty before the first read."""
+        return self._reader.assignment
 
     def stop(self) -> None:
-        """Interrupts a waiting poll, and ends the iteration after the current batch, which `close` then commits."""
-        self._stopped.set()
+        """Interrupts a waiting read. Ends `each` after the current record, and a loop after the current batch."""
+        self._reader.unchecked_member.stop()
 
     async def close(self, *, commit: bool = False) -> None:
         """Stops, and leaves the group. An unfinished batch is delivered again, unless `commit` declares it finished."""
-        if commit:
-            self._finish()
-        self.stop()
-        async with self._closing:
-            try:
-                if self._may_be_member:
-                    request = self._request()
-                    request.leave = True
-                    await self._transport.call(request, PollResponse, retry_timeout=_LEAVE_TIMEOUT)
-            finally:
-                self._may_be_member = False
-                self._on_close(self)
+        if self._reader.unchecked_member.is_inherited:
+            return
+        try:
+            await self._begin_close(commit)
+        finally:
+            await delegate(self._reader.member.close(commit=commit))
 
     async def __aenter__(self) -> Self:
         return self
@@ -74,50 +295,39 @@ class GroupConsumer:
     async def __aexit__(self, *_: object) -> None:
         await self.close()
 
-    def _begin_poll(self) -> None:
-        self._finish()
-        if self._stopped.is_set():
-            raise closed("consumer")
+    async def _begin_close(self, commit: bool = False) -> None:
+        reader = self._reader
+        if commit:
+            reader.finish_batch()
+        self.stop()
+        is_elsewhere = reader.is_elsewhere(asyncio.current_task())
+        await self._call_hooks(await delegate(reader.member.begin_close(is_reader_elsewhere=is_elsewhere)))
 
-    def _finish(self) -> None:
-        self._finished_cursor = self._received_cursor
+    async def _next(self, timeout: float) -> Batch | None:
+        self._reader.identity = asyncio.current_task()
+        deadline = monotonic() + timeout
+        while isinstance(work := await delegate(self._reader.member.next(deadline)), Change):
+            await self._call_hooks([work])
+        return work
 
-    def _receive(self, response: PollResponse | None) -> list[Record]:
-        if response is None:
-            return []
-        batch = [record for data in response.partitions for record in decode(data)]
-        self._received_cursor = response.cursor
-        return batch
+    async def _call_hooks(self, changes: list[Change]) -> None:
+        for change in changes:
+            with self._reader.hook(change) as result:
+                await finish(result)
 
-    async def _next_response(self, timeout: float) -> PollResponse | None:
-        """Returns a response with records, or None after the timeout or `stop`."""
-        self._received_cursor = self._finished_cursor
-        polling = asyncio.create_task(self._poll_for_records(monotonic() + timeout))
-        stopping = asyncio.create_task(self._stopped.wait())
-        try:
-            await asyncio.wait((polling, stopping), return_when=asyncio.FIRST_COMPLETED)
-            return None if self._stopped.is_set() else polling.result()
-        finally:
-            polling.cancel()
-            stopping.cancel()
 
-    async def _poll_for_records(self, deadline: float) -> PollResponse | None:
-        while not self._stopped.is_set():
-            wait = min(max(deadline - monotonic(), 0), _WAIT_MAX)
-            request = self._request()
-            request.max_wait_ms = math.ceil(wait * 1000)
-            self._may_be_member = True
-            response = await self._transport.call(request, PollResponse, wait=wait)
-            for warning in response.warnings:
-                self._transport.warn(f"group {request.group}", from_entry(warning))
-            if any(data.records for data in response.partitions):
-                return response
-            self._finished_cursor = self._received_cursor = response.cursor
-            if monotonic() >= deadline:
-                break
-        return None
+def _checked(record: Record | None) -> Record | None:
+    if record is not None:
+        require_type(Record, record=record)
+    return record
 
-    def _request(self) -> PollRequest:
-        request = PollRequest(cursor=self._finished_cursor)
-        request.MergeFrom(self._template)
-        return request
+
+def _names(partitions: Iterable[tuple[str, int]] | None) -> list[tuple[str, int]] | None:
+    return None if partitions is None else list(map(_name, partitions))
+
+
+def _name(partition: object) -> tuple[str, int]:
+    match partition:
+        case (str(topic), int(index)):
+            return topic, index
+    raise TypeError(f"a partition must be a pair of a topic and an index, not {partition!r}")

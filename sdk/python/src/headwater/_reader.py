@@ -8,7 +8,7 @@ from time import monotonic
 from typing_extensions import Self
 
 from headwater._errors import from_entry
-from headwater._records import Isolation, Record, Start, decode, isolation_name, position
+from headwater._records import Isolation, Record, Start, decode_records, isolation_name, position
 from headwater._transport import Transport
 from headwater.v1.consumer_service_pb2 import FetchRequest, FetchResponse, PartitionData
 from headwater.v1.topic_service_pb2 import (
@@ -38,6 +38,7 @@ class Reader:
         isolation: Isolation,
     ) -> None:
         self._transport = transport
+        self._given_name = topic
         self._name = transport.config.qualify(topic)
         self._start = position(start)
         self._partition = partition
@@ -75,7 +76,7 @@ class Reader:
     async def _list_offsets(self, partitions: Iterable[int], start: Position) -> ListOffsetsResponse:
         lookups = [ListOffsetsPartition(partition=partition, position=start) for partition in partitions]
         request = ListOffsetsRequest(topic=self._name, partitions=lookups, isolation=self._isolation)
-        return await self._transport.call(request, ListOffsetsResponse, validate=_raise_lookup_error)
+        return await self._transport.call(request, ListOffsetsResponse, validate=raise_lookup_error)
 
     async def _resolve_start(self) -> None:
         topic = await self._get_topic()
@@ -105,7 +106,8 @@ class Reader:
                 self._transport.warn(f"retrying partition {data.partition} of {self._name}", from_entry(data.error))
             elif self._has_progress(data):
                 end = self._ends[data.partition]
-                self._unread.extend(record for record in decode(data) if record.offset < end)
+                records = decode_records(self._given_name, data.topic, data.partition, data.records)
+                self._unread.extend(record for record in records if record.offset < end)
                 self._advance(data.partition, data.next_offset)
 
     def _advance(self, partition: int, offset: int) -> None:
@@ -125,7 +127,7 @@ class Reader:
         return not data.HasField("error") and data.next_offset > self._offsets[data.partition]
 
 
-def _raise_lookup_error(response: ListOffsetsResponse) -> None:
+def raise_lookup_error(response: ListOffsetsResponse) -> None:
     for found in response.offsets:
         if found.HasField("error"):
             raise from_entry(found.error)

@@ -1,13 +1,15 @@
 """Records and positions, and their conversion to and from protobuf messages."""
 
-import time
+import functools
+import json
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta, timezone
-from typing import Literal, NamedTuple, TypeAlias
+from typing import Any, Literal, NamedTuple, TypeAlias
 
-from headwater._errors import invalid_setting
+from grpc import StatusCode
+
+from headwater._errors import Error, invalid_setting
 from headwater.v1 import types_pb2
-from headwater.v1.consumer_service_pb2 import PartitionData
 
 Data: TypeAlias = str | bytes | None
 Headers: TypeAlias = Mapping[str, Data] | Iterable[tuple[str, Data]]
@@ -35,6 +37,28 @@ class Record(NamedTuple):
         """`timestamp_ms` as a time in UTC."""
         return _EPOCH + self.timestamp_ms * _MILLISECOND
 
+    @property
+    def topic_name(self) -> str:
+        """The topic as the application has named it, such as `orders` for `default/orders`."""
+        return self.topic.rpartition("/")[2]
+
+    def json(self) -> Any:
+        """Parses the value. Raises `INVALID_JSON` for a tombstone or malformed JSON."""
+        try:
+            if self.value is None:
+                raise ValueError("it is a tombstone")
+            return json.loads(self.value, parse_constant=_reject_constant)
+        except (ValueError, RecursionError) as error:
+            message = f"offset {self.offset} of {self.topic}, partition {self.partition}, has no JSON value: {error}"
+            raise Error(StatusCode.INVALID_ARGUMENT, "INVALID_JSON", message) from None
+
+
+class TopicPartition(NamedTuple):
+    """A partition. `topic` is the name with which the consumer has subscribed."""
+
+    topic: str
+    partition: int
+
 
 class RecordMetadata(NamedTuple):
     """The location of a stored record."""
@@ -43,26 +67,20 @@ class RecordMetadata(NamedTuple):
     offset: int
 
 
-def encode(value: Data, key: Data, headers: Headers, timestamp: datetime | None) -> tuple[types_pb2.Record, int]:
-    """Returns the message and its share of a batch, by the rule of `ProduceRecordsResponse.batch_bytes_max`."""
-    key, value = _to_bytes(key), _to_bytes(value)
-    timestamp_ms = time.time_ns() // 1_000_000 if timestamp is None else _to_unix_ms(timestamp)
-    record = types_pb2.Record(key=key, value=value, timestamp_ms=timestamp_ms)
-    size = 32 + len(key or b"") + len(value or b"")
-    if headers:
-        for name, data in headers.items() if isinstance(headers, Mapping) else headers:
-            header = record.headers.add(name=name, value=_to_bytes(data))
-            size += 10 + len(header.name.encode()) + len(header.value)
-    return record, size
+@functools.lru_cache(maxsize=1024)
+def record_type(topic_name: str) -> type[Record]:
+    """Returns the type of the records with this `topic_name`. A field would break programs that unpack a record."""
+
+    def reduce(record: Record) -> tuple[object, ...]:
+        return _restore_record, (topic_name, tuple(record))
+
+    return type("Record", (Record,), {"__slots__": (), "__reduce__": reduce, "topic_name": topic_name})
 
 
-def decode(data: PartitionData) -> list[Record]:
-    return decode_records(data.topic, data.partition, data.records)
-
-
-def decode_records(topic: str, partition: int, records: Iterable[types_pb2.Record]) -> list[Record]:
+def decode_records(topic_name: str, topic: str, partition: int, records: Iterable[types_pb2.Record]) -> list[Record]:
+    kind = record_type(topic_name)
     return [
-        Record(
+        kind(
             topic,
             partition,
             it.offset,
@@ -77,10 +95,14 @@ def decode_records(topic: str, partition: int, records: Iterable[types_pb2.Recor
 
 def position(start: Start | int) -> types_pb2.Position:
     if isinstance(start, datetime):
-        return types_pb2.Position(timestamp_ms=_to_unix_ms(start))
+        return types_pb2.Position(timestamp_ms=to_unix_ms(start))
     if isinstance(start, int):
         return types_pb2.Position(offset=start)
     return types_pb2.Position(bound=enum_name("start", start, enum_choices(types_pb2.Bound.keys())))
+
+
+def to_unix_ms(moment: datetime) -> int:
+    return (moment.astimezone(timezone.utc) - _EPOCH) // _MILLISECOND
 
 
 def isolation_name(isolation: Isolation) -> str:
@@ -104,13 +126,9 @@ def _decode_header(header: types_pb2.Header) -> tuple[str, bytes | None]:
     return header.name, header.value if header.HasField("value") else None
 
 
-def _to_bytes(data: Data) -> bytes | None:
-    if data is None or isinstance(data, bytes):
-        return data
-    if isinstance(data, str):
-        return data.encode()
-    raise TypeError(f"a key, value or header must be str, bytes or None, not {type(data).__name__}")
+def _restore_record(topic_name: str, fields: tuple[object, ...]) -> Record:
+    return record_type(topic_name)._make(fields)
 
 
-def _to_unix_ms(moment: datetime) -> int:
-    return (moment.astimezone(timezone.utc) - _EPOCH) // _MILLISECOND
+def _reject_constant(name: str) -> None:
+    raise ValueError(f"{name} is not allowed")

@@ -1,23 +1,25 @@
 """A worker of a queue, built on `Pull`."""
 
 import asyncio
-import logging
+import os
 from collections.abc import Awaitable, Callable
+from contextlib import nullcontext
 from typing import TypeAlias
 
 from typing_extensions import Self
 
 from headwater._acknowledger import Acknowledger
 from headwater._delivery import Delivery, Holder
-from headwater._errors import Error, from_entry, invalid_setting, require_positive
+from headwater._errors import Error, from_entry, invalid_setting, log, require_positive
+from headwater._handlers import require_handler
 from headwater._records import Record
 from headwater._transport import Transport
 from headwater.v1 import queue_service_pb2 as pb
+from headwater.v1.cluster_service_pb2 import GetClusterRequest, GetClusterResponse
 
 Handler: TypeAlias = Callable[[Delivery], Awaitable[object]]
 ErrorCallback: TypeAlias = Callable[[Record, BaseException], object]
 
-_log = logging.getLogger("headwater")
 _CONCURRENCY_MAX = 10_000
 # A cancelled pull could leave records locked. So a stopping worker waits for its last pull, which must be short.
 _PULL_WAIT = 1
@@ -47,7 +49,10 @@ class Worker:
         self._concurrency = concurrency
         self._on_error = on_error or self._log_error
         self._on_close = on_close
+        self._own_namespace = transport.config.namespace
+        self._is_stopped = False
         self._stopped = asyncio.Event()
+        self._process_id = 0
         self._running: asyncio.Task[None] | None = None
         # The tasks that are inside the handler.
         self._handling: set[asyncio.Task[None]] = set()
@@ -58,6 +63,7 @@ class Worker:
         A delivery without an outcome is accepted when its handler returns, and released when it raises.
         Cancellation also cancels the handlers. A worker runs only once.
         """
+        require_handler(handler, is_blocking=False)
         try:
             await self._run_shielded(handler)
         except asyncio.CancelledError:
@@ -68,13 +74,18 @@ class Worker:
 
     def stop(self) -> None:
         """Lets the running handlers finish, and returns all other deliveries to the queue. It does not wait."""
-        self._stopped.set()
+        if self._running and not self._running.done():
+            self._running.get_loop().call_soon_threadsafe(self._stopped.set)
+        self._is_stopped = True
 
     async def close(self) -> None:
         """Stops, and waits for the handlers and their outcomes. A handler must call `stop` instead."""
-        self.stop()
-        if self._running:
+        if self._running and not self._running.done() and self._process_id == os.getpid():
+            if self._running.get_loop() is not asyncio.get_running_loop():
+                raise RuntimeError("the worker runs on another event loop; call its `stop`, or close it there")
+            self.stop()
             await asyncio.wait([self._running])
+        self._is_stopped = True
         self._on_close(self)
 
     async def __aenter__(self) -> Self:
@@ -86,6 +97,7 @@ class Worker:
     async def _run_shielded(self, handler: Handler) -> None:
         if self._running:
             raise invalid_setting("a worker runs only once; create another, or raise its concurrency")
+        self._process_id = os.getpid()
         self._running = asyncio.create_task(self._dispatch(handler))
         await asyncio.shield(self._running)
 
@@ -94,17 +106,25 @@ class Worker:
         has_capacity = asyncio.Event()
         abandoning = asyncio.create_task(self._wait_for_last_pull_timeout())
         try:
-            while not self._stopped.is_set():
+            while not self._is_stopped:
                 response = await self._pull(self._concurrency - len(held), abandoning)
                 for warning in response.warnings:
                     self._transport.warn(f"queue {self._queue}", from_entry(warning))
-                for message in response.deliveries:
-                    delivery = Delivery(self._holder, message, response.lock_duration_ms / 1000)
+                lock_duration = response.lock_duration_ms / 1000
+                deliveries = [
+                    Delivery(self._holder, it, self._name(it.topic), lock_duration) for it in response.deliveries
+                ]
+                if response.run_alone:
+                    for delivery in deliveries:
+                        delivery._postpone()
+                for delivery in deliveries:
+                    if response.run_alone and held:
+                        await asyncio.wait(held)
                     task = asyncio.create_task(self._process(handler, delivery))
                     held.add(task)
                     task.add_done_callback(held.discard)
                     task.add_done_callback(lambda _: has_capacity.set())
-                while len(held) >= self._concurrency:
+                while len(held) >= (1 if response.run_alone else self._concurrency):
                     has_capacity.clear()
                     await has_capacity.wait()
         finally:
@@ -122,16 +142,25 @@ class Worker:
         request = pb.PullRequest(
             namespace=self._namespace, queue=self._queue, max_records=count, max_wait_ms=_PULL_WAIT * 1000
         )
-        pulling = asyncio.create_task(self._transport.call(request, pb.PullResponse, wait=_PULL_WAIT))
+        pulling = asyncio.create_task(self._send_pull(request))
         try:
             await asyncio.wait((pulling, abandoning), return_when=asyncio.FIRST_COMPLETED)
             return pulling.result() if pulling.done() else pb.PullResponse()
         finally:
             pulling.cancel()
 
+    async def _send_pull(self, request: pb.PullRequest) -> pb.PullResponse:
+        if not self._own_namespace:
+            cluster = await self._transport.call(GetClusterRequest(), GetClusterResponse)
+            self._own_namespace = cluster.default_namespace
+        return await self._transport.call(request, pb.PullResponse, wait=_PULL_WAIT)
+
+    def _name(self, topic: str) -> str:
+        return topic.removeprefix(f"{self._own_namespace}/")
+
     async def _process(self, handler: Handler, delivery: Delivery) -> None:
         errors: list[BaseException] = []
-        if self._stopped.is_set():
+        if self._is_stopped:
             confirmation = delivery._end(pb.DELIVERY_OUTCOME_RETURN)
         elif (failure := await self._handle(handler, delivery)) is None:
             confirmation = delivery._end(pb.DELIVERY_OUTCOME_ACCEPT)
@@ -150,8 +179,11 @@ class Worker:
         task = asyncio.current_task()
         assert task
         self._handling.add(task)
+        tracing = self._transport.config.tracing
+        delivery._start()
         try:
-            await handler(delivery)
+            with tracing.context_of(delivery.record) if tracing else nullcontext():
+                await handler(delivery)
         except (Exception, asyncio.CancelledError) as error:
             return error
         finally:
@@ -161,7 +193,7 @@ class Worker:
     def _log_error(self, record: Record, error: BaseException) -> None:
         job = f"offset {record.offset} of {record.topic}, partition {record.partition}"
         trace = None if isinstance(error, Error | asyncio.CancelledError) else error
-        _log.warning("queue %s: %s failed: %r", self._queue, job, _describe(error), exc_info=trace)
+        log.warning("queue %s: %s failed: %r", self._queue, job, _describe(error), exc_info=trace)
 
 
 def _describe(error: BaseException) -> str:

@@ -1,0 +1,138 @@
+"""A channel to one broker, and the calls on it.
+
+It uses gRPC's threaded API, whose calls end with a status when the channel is closed. Those of `grpc.aio` raise
+`CancelledError`, as if their callers had been cancelled.
+"""
+
+import asyncio
+import queue
+import threading
+from collections import deque
+from time import monotonic
+from typing import Generic, TypeVar
+
+import grpc
+from google.protobuf.message import Message
+
+from headwater._config import Config
+from headwater._errors import Error, from_status, timed_out
+from headwater._loop import Notifier
+
+Response = TypeVar("Response", bound=Message)
+
+CLIENT_ID = "headwater-python"
+CHANNEL_OPTIONS = (
+    ("grpc.max_receive_message_length", 256 << 20),
+    ("grpc.initial_reconnect_backoff_ms", 100),
+    ("grpc.max_reconnect_backoff_ms", 1000),
+    # In the global pool, a new channel would inherit the connection to a frozen broker.
+    ("grpc.use_local_subchannel_pool", 1),
+    # Credentials for loopback would otherwise reach the proxy in `http_proxy` as plain text.
+    ("grpc.enable_http_proxy", 0),
+)
+
+
+class Connection:
+    def __init__(self, address: str, config: Config) -> None:
+        self.address = address
+        self.call_count = 0
+        self._rack = (("headwater-rack", config.rack),) if config.rack else ()
+        target = f"dns:///{address}"
+        if config.tls:
+            self.channel = grpc.secure_channel(target, config.tls.credentials(), CHANNEL_OPTIONS)
+        else:
+            self.channel = grpc.insecure_channel(target, CHANNEL_OPTIONS)
+
+    async def call(
+        self, request: Message, response_type: type[Response], timeout: float, authorization: str | None
+    ) -> Response:
+        loop = asyncio.get_running_loop()
+        done = asyncio.Event()
+
+        def notify(_: object) -> None:
+            loop.call_soon_threadsafe(done.set)
+
+        method: grpc.UnaryUnaryMultiCallable[bytes, bytes] = self.channel.unary_unary(_path(request))
+        call = method.future(request.SerializeToString(), timeout=timeout, metadata=self.metadata(authorization))
+        self.call_count += 1
+        try:
+            call.add_done_callback(notify)
+            await done.wait()
+            return response_type.FromString(call.result())
+        except grpc.RpcError as failure:
+            raise from_status(failure) from None
+        finally:
+            call.cancel()
+            self.call_count -= 1
+
+    def metadata(self, authorization: str | None) -> tuple[tuple[str, str], ...]:
+        login = (("authorization", authorization),) if authorization else ()
+        return (("headwater-client-id", CLIENT_ID), *self._rack, *login)
+
+
+class Stream(Generic[Response]):
+    """A call with messages in both directions. The credit of its protocol bounds both queues."""
+
+    def __init__(
+        self, connection: Connection, first: Message, response_type: type[Response], authorization: str | None
+    ) -> None:
+        self.connection = connection
+        self.authorization = authorization
+        self.error: Error | None = None
+        self.has_ended_without_status = False
+        self._response_type = response_type
+        self._loop = asyncio.get_running_loop()
+        self._changed = Notifier()
+        self._responses: deque[bytes] = deque()
+        self._requests: queue.SimpleQueue[bytes | None] = queue.SimpleQueue()
+        self.send(first)
+        method: grpc.StreamStreamMultiCallable[bytes, bytes] = connection.channel.stream_stream(_path(first))
+        self._call = method(iter(self._requests.get, None), metadata=connection.metadata(authorization))
+        threading.Thread(target=self._read, name="headwater-stream", daemon=True).start()
+        connection.call_count += 1
+
+    def send(self, request: Message) -> None:
+        if not self.error:
+            self._requests.put(request.SerializeToString())
+
+    async def receive(self, timeout: float = float("inf")) -> Response:
+        """Returns the next message, or raises the error that has ended the stream."""
+        if not await self._changed.wait_until(lambda: self._responses or self.error, monotonic() + timeout):
+            self.end(timed_out(f"{self.connection.address} has sent nothing for {timeout:.3g} s"))
+        if self._responses:
+            return self._response_type.FromString(self._responses.popleft())
+        assert self.error
+        raise self.error
+
+    def end(self, error: Error | None = None) -> None:
+        """Cancels the call. Without an error, `receive` raises one that allows a new stream."""
+        if not self.error:
+            self.has_ended_without_status = error is None
+            self.error = error or Error(grpc.StatusCode.UNAVAILABLE, "", "the stream has ended", retry_after=0)
+            self._call.cancel()
+            self._requests.put(None)
+            self.connection.call_count -= 1
+            self._changed.notify()
+
+    def _read(self) -> None:
+        try:
+            for data in self._call:
+                self._loop.call_soon_threadsafe(self._on_response, data)
+        except grpc.RpcError as failure:
+            self._loop.call_soon_threadsafe(self.end, from_status(failure))
+        else:
+            self._loop.call_soon_threadsafe(self.end)
+
+    def _on_response(self, data: bytes) -> None:
+        if not self.error:
+            self._responses.append(data)
+            self._changed.notify()
+
+
+def method_name(request: Message) -> str:
+    return str(request.DESCRIPTOR.name).removesuffix("Request")
+
+
+def _path(request: Message) -> str:
+    (service,) = request.DESCRIPTOR.file.services_by_name.values()
+    return f"/{service.full_name}/{method_name(request)}"

@@ -1,0 +1,399 @@
+"""The application's side of a membership: its batches, its progress, and the partitions that it holds."""
+
+import asyncio
+import math
+import os
+from collections import deque
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from time import monotonic
+
+from grpc import StatusCode
+
+from headwater._consuming.committer import Committer
+from headwater._consuming.handout import Batch, Change
+from headwater._consuming.lookups import fetch_committed, resolve_position
+from headwater._consuming.partition import Key, Partition, moved, not_assigned
+from headwater._consuming.session import Session
+from headwater._errors import Error, closed, log
+from headwater._loop import call_soon, drain_on_exit
+from headwater._records import Record
+from headwater._transport import Transport
+from headwater.v1 import consumer_service_pb2 as pb
+from headwater.v1.types_pb2 import Position
+
+_TICK_MAX = 0.5
+_COMMIT_TIMEOUT = 10.0
+# A poll with a shorter timeout still waits this long for records that are probably on their way.
+_ARRIVAL_WAIT = 0.5
+# A batch is sized to take this share of the processing timeout.
+_BATCH_SHARE = 0.25
+
+
+@dataclass(frozen=True)
+class Settings:
+    topics: list[str]
+    opening: pb.ConsumeOpen
+    max_records: int
+    max_bytes: int
+    processing_timeout: float
+    auto_commit: bool
+
+
+class Member:
+    """The session runs in the background. The held partitions change only in `next`, between batches.
+
+    Attributes:
+        held: The partitions that the application knows of, including revoked and lost ones until their release.
+        batch: The latest batch, until the reader returns.
+        is_in_each: Whether `each` is running.
+    """
+
+    def __init__(self, transport: Transport, settings: Settings, on_close: Callable[[], None]) -> None:
+        self.held: dict[Key, Partition] = {}
+        self.batch: Batch | None = None
+        self.is_stopped = False
+        self.is_in_each = False
+        self._transport = transport
+        self._settings = settings
+        self._on_close = on_close
+        self._session = Session(transport, settings.opening, settings.topics, self)
+        self._committer = Committer(self._session, self.held.values())
+        self._turns: deque[Partition] = deque()
+        # The last released ownership of each partition, whose finished records a later one skips.
+        self._former: dict[Key, Partition] = {}
+        self._change: Change | None = None
+        self._records_max = settings.max_records
+        self._handed_out_at = 0.0
+        self._progressed_at = 0.0
+        self._seen_finished_count = 0
+        self._is_reading = False
+        self._is_closing = False
+        self._has_said_farewell = False
+        self._is_closed = False
+        self._process_id: int | None = None
+        self._supervisor: asyncio.Task[None] | None = None
+        # Held while the member leaves.
+        self._leaving = asyncio.Lock()
+        self._closing = asyncio.Lock()
+        drain_on_exit(self)
+
+    @property
+    def is_inherited(self) -> bool:
+        """Whether it has joined in the parent of this process."""
+        return self._process_id not in (None, os.getpid())
+
+    def stop(self) -> None:
+        """Runs in any thread or signal handler."""
+        self.is_stopped = True
+        self._interrupt()
+        if not self.is_inherited:
+            call_soon(self._session.notify)
+
+    async def next(self, deadline: float) -> Batch | Change | None:
+        """Finishes the previous batch as far as the reader has marked it. Returns None at the deadline or a stop."""
+        if self._is_reading:
+            raise RuntimeError("another thread or task is reading from this consumer; give each its own")
+        self._is_reading = True
+        try:
+            self._settle()
+            return await self._wait_for_work(deadline)
+        finally:
+            self._is_reading = False
+            self._progressed_at = monotonic()
+
+    async def commit(self, record: Record | None) -> None:
+        self._require_open()
+        if record is None:
+            offsets = self._offsets_after(self.batch.delivered_count if self.batch else 0)
+        else:
+            offsets = {self._held_partition((record.topic, record.partition)): record.offset + 1}
+        for partition, offset in offsets.items():
+            partition.finish(offset)
+            partition.commit_error = None
+        self._progressed_at = monotonic()
+        try:
+            if error := await self._wait_for_commit(offsets, self._transport.config.retry_timeout):
+                raise error
+        finally:
+            self._progressed_at = monotonic()
+
+    async def end_each(self) -> None:
+        """Commits the finished prefix. A failure is only logged, because it must not hide the handler's."""
+        self.is_in_each = False
+        if not self._is_closing:
+            self._settle()
+            await self._commit_or_warn(list(self.held.values()))
+
+    async def set_paused(self, partitions: list[tuple[str, int]] | None, *, is_paused: bool) -> None:
+        self._require_open()
+        paused = self._session.paused
+        if is_paused:
+            keys = self.held if partitions is None else [self._held_partition(it).key for it in partitions]
+            self._session.set_paused(paused.union(keys))
+            self._interrupt()
+        else:
+            self._session.set_paused(set() if partitions is None else paused.difference(map(self._key, partitions)))
+
+    async def seek(self, name: tuple[str, int], position: Position) -> None:
+        self._require_open()
+        partition = self._held_partition(name)
+        offset = await resolve_position(self._transport, self._settings.opening, partition.key, position)
+        if not self._is_active(partition):
+            raise not_assigned(partition.key)
+        partition.seek(offset)
+        self._session.rewind(partition)
+        self._interrupt()
+
+    async def begin_close(self, *, is_reader_elsewhere: bool) -> list[Change]:
+        """Returns the changes for the last hooks, unless the reader is busy. It then gets them from `farewell`."""
+        self._is_closing = True
+        has_unfinished_batch = self.batch is not None and self.batch.finished_count < self.batch.delivered_count
+        is_in_hook = self._change is not None and self._change.is_running
+        if self.is_in_each or is_in_hook or (is_reader_elsewhere and has_unfinished_batch):
+            return []
+        return self._farewell(is_late=False)
+
+    async def farewell(self) -> list[Change]:
+        """Returns the partitions that a concurrent `close` has taken from the reader."""
+        return self._farewell(is_late=True) if self._is_closing else []
+
+    async def close(self, *, commit: bool = False) -> None:
+        """Commits the finished records, and leaves. Raises if the broker cannot confirm the commit."""
+        self.stop()
+        async with self._closing:
+            if self._is_closed:
+                return
+            try:
+                self._settle()
+                if commit:
+                    for partition in self.held.values():
+                        partition.finish(partition.position)
+                await self._wait_for_commit(list(self.held.values()), _COMMIT_TIMEOUT)
+            finally:
+                self._is_closed = True
+                self._on_close()
+                if self._supervisor:
+                    self._supervisor.cancel()
+                await self._leave()
+
+    def on_joined(self) -> None:
+        self._committer.resend()
+
+    def on_committed(self, response: pb.ConsumeCommitted) -> None:
+        self._committer.on_response(response)
+
+    def on_partitions_gone(self) -> None:
+        self._interrupt()
+
+    async def _wait_for_work(self, deadline: float) -> Batch | Change | None:
+        session = self._session
+        started_at = monotonic()
+        while not self.is_stopped:
+            version = session.version
+            if failure := session.failure:
+                session.failure = None
+                raise failure
+            await self._start()
+            if change := await self._rebalance():
+                return change
+            if batch := self._take():
+                return batch
+            self._record_progress()
+            if not await session.wait_for_change(version, self._extend(deadline, started_at)):
+                break
+        return None
+
+    def _extend(self, deadline: float, started_at: float) -> float:
+        if not self._session.has_ever_joined:
+            return math.inf
+        if any(it.is_behind for it in self._turns):
+            return max(deadline, started_at + _ARRIVAL_WAIT)
+        return max(deadline, self._session.positioned_at + _ARRIVAL_WAIT)
+
+    async def _start(self) -> None:
+        async with self._leaving:
+            if self._is_closed:
+                return
+            self._session.start()
+            if self._process_id is None:
+                self._process_id = os.getpid()
+                self._supervisor = asyncio.create_task(self._supervise())
+
+    async def _leave(self) -> None:
+        async with self._leaving:
+            await self._session.leave()
+
+    async def _rebalance(self) -> Change | None:
+        """Returns the next change for a hook. Partitions go before others come."""
+        if self._change and not self._change.is_done:
+            return self._change
+        if self._change and not self._change.is_gain:
+            await self._release(self._change.partitions)
+        self._change = None
+        gone = [it for it in self.held.values() if not self._is_active(it)]
+        lost = [it for it in gone if it.is_lost]
+        if self.is_stopped:
+            return None
+        if gone:
+            self._change = Change(lost or gone, is_gain=False, is_lost=bool(lost))
+        elif self._session.is_joined and (added := await self._hold_new_partitions()):
+            self._change = Change(added, is_gain=True)
+        return self._change
+
+    async def _hold_new_partitions(self) -> list[Partition]:
+        added = [it for it in self._session.assigned.values() if not it.is_held]
+        if not added:
+            return []
+        # The broker moves an offset that is outside the log, and does not say so.
+        committed = await fetch_committed(self._transport, self._settings.opening, [it.key for it in added])
+        added = [it for it in added if self._is_active(it) and not self.is_stopped]
+        for partition in added:
+            partition.is_held = True
+            self.held[partition.key] = partition
+            if 0 < partition.start != committed.get(partition.key, partition.start):
+                self._session.warn(moved(partition.key, committed[partition.key], partition.start))
+            if former := self._former.pop(partition.key, None):
+                partition.continue_after(former)
+        self._turns.extend(added)
+        self._committer.send()
+        return added
+
+    async def _release(self, partitions: list[Partition]) -> None:
+        await self._commit_or_warn([it for it in partitions if not it.is_lost])
+        for partition in partitions:
+            self._former[partition.key] = self.held.pop(partition.key)
+        self._turns = deque(it for it in self._turns if it.key in self.held)
+        self._session.release(partitions)
+
+    def _take(self) -> Batch | None:
+        """Partitions take turns at starting a batch."""
+        if self.is_stopped or not self._session.is_joined:
+            return None
+        batch = Batch()
+        bytes_left = self._settings.max_bytes
+        for _ in range(len(self._turns)):
+            partition = self._turns[0]
+            if self._is_active(partition) and partition.key not in self._session.paused:
+                bytes_left = self._fill(batch, partition, bytes_left)
+                if partition.error and not partition.has_prefetched and not batch.records:
+                    self._session.retry_later()
+                    raise partition.error
+            self._turns.rotate(-1)
+            if len(batch.records) >= self._records_max or bytes_left <= 0:
+                break
+        if not batch.records:
+            return None
+        self.batch = batch
+        self._handed_out_at = monotonic()
+        self._seen_finished_count = 0
+        return batch
+
+    def _fill(self, batch: Batch, partition: Partition, bytes_left: int) -> int:
+        while len(batch.records) < self._records_max and bytes_left > 0 and partition.decode():
+            count = min(self._records_max - len(batch.records), max(bytes_left // partition.record_bytes, 1))
+            records = partition.take(count)
+            batch.add(partition, records)
+            bytes_left -= len(records) * partition.record_bytes
+        return bytes_left
+
+    def _settle(self) -> None:
+        """Takes the batch back from the reader."""
+        if batch := self.batch:
+            self.batch = None
+            finished_count = batch.finished_count
+            for partition, records in batch.remainder(finished_count).items():
+                partition.put_back(records)
+            if finished_count:
+                seconds_per_record = max(monotonic() - self._handed_out_at, 1e-6) / finished_count
+                fitting = self._settings.processing_timeout * _BATCH_SHARE / seconds_per_record
+                self._records_max = int(max(min(fitting, self._settings.max_records), 1))
+        self._record_progress()
+
+    def _record_progress(self) -> None:
+        if self._settings.auto_commit:
+            batch = self.batch
+            finished = self._offsets_after(batch.finished_count if batch else 0)
+            for partition, offset in finished.items():
+                partition.finish(offset)
+        self._committer.send()
+
+    def _offsets_after(self, count: int) -> dict[Partition, int]:
+        rest = self.batch.remainder(count) if self.batch else {}
+        return {it: rest[it][0].offset if it in rest else it.position for it in self.held.values()}
+
+    async def _wait_for_commit(self, partitions: Iterable[Partition], timeout: float) -> Error | None:
+        """Rejoins if necessary, because the group's offset may have stayed where the member has left it."""
+        partitions = [it for it in partitions if it.committed_version < it.finished_version]
+        if not partitions:
+            return None
+        self._session.failure = None
+        await self._start()
+        return await self._committer.wait(partitions, monotonic() + timeout)
+
+    async def _commit_or_warn(self, partitions: list[Partition]) -> None:
+        try:
+            await self._wait_for_commit(partitions, _COMMIT_TIMEOUT)
+        except Error as error:
+            self._session.warn(error)
+
+    async def _supervise(self) -> None:
+        timeout = self._settings.processing_timeout
+        tick = min(_TICK_MAX, timeout / 4, self._settings.opening.session_timeout_ms / 1000 / 8)
+        while True:
+            await asyncio.sleep(max(tick, 0.01))
+            now = monotonic()
+            if self.batch and self.batch.finished_count > self._seen_finished_count:
+                self._seen_finished_count = self.batch.finished_count
+                self._progressed_at = now
+            self._record_progress()
+            self._session.supervise(now)
+            is_waited_for = self._is_reading or self._committer.waiter_count
+            if self._session.is_running and not is_waited_for and now - self._progressed_at > timeout:
+                message = (
+                    f"the application has made no progress for {timeout:g} s, so the member leaves until it returns; "
+                    "use each(handler), lower max_records, or raise processing_timeout"
+                )
+                self._session.warn(Error(StatusCode.DEADLINE_EXCEEDED, "UNKNOWN_MEMBER", message))
+                await self._leave()
+
+    async def _drain_at_exit(self) -> None:
+        if self._process_id == os.getpid():
+            try:
+                await self.close()
+            except Error as error:
+                log.error("group %s: the last commit failed at exit: %s", self._settings.opening.group, error)
+
+    def _farewell(self, *, is_late: bool) -> list[Change]:
+        if self._has_said_farewell:
+            return []
+        self._has_said_farewell = True
+        change = self._change
+        # The hook has already lost those of a finished revocation, and has never got those of an unfinished gain.
+        unknown = change.partitions if change and change.is_gain != change.is_done else []
+        known = [it for it in self.held.values() if it not in unknown]
+        lost = [it for it in known if it.is_lost or is_late]
+        revoked = [it for it in known if not (it.is_lost or is_late)]
+        changes = [Change(lost, is_gain=False, is_lost=True), Change(revoked, is_gain=False)]
+        return [it for it in changes if it.partitions]
+
+    def _interrupt(self) -> None:
+        if batch := self.batch:
+            batch.is_interrupted = True
+
+    def _is_active(self, partition: Partition) -> bool:
+        return self._session.assigned.get(partition.key) is partition
+
+    def _key(self, name: tuple[str, int]) -> Key:
+        topic, index = name
+        return next((full for full, given in self._session.names.items() if given == topic), topic), index
+
+    def _held_partition(self, name: tuple[str, int]) -> Partition:
+        key = self._key(name)
+        if key not in self.held:
+            raise not_assigned(key)
+        return self.held[key]
+
+    def _require_open(self) -> None:
+        if self._is_closed:
+            raise closed("consumer")

@@ -1,0 +1,185 @@
+"""One ownership of a partition: its prefetched records, its position and its commits. It does no I/O."""
+
+from collections import deque
+from dataclasses import dataclass
+from typing import Protocol, TypeAlias
+
+from grpc import StatusCode
+
+from headwater._batch_format import decode_batch
+from headwater._errors import Error
+from headwater._records import Record, TopicPartition, record_type
+from headwater.v1.consumer_service_pb2 import AssignedPartition, PartitionData
+
+# The topic as `namespace/name`, and the index.
+Key: TypeAlias = tuple[str, int]
+
+
+class Source(Protocol):
+    def return_credit(self, size: int) -> None: ...
+    def warn(self, error: Error) -> None: ...
+
+
+@dataclass
+class _Message:
+    batches: bytes
+    log_start_offset: int
+    next_offset: int
+    charged_bytes: int
+    decoded_bytes: int = 0
+
+
+class Partition:
+    """Offsets name the next record to read.
+
+    Attributes:
+        start: The group's offset at the assignment.
+        next_offset: The offset after the decoded records.
+        finished: The offset to commit.
+        finished_version: Counts the changes of `finished`. `committed_version` is the last that the broker has stored.
+        floor: The records from here to `finished` are processed, and were not committed while they were owned.
+        has_position: Whether records or a seek have fixed the position. A broker that cannot read the partition
+            announces an arbitrary start.
+        generation: Changes with each seek, which makes the progress of an earlier batch irrelevant.
+        pending_seeks: Records that arrive before these are confirmed come from an old position.
+        error: Raised after the records that precede it.
+    """
+
+    def __init__(self, assigned: AssignedPartition, topic_name: str, source: Source) -> None:
+        self.key: Key = (assigned.topic, assigned.partition)
+        self.name = TopicPartition(topic_name, assigned.partition)
+        self.topic_id = assigned.topic_id
+        self.is_held = False
+        self.is_lost = False
+        self.has_position = False
+        self.generation = 0
+        self.pending_seeks = 0
+        self.error: Error | None = None
+        self.finished_version = 0
+        self.committed_version = 0
+        self.commit_error: Error | None = None
+        self.record_bytes = 1
+        self._finished_generation = 0
+        self._source = source
+        self._record_type = record_type(topic_name)
+        self._messages: deque[_Message] = deque()
+        self._records: list[Record] = []
+        self._taken_count = 0
+        self._readable_end = 0
+        self.restart(assigned.next_offset)
+
+    def restart(self, offset: int) -> None:
+        self.start = offset
+        self.next_offset = offset
+        self.finished = offset
+        self.floor = offset
+
+    @property
+    def position(self) -> int:
+        """The offset of the next record to deliver."""
+        return self._records[self._taken_count].offset if self._taken_count < len(self._records) else self.next_offset
+
+    @property
+    def is_behind(self) -> bool:
+        return self.next_offset < self._readable_end
+
+    @property
+    def has_prefetched(self) -> bool:
+        return bool(self._messages) or self._taken_count < len(self._records)
+
+    def prefetch(self, data: PartitionData, charged_bytes: int) -> None:
+        self.has_position = True
+        self._readable_end = data.stable_end if data.HasField("stable_end") else data.high_watermark
+        self._messages.append(_Message(data.batches, data.log_start_offset, data.next_offset, charged_bytes))
+
+    def decode(self) -> bool:
+        """Decodes stored batches until there are records to take, and returns whether there are."""
+        while self._taken_count == len(self._records):
+            if not self._messages:
+                return False
+            self._decode_next(self._messages[0])
+        return True
+
+    def take(self, count: int) -> list[Record]:
+        records = self._records[self._taken_count : self._taken_count + count]
+        self._taken_count += len(records)
+        return records
+
+    def put_back(self, records: list[Record]) -> None:
+        self._set_records(records + self._records[self._taken_count :])
+
+    def drop_prefetched(self) -> None:
+        self.next_offset = self.position
+        self.error = None
+        self._readable_end = 0
+        self._set_records([])
+        while self._messages:
+            self._source.return_credit(self._messages.popleft().charged_bytes)
+
+    def seek(self, offset: int) -> None:
+        self.drop_prefetched()
+        self.next_offset = offset
+        self.floor = offset
+        self.has_position = True
+        self.generation += 1
+
+    def finish(self, offset: int) -> None:
+        """Only the first call after a seek can lower the offset."""
+        if offset > self.finished or (offset < self.finished and self._finished_generation != self.generation):
+            self._finished_generation = self.generation
+            self.finished = offset
+            self.finished_version += 1
+            self.commit_error = None
+
+    def may_continue(self, former: "Partition") -> bool:
+        """Whether the group's offset is still among the records that an earlier ownership has finished."""
+        return former.topic_id == self.topic_id and former.floor <= self.start <= former.finished
+
+    def continue_after(self, former: "Partition") -> None:
+        if self.may_continue(former) and self.start < former.finished:
+            self.next_offset = former.finished
+            self.has_position = True
+            self.finish(former.finished)
+
+    def _decode_next(self, message: _Message) -> None:
+        if self.next_offset < message.log_start_offset:
+            self._source.warn(moved(self.key, self.next_offset, message.log_start_offset))
+            self.next_offset = message.log_start_offset
+        if message.decoded_bytes < len(message.batches):
+            try:
+                batch = decode_batch(message.batches, message.decoded_bytes, self._record_type, *self.key)
+            except ValueError as problem:
+                self.drop_prefetched()
+                text = (
+                    f"the batch at offset {self.next_offset} of {describe(self.key)} cannot be read, because {problem}"
+                )
+                self.error = Error(StatusCode.DATA_LOSS, "INVALID_BATCH", f"{text}; seek beyond it to continue")
+                return
+            records = batch.records
+            self.record_bytes = batch.decompressed_bytes // len(records) if records else 1
+            if records and records[0].offset < self.next_offset:
+                records = [it for it in records if it.offset >= self.next_offset]
+            self._set_records(records)
+            self.next_offset = max(self.next_offset, batch.end_offset)
+            message.decoded_bytes = batch.end
+        if message.decoded_bytes == len(message.batches):
+            self.next_offset = max(self.next_offset, message.next_offset)
+            self._source.return_credit(self._messages.popleft().charged_bytes)
+
+    def _set_records(self, records: list[Record]) -> None:
+        self._records = records
+        self._taken_count = 0
+
+
+def describe(key: Key) -> str:
+    return f"partition {key[1]} of {key[0]}"
+
+
+def moved(key: Key, old: int, new: int) -> Error:
+    message = f"offset {old} is outside the log of {describe(key)}, so reading continues at {new}"
+    return Error(StatusCode.OUT_OF_RANGE, "OFFSET_OUT_OF_RANGE", message)
+
+
+def not_assigned(key: Key) -> Error:
+    message = f"{describe(key)} is not assigned to this member; its owner reads it from the committed offset"
+    return Error(StatusCode.FAILED_PRECONDITION, "NOT_ASSIGNED", message)

@@ -1,0 +1,159 @@
+"""The SDK's event loop, which runs on one background thread and does the network I/O of all clients of a process.
+
+A signal handler can interrupt the main thread anywhere, and then wait for this loop. So the loop never waits for a
+lock that a caller holds.
+"""
+
+import asyncio
+import atexit
+import os
+import sys
+import threading
+import weakref
+from collections.abc import Callable, Coroutine
+from time import monotonic
+from typing import Any, Protocol, TypeVar
+
+T = TypeVar("T")
+
+
+class ResetOnFork(Protocol):
+    def _reset(self) -> None: ...
+
+
+class DrainOnExit(Protocol):
+    async def _drain_at_exit(self) -> None: ...
+
+
+class _LoopThread(threading.Thread):
+    def __init__(self) -> None:
+        super().__init__(name="headwater", daemon=True)
+        self.loop = asyncio.new_event_loop()
+        self.start()
+
+    def run(self) -> None:
+        self.loop.run_forever()
+        self.loop.close()
+
+
+class Notifier:
+    """Wakes the tasks that wait for a change of state."""
+
+    def __init__(self) -> None:
+        self.waiters: dict[asyncio.Future[None], None] = {}
+
+    def notify(self) -> None:
+        for waiter in self.waiters:
+            _wake(waiter)
+
+    async def wait_until(self, condition: Callable[[], object], deadline: float = float("inf")) -> bool:
+        """Returns False at the deadline. Unlike `wait_for` before Python 3.12, it never swallows a cancellation."""
+        loop = asyncio.get_running_loop()
+        while not condition():
+            remaining = deadline - monotonic()
+            if remaining <= 0:
+                return False
+            waiter = loop.create_future()
+            timer = loop.call_later(remaining, _wake, waiter)
+            self.waiters[waiter] = None
+            try:
+                await waiter
+            finally:
+                del self.waiters[waiter]
+                timer.cancel()
+        return True
+
+
+# By process id. `setdefault` picks one of the threads that concurrent first callers start, without a lock.
+_threads: dict[int, _LoopThread] = {}
+_reset_on_fork: weakref.WeakValueDictionary[int, ResetOnFork] = weakref.WeakValueDictionary()
+_drain_on_exit: weakref.WeakValueDictionary[int, DrainOnExit] = weakref.WeakValueDictionary()
+# The parent's state in a forked child. Its destructors would cancel calls on the parent's connections.
+_inherited: list[object] = []
+
+
+def call_soon(callback: Callable[[], object]) -> None:
+    """Schedules a callback from any thread or signal handler."""
+    _thread().loop.call_soon_threadsafe(callback)
+
+
+def run(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Runs a coroutine on the loop, and blocks until it ends. A `KeyboardInterrupt` cancels it."""
+    thread = _thread()
+    if threading.current_thread() is thread:
+        coroutine.close()
+        raise RuntimeError("a callback runs on the SDK's thread and must not wait for it; use another thread")
+    tasks: list[asyncio.Task[T]] = []
+    finished = threading.Lock()
+    finished.acquire()
+
+    def start() -> None:
+        tasks.append(thread.loop.create_task(coroutine))
+        tasks[0].add_done_callback(lambda _: finished.release())
+
+    try:
+        thread.loop.call_soon_threadsafe(start)
+        finished.acquire()
+    except BaseException:
+        thread.loop.call_soon_threadsafe(lambda: tasks[0].cancel() if tasks else coroutine.close())
+        raise
+    return tasks.pop().result()
+
+
+async def delegate(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Runs a coroutine on the loop, for a caller on any event loop."""
+    loop = _thread().loop
+    if asyncio.get_running_loop() is loop:
+        return await coroutine
+    return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(coroutine, loop))
+
+
+def reset_on_fork(subject: ResetOnFork) -> None:
+    """Initializes the subject's state of this process, now and in each forked child."""
+    subject._reset()
+    _reset_on_fork[id(subject)] = subject
+
+
+def drain_on_exit(subject: DrainOnExit) -> None:
+    _drain_on_exit[id(subject)] = subject
+
+
+def _thread() -> _LoopThread:
+    if thread := _threads.get(os.getpid()):
+        return thread
+    started = _LoopThread()
+    thread = _threads.setdefault(os.getpid(), started)
+    if thread is not started:
+        started.loop.call_soon_threadsafe(started.loop.stop)
+    elif multiprocessing := sys.modules.get("multiprocessing.util"):
+        # The children of `multiprocessing` end without running `atexit`.
+        multiprocessing.Finalize(None, _at_exit, exitpriority=0)
+    return thread
+
+
+def _wake(waiter: asyncio.Future[None]) -> None:
+    if not waiter.done():
+        waiter.set_result(None)
+
+
+def _after_fork() -> None:
+    _inherited.extend(_threads.values())
+    _threads.clear()
+    for subject in list(_reset_on_fork.values()):
+        _inherited.append(vars(subject).copy())
+        subject._reset()
+
+
+async def _drain() -> None:
+    subjects = [reference() for reference in _drain_on_exit.valuerefs()]
+    await asyncio.gather(*(it._drain_at_exit() for it in subjects if it))
+
+
+@atexit.register
+def _at_exit() -> None:
+    if os.getpid() in _threads:
+        run(_drain())
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_after_fork)

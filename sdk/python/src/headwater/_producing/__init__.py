@@ -1,0 +1,1 @@
+"""The pipeline behind a producer. It runs on the SDK's event loop, unless a method says otherwise."""

@@ -1,0 +1,59 @@
+"""A queued record, and the conversion of the arguments of `send` in the caller's thread."""
+
+import json
+from collections.abc import Mapping
+from operator import itemgetter
+from typing import TYPE_CHECKING, Any, TypeAlias
+
+from headwater._batch_format import encode_headers
+from headwater._records import Data, Headers
+from headwater._tracing import Tracing
+
+if TYPE_CHECKING:
+    from headwater._producing.ledger import Epoch
+
+# Key, value, encoded headers, timestamp in milliseconds, size, future, epoch, and the thread or task that has sent it.
+# A plain tuple, because a named one takes several times as long to create.
+Entry: TypeAlias = tuple[bytes | None, bytes | None, bytes, int, int, Any, "Epoch", object]
+
+size_of = itemgetter(4)
+future_of = itemgetter(5)
+epoch_of = itemgetter(6)
+
+# The most that a record takes in a batch beside its key, value and headers.
+FRAMING_BYTES = 32
+# The memory of an entry and its unused future, beside its contents.
+OVERHEAD_BYTES = 400
+
+
+def to_bytes(data: Data) -> bytes | None:
+    if isinstance(data, str):
+        return data.encode()
+    if data is None or isinstance(data, bytes):
+        return data
+    raise TypeError(f"a key, value or header must be str, bytes or None, not {type(data).__name__}")
+
+
+def to_json(value: object) -> bytes:
+    return json.dumps(value, allow_nan=False, ensure_ascii=False, separators=(",", ":")).encode()
+
+
+def to_header_bytes(headers: Headers | None, tracing: Tracing | None) -> bytes:
+    if isinstance(headers, str | bytes):
+        raise TypeError(f"headers must be a mapping or pairs, not {type(headers).__name__}")
+    pairs = headers.items() if isinstance(headers, Mapping) else headers
+    encoded = [] if pairs is None else [_to_header(pair) for pair in pairs]
+    if tracing:
+        tracing.inject(encoded)
+    return encode_headers(encoded)
+
+
+def _to_header(pair: tuple[str | bytes, Data]) -> tuple[bytes, bytes | None]:
+    if isinstance(pair, str | bytes | Mapping):
+        raise TypeError(f"a header must be a pair of a name and a value, not {type(pair).__name__}")
+    name, value = pair
+    if isinstance(name, bytes):
+        name = name.decode()
+    if not isinstance(name, str):
+        raise TypeError(f"a header's name must be str, not {type(name).__name__}")
+    return name.encode(), to_bytes(value)

@@ -1,0 +1,334 @@
+"""The queue of one topic and set of options, from the callers' threads to the results.
+
+Callers only append to `staged`, which needs no lock. Each step of the loop takes those records, groups them into
+batches, and sends what the stream allows.
+"""
+
+import asyncio
+import itertools
+import math
+from collections import Counter, deque
+from collections.abc import Callable, Coroutine
+from time import monotonic
+from typing import Any
+
+from grpc import StatusCode
+
+from headwater._errors import Error, closed, timed_out
+from headwater._loop import Notifier, call_soon, reset_on_fork
+from headwater._producing import futures
+from headwater._producing.entries import OVERHEAD_BYTES, Entry, epoch_of, future_of, size_of
+from headwater._producing.failures import Failures
+from headwater._producing.ledger import Ledger
+from headwater._producing.partition import Partition
+from headwater._producing.router import Layout, Options, Router
+from headwater._producing.sender import Sender
+from headwater._transport import Transport
+from headwater.v1 import types_pb2
+from headwater.v1.producer_service_pb2 import InitProducerRequest, InitProducerResponse
+
+# While records keep arriving, the loop collects them at this interval, and callers need not wake it.
+_COLLECT_INTERVAL = 0.001
+_SUPERVISE_INTERVAL = 0.25
+_IDLE_TIMEOUT = 10.0
+# A busy pipeline looks its topic up again at the first age. At the second, new records wait for that.
+_LAYOUT_REFRESH_AGE = 1.0
+_LAYOUT_AGE_MAX = 5.0
+# Records without a key change their partition at least this often.
+_CHUNK_RECORDS = 4096
+
+
+class Pipeline:
+    """Shared by the handles with the same options.
+
+    Attributes:
+        room: The bytes that callers may still stage. They subtract without a lock, and each step corrects it.
+        waiting: A token for each caller that waits for room. Later callers queue behind them.
+        is_awake: Whether a step is about to run.
+    """
+
+    def __init__(self, transport: Transport, options: Options, failures: Callable[[], Failures]) -> None:
+        self.is_closed = False
+        self._transport = transport
+        self._options = options
+        self._failures = failures
+        self._abort_error: Error | None = None
+        reset_on_fork(self)
+
+    def _reset(self) -> None:
+        self.staged: deque[Entry] = deque()
+        self.room = -1 if self.is_closed else self._options.queue_bytes
+        self.waiting: set[object] = set()
+        self.is_awake = False
+        self._held_bytes = 0
+        # The records without a result, by handle and epoch.
+        self._pending: dict[Ledger, dict[int, int]] = {}
+        self._progress = Notifier()
+        self._admission = asyncio.Lock()
+        self._unrouted: deque[tuple[float, list[Entry]]] = deque()
+        self._router = Router(self._transport, self._options)
+        self._layout: Layout | None = None
+        self._replacement: Layout | None = None
+        self._looked_up_at = -math.inf
+        self._identity: types_pb2.Producer | None = None
+        self._partitions: dict[int, Partition] = {}
+        # The partitions with batches, in the order in which they get credit.
+        self._busy: dict[int, Partition] = {}
+        self._sender = Sender(self._transport, self._options.topic, self._schedule)
+        self._tasks: dict[str, asyncio.Task[None]] = {}
+        self._timer: asyncio.Handle | None = None
+        self._busy_at = 0.0
+
+    def wake(self) -> None:
+        """Runs in a caller's thread."""
+        try:
+            self.is_awake = True
+            call_soon(self._step)
+        except BaseException:
+            self.is_awake = False
+            raise
+
+    async def admit(self, entry: Entry, token: object) -> None:
+        """Stages a record once it fits, or once the queue is empty."""
+        ledger = epoch_of(entry).ledger
+        needed = size_of(entry) + OVERHEAD_BYTES
+
+        def may_proceed() -> bool:
+            self._collect()
+            is_fitting = not self._held_bytes or self._held_bytes + needed <= self._options.queue_bytes
+            return is_fitting or self.is_closed or ledger.is_closed
+
+        async with self._admission:
+            self._schedule()
+            await self._progress.wait_until(may_proceed)
+            if self.is_closed or ledger.is_closed:
+                raise closed("producer")
+            self.staged.append(entry)
+            self.waiting.discard(token)
+            self._schedule()
+
+    async def flush(self, ledger: Ledger, caller: object, timeout: float) -> None:
+        with ledger.flush() as last_epoch:
+            self._collect()
+            self._schedule()
+
+            def is_settled() -> bool:
+                return all(epoch > last_epoch for epoch in self._pending.get(ledger, ()))
+
+            await self._progress.wait_until(is_settled, monotonic() + timeout)
+            pending = self._pending.get(ledger, {})
+            pending_count = sum(count for epoch, count in pending.items() if epoch <= last_epoch)
+            if error := ledger.report(last_epoch, caller, pending_count, self._failures()):
+                raise error
+
+    async def drain(self, timeout: float, error: Error) -> None:
+        """Waits for the records of all handles, and fails those that remain after the timeout."""
+        self._collect()
+        if self._pending:
+            self._schedule()
+            if not await self._progress.wait_until(lambda: not self._pending, monotonic() + timeout):
+                self._fail_all(error)
+
+    def reject_new_records(self) -> None:
+        self.is_closed = True
+        self.room = -1
+        self._progress.notify()
+
+    def abort(self) -> None:
+        """Fails all records, also one that an interrupted `send` stages later."""
+        self.reject_new_records()
+        self._abort_error = closed("producer")
+        self._step()
+
+    def on_stored(self, entries: list[Entry], partition: int, base_offset: int) -> None:
+        futures.resolve(list(map(future_of, entries)), partition, base_offset)
+        self._release(entries)
+
+    def on_failed(self, entries: list[Entry], error: Exception) -> None:
+        failures = self._failures()
+        for entry in entries:
+            epoch_of(entry).ledger.add_failure(self._options.topic, entry, error, failures)
+        failures.log(self._options.topic, len(entries), error)
+        futures.reject(list(map(future_of, entries)), error)
+        self._release(entries)
+
+    def _release(self, entries: list[Entry]) -> None:
+        self._held_bytes -= _memory_of(entries)
+        for epoch, count in Counter(map(epoch_of, entries)).items():
+            pending = self._pending[epoch.ledger]
+            pending[epoch.number] -= count
+            if not pending[epoch.number]:
+                del pending[epoch.number]
+            if not pending:
+                del self._pending[epoch.ledger]
+        self._progress.notify()
+
+    def _collect(self) -> bool:
+        """Takes the staged records, and returns whether there were any."""
+        count = len(self.staged)
+        take = self.staged.popleft
+        for start in range(0, count, _CHUNK_RECORDS):
+            entries = [take() for _ in range(min(count - start, _CHUNK_RECORDS))]
+            self._unrouted.append((monotonic(), entries))
+            self._held_bytes += _memory_of(entries)
+            for epoch, added in Counter(map(epoch_of, entries)).items():
+                pending = self._pending.setdefault(epoch.ledger, {})
+                pending[epoch.number] = pending.get(epoch.number, 0) + added
+        if not self.is_closed:
+            self.room = self._options.queue_bytes - self._held_bytes
+        return count > 0
+
+    def _schedule(self, delay: float = 0) -> None:
+        if self._timer:
+            self._timer.cancel()
+        loop = asyncio.get_running_loop()
+        self._timer = loop.call_later(delay, self._step) if delay > 0 else loop.call_soon(self._step)
+
+    def _step(self) -> None:
+        self.is_awake = False
+        has_collected = self._collect()
+        self.is_awake = has_collected
+        now = monotonic()
+        try:
+            if self._abort_error:
+                self._fail_all(self._abort_error)
+            if self._pending:
+                self._busy_at = now
+                self._advance(now)
+        except Exception as error:  # Otherwise the records would stay without a result.
+            self._fail_all(error)
+        if has_collected:
+            self._schedule(_COLLECT_INTERVAL)
+        elif self._pending:
+            self._schedule(self._next_delay(now))
+        elif now < self._busy_at + _IDLE_TIMEOUT and not self._abort_error:
+            self._schedule(self._busy_at + _IDLE_TIMEOUT - now)
+        else:
+            for task in self._tasks.values():
+                task.cancel()
+
+    def _advance(self, now: float) -> None:
+        self._busy = {index: it for index, it in self._busy.items() if it.batches}
+        self._sender.supervise(now)
+        self._expire(now)
+        if self._replacement and not any(it.in_flight_count for it in self._busy.values()):
+            self._move_to_replacement()
+        if self._layout and not self._replacement:
+            if now - self._looked_up_at < _LAYOUT_AGE_MAX:
+                self._route(self._layout)
+            self._assign_identities()
+            self._send(self._layout, now)
+        # A rejection can mean that the topic is deleted or replaced.
+        is_rejected = any(it.last_error for it in self._busy.values())
+        if now - self._looked_up_at >= (_SUPERVISE_INTERVAL if is_rejected else _LAYOUT_REFRESH_AGE):
+            self._start(self._look_up)
+        if self._layout:
+            self._start(self._sender.run)
+
+    def _next_delay(self, now: float) -> float:
+        times = [it.retry_at for it in self._busy.values()]
+        times += [it.batches[0].created_at + self._options.linger for it in self._busy.values() if it.batches]
+        return min([_SUPERVISE_INTERVAL, *(time - now for time in times if time > now)])
+
+    def _route(self, layout: Layout) -> None:
+        failing = {index for index, it in self._busy.items() if it.last_error}
+        while self._unrouted:
+            created_at, entries = self._unrouted[0]
+            for index, routed in self._router.route(entries, layout, failing).items():
+                if index not in self._partitions:
+                    self._partitions[index] = Partition(index, self)
+                partition = self._busy[index] = self._partitions[index]
+                partition.add(routed, layout.batch_bytes_max, created_at)
+            self._unrouted.popleft()
+
+    def _assign_identities(self) -> None:
+        for partition in self._busy.values():
+            if partition.identity is not None:
+                continue
+            if self._identity is None or self._identity is partition.retired_identity:
+                self._start(self._init_producer)
+            else:
+                partition.identity = self._identity
+
+    def _send(self, layout: Layout, now: float) -> None:
+        linger = 0 if self._progress.waiters else self._options.linger
+        turns = deque(it for it in self._busy.values() if it.identity is not None)
+        while turns and self._sender.is_ready:
+            partition = turns.popleft()
+            batch = partition.next_batch(now, linger)
+            if batch and self._sender.send(partition, batch, layout.codec):
+                turns.append(partition)
+                self._busy[partition.index] = self._busy.pop(partition.index)
+
+    def _expire(self, now: float) -> None:
+        timeout = self._transport.config.retry_timeout
+        cutoff = now - timeout
+
+        def cause() -> Error:
+            return self._transport.last_failure or timed_out(f"the broker has not responded within {timeout:g} s")
+
+        for partition in self._busy.values():
+            if partition.is_overdue(cutoff):
+                partition.fail(partition.last_error or cause(), cutoff)
+        while self._unrouted and self._unrouted[0][0] <= cutoff:
+            self.on_failed(self._unrouted.popleft()[1], cause())
+
+    def _fail_all(self, error: Exception, *, spares_in_flight: bool = False) -> None:
+        for partition in self._busy.values():
+            if not (spares_in_flight and partition.in_flight_count):
+                partition.fail(error)
+        while self._unrouted:
+            self.on_failed(self._unrouted.popleft()[1], error)
+
+    def _move_to_replacement(self) -> None:
+        """Routes the remaining records again, because a new topic has taken the name."""
+        message = f"{self._options.topic} was deleted and created again"
+        for partition in self._busy.values():
+            partition.fail_in_doubt(Error(StatusCode.NOT_FOUND, "TOPIC_REPLACED", message))
+        batches = itertools.chain.from_iterable(it.batches for it in self._busy.values())
+        self._unrouted.extendleft(reversed([(batch.created_at, batch.entries) for batch in batches]))
+        self._busy.clear()
+        self._partitions.clear()
+        self._identity = None
+        self._layout = self._replacement
+        self._replacement = None
+        # The stream remembers the windows of the old partitions.
+        self._sender.reopen()
+
+    def _start(self, job: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        if job.__name__ not in self._tasks:
+            task = self._tasks[job.__name__] = asyncio.create_task(self._run(job))
+            task.add_done_callback(lambda _: self._on_finished(job.__name__))
+
+    def _on_finished(self, name: str) -> None:
+        del self._tasks[name]
+        self._schedule()
+
+    async def _run(self, job: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        try:
+            await job()
+        except Exception as error:
+            if isinstance(error, Error) and error.retry_after is not None:
+                # Each record has its own deadline.
+                await asyncio.sleep(max(error.retry_after, _SUPERVISE_INTERVAL))
+            else:
+                self._fail_all(error, spares_in_flight=True)
+                # The spared batches would start the job again at once.
+                await self._progress.wait_until(lambda: not self._pending, monotonic() + _SUPERVISE_INTERVAL)
+
+    async def _look_up(self) -> None:
+        layout = await self._router.look_up(self._layout)
+        self._looked_up_at = monotonic()
+        if self._layout and self._layout.topic_id != layout.topic_id:
+            self._replacement = layout
+        # After a failover, the broker's metadata may be behind.
+        elif not self._layout or layout.partition_count >= self._layout.partition_count:
+            self._layout = layout
+
+    async def _init_producer(self) -> None:
+        self._identity = (await self._transport.call(InitProducerRequest(), InitProducerResponse)).producer
+
+
+def _memory_of(entries: list[Entry]) -> int:
+    size: int = sum(map(size_of, entries))
+    return size + len(entries) * OVERHEAD_BYTES
