@@ -32,9 +32,9 @@ type Delivery struct {
 	ending  sync.Once
 	ended   chan struct{}
 	outcome *confirmation
-	// The handler's context, which ends if the lock is lost.
-	lock   context.Context
-	unlock context.CancelCauseFunc
+	// Ends once the outcome is confirmed, or with the cause ErrLockLost.
+	settled context.Context
+	settle  context.CancelCauseFunc
 	// Nil while the delivery waits for its turn.
 	startedAt atomic.Pointer[time.Time]
 }

@@ -290,6 +290,8 @@ func (s *sender) onStreamFailure(ctx context.Context, failure *Error) {
 	s.caller.prepareRetry(ctx, s.stream.route, failure)
 	if len(s.outstanding) > 0 {
 		s.backOff(failure)
+	} else {
+		s.setupAfter = time.Now().Add(s.setupBackoff.next(failure))
 	}
 	s.disconnect(failure)
 }

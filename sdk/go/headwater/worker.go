@@ -108,6 +108,8 @@ func (w *Worker) dispatch(ctx context.Context, handle Handler) error {
 	defer context.AfterFunc(w.lifetime, func() { time.AfterFunc(lastPullTimeout, abandon) })()
 	var processing sync.WaitGroup
 	defer processing.Wait()
+	// The started jobs that still have their locks. A handler that hangs leaves this when it loses its lock.
+	var locked sync.WaitGroup
 
 	if err := w.resolveTopicPrefix(pulls); err != nil && pulls.Err() == nil {
 		return err
@@ -132,17 +134,19 @@ func (w *Worker) dispatch(ctx context.Context, handle Handler) error {
 			deliveries = append(deliveries, w.hold(ctx, message, lockDuration))
 		}
 		for _, delivery := range deliveries {
+			// This record may crash the process, which would count as a failure of all locked jobs.
 			if response.RunAlone {
-				// This record may crash the process, which would count as a failure of all running jobs.
-				processing.Wait()
-				w.process(handle, delivery)
-				continue
+				locked.Wait()
 			}
 			held <- struct{}{}
+			locked.Go(func() { <-delivery.settled.Done() })
 			processing.Go(func() {
 				defer func() { <-held }()
 				w.process(handle, delivery)
 			})
+		}
+		if response.GetRunAlone() {
+			locked.Wait()
 		}
 		// Waits until a handler is free.
 		held <- struct{}{}
@@ -176,10 +180,10 @@ func (w *Worker) hold(ctx context.Context, message *v1.Delivery, lockDuration ti
 		receipt:       message.Receipt,
 		ended:         make(chan struct{}),
 	}
-	delivery.lock, delivery.unlock = context.WithCancelCause(ctx)
+	delivery.settled, delivery.settle = context.WithCancelCause(ctx)
 	go func() {
 		if isLost := delivery.renew(lockDuration); isLost {
-			delivery.unlock(ErrLockLost)
+			delivery.settle(ErrLockLost)
 		}
 	}()
 	return delivery
@@ -188,14 +192,14 @@ func (w *Worker) hold(ctx context.Context, message *v1.Delivery, lockDuration ti
 func (w *Worker) process(handle Handler, delivery *Delivery) {
 	var failure error
 	entry := &v1.Acknowledgement{Outcome: v1.DeliveryOutcome_DELIVERY_OUTCOME_ACCEPT}
-	if w.lifetime.Err() != nil || delivery.lock.Err() != nil {
+	if w.lifetime.Err() != nil || delivery.settled.Err() != nil {
 		entry.Outcome = v1.DeliveryOutcome_DELIVERY_OUTCOME_RETURN
 	} else if failure = w.invoke(handle, delivery); failure != nil {
 		entry.Outcome, entry.Reason = v1.DeliveryOutcome_DELIVERY_OUTCOME_RELEASE, failure.Error()
 	}
-	delivery.unlock(nil)
 	outcome := delivery.end(entry)
 	<-outcome.done
+	delivery.settle(nil)
 	if outcome.err != nil && !errors.Is(failure, outcome.err) {
 		failure = errors.Join(failure, outcome.err)
 	}
@@ -206,13 +210,15 @@ func (w *Worker) process(handle Handler, delivery *Delivery) {
 
 func (w *Worker) invoke(handle Handler, delivery *Delivery) (err error) {
 	delivery.startedAt.Store(new(time.Now()))
+	ctx, cancel := context.WithCancel(delivery.settled)
+	defer cancel()
 	defer func() {
 		if value := recover(); value != nil {
 			w.log.logger.Error("headwater: a handler panicked", "queue", w.queue, "stack", string(debug.Stack()))
 			err = fmt.Errorf("panic: %v", value)
 		}
 	}()
-	return handle(w.client.extractTrace(delivery.lock, delivery.Headers), delivery)
+	return handle(w.client.extractTrace(ctx, delivery.Headers), delivery)
 }
 
 func (w *Worker) logError(record Record, err error) {

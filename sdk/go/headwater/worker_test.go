@@ -162,6 +162,29 @@ func TestSuspectsRunOneAtATimeAfterAllOtherJobsAndKeepTheirLocks(t *testing.T) {
 	})
 }
 
+func TestASuspectDoesNotWaitForAHandlerThatHasLostItsLock(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		finish := make(chan struct{})
+		result := f.work(&WorkerOptions{Concurrency: 2}, func(_ context.Context, job *Delivery) error {
+			if job.Offset == 0 {
+				<-finish
+			}
+			return nil
+		})
+		respond[v1.PullRequest](f, deliveries(0))
+		pull := f.receive(&v1.PullRequest{})
+		f.confirm("RENEW", notLocked)
+		suspect := deliveries(1)
+		suspect.RunAlone = true
+		pull.result <- suspect
+		f.confirm("ACCEPT")
+		respond[v1.PullRequest](f, rejection(codes.NotFound, "GROUP_NOT_FOUND"))
+		close(finish)
+		f.confirm("ACCEPT", notLocked)
+		equal(f, Reason(<-result), "GROUP_NOT_FOUND")
+	})
+}
+
 func TestAStoppingWorkerAbandonsAPullWithoutAResponse(t *testing.T) {
 	withCluster(t, Config{}, func(f *fakeCluster) {
 		ctx, cancel := context.WithTimeout(f.Context(), time.Second)
