@@ -1,13 +1,9 @@
 import { status } from "@grpc/grpc-js";
 import { Backoff } from "../backoff.js";
+import { CONSUME } from "../batch/framing.js";
 import type { Connection } from "../connection.js";
 import { extend, hasReason, type HeadwaterError, isTransient, unavailable } from "../errors.js";
-import {
-  type ConsumeOpen,
-  type ConsumeRequest,
-  type ConsumeResponse,
-  ConsumerServiceService,
-} from "../gen/headwater/v1/consumer_service.js";
+import type { ConsumeOpen, ConsumeRequest, ConsumeResponse } from "../gen/headwater/v1/consumer_service.js";
 import type { CommittedOffset, GroupOffset } from "../gen/headwater/v1/group_service.js";
 import type { Stream } from "../stream.js";
 
@@ -132,7 +128,7 @@ export class Session {
     this.#silentTicks = 0;
     this.#waitingTicks = 0;
     try {
-      this.#stream = this.#connection.stream(ConsumerServiceService.consume, {
+      this.#stream = this.#connection.stream(CONSUME, {
         onMessage: (message) => this.#onMessage(message),
         onEnd: (error) => this.#onEnd(error),
       });

@@ -1,12 +1,8 @@
 import { status } from "@grpc/grpc-js";
+import { PRODUCE_STREAM } from "../batch/framing.js";
 import type { Connection } from "../connection.js";
 import { type HeadwaterError, unavailable } from "../errors.js";
-import {
-  ProducerServiceService,
-  type ProduceStreamAcks,
-  type ProduceStreamRequest,
-  type ProduceStreamResponse,
-} from "../gen/headwater/v1/producer_service.js";
+import type { ProduceStreamAcks, ProduceStreamRequest, ProduceStreamResponse } from "../gen/headwater/v1/producer_service.js";
 import { Acks } from "../gen/headwater/v1/types.js";
 import type { Stream } from "../stream.js";
 import type { Batch, Payload } from "./batch.js";
@@ -50,7 +46,7 @@ export class Link {
   constructor(connection: Connection, { topic, compression }: Target, listener: Listener) {
     this.#connection = connection;
     this.#listener = listener;
-    this.#stream = connection.stream(ProducerServiceService.produceStream, {
+    this.#stream = connection.stream(PRODUCE_STREAM, {
       onMessage: (message) => this.#onMessage(message),
       onEnd: (error) => {
         this.close();
