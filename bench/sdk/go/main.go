@@ -1,4 +1,5 @@
-// Measures the records per second of the Go SDK and of franz-go.
+// Measures the records per second and the CPU time per record of the Go SDK and of franz-go. Both have
+// their default settings, and do the same work.
 package main
 
 import (
@@ -8,8 +9,10 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"runtime/pprof"
 	"strconv"
-	"sync"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -18,36 +21,74 @@ import (
 )
 
 const (
-	keyCount       = 1024
-	pollRecordsMax = 5000
-	usage          = "usage: run (headwater|kafka) (produce|consume) ADDRESS TOPIC COUNT VALUE_BYTES"
+	keyCount = 1024
+	// Values are windows into random bytes, so that no batch compresses. franz-go uses snappy by default.
+	randomBytes = 16 << 20
+	usage       = "usage: run (headwater|franz-go) (produce|consume) ADDRESS TOPIC COUNT VALUE_BYTES"
 )
 
 type workload struct {
-	address, topic string
-	count          int
-	keys           [keyCount][]byte
-	value          []byte
+	address, topic    string
+	count, valueBytes int
+	keys              [keyCount][]byte
+	random            []byte
 }
 
-// meter counts records from its first use. A consumer's first batch counts, but takes no time.
+func (w *workload) key(n int) []byte {
+	return w.keys[n%keyCount]
+}
+
+func (w *workload) value(n int) []byte {
+	return w.random[n*w.valueBytes%randomBytes:][:w.valueBytes]
+}
+
+// meter measures from the first stored or consumed record, which excludes connecting and joining.
 type meter struct {
-	start, end time.Time
+	startedAt  time.Time
+	startedCPU time.Duration
+	elapsed    time.Duration
+	cpu        time.Duration
 	count      int
+	checksum   byte
 }
 
-func (m *meter) add(count int) {
-	m.end, m.count = time.Now(), m.count+count
-	if m.start.IsZero() {
-		m.start = m.end
+func (m *meter) start() {
+	m.startedAt, m.startedCPU = time.Now(), cpuTime()
+}
+
+func (m *meter) stop() {
+	m.elapsed, m.cpu = time.Since(m.startedAt), cpuTime()-m.startedCPU
+}
+
+// consume reads a record's key and value, and reports whether it is the last.
+func (m *meter) consume(load *workload, key, value []byte) bool {
+	if len(key) == 0 || len(value) != load.valueBytes {
+		log.Fatalf("a record has a key of %d bytes and a value of %d", len(key), len(value))
 	}
+	if m.count == 0 {
+		m.start()
+	}
+	m.checksum ^= key[0] ^ value[0] ^ value[len(value)-1]
+	m.count++
+	if m.count == load.count {
+		m.stop()
+	}
+	return m.count == load.count
+}
+
+func cpuTime() time.Duration {
+	var usage syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
+		log.Fatal(err)
+	}
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 var benchmarks = map[string]func(context.Context, *workload, *meter) error{
 	"headwater produce": produceHeadwater,
 	"headwater consume": consumeHeadwater,
-	"kafka produce":     produceKafka,
-	"kafka consume":     consumeKafka,
+	"franz-go produce":  produceFranz,
+	"franz-go consume":  consumeFranz,
 }
 
 func main() {
@@ -55,105 +96,112 @@ func main() {
 		log.Fatal(usage)
 	}
 	benchmark := benchmarks[os.Args[1]+" "+os.Args[2]]
-	count, countErr := strconv.ParseUint(os.Args[5], 10, 31)
-	valueBytes, sizeErr := strconv.ParseUint(os.Args[6], 10, 31)
-	if benchmark == nil || countErr != nil || sizeErr != nil {
+	count, countErr := strconv.Atoi(os.Args[5])
+	valueBytes, sizeErr := strconv.Atoi(os.Args[6])
+	if benchmark == nil || countErr != nil || sizeErr != nil || count < 2 || valueBytes < 1 {
 		log.Fatal(usage)
 	}
-	load := workload{address: os.Args[3], topic: os.Args[4], count: int(count), value: make([]byte, valueBytes)}
-	rand.Read(load.value)
+	load := workload{address: os.Args[3], topic: os.Args[4], count: count, valueBytes: valueBytes}
+	load.random = make([]byte, randomBytes+valueBytes)
+	rand.Read(load.random)
 	for i := range load.keys {
 		load.keys[i] = fmt.Appendf(nil, "k%d", i)
+	}
+	if path := os.Getenv("CPU_PROFILE"); path != "" {
+		file, err := os.Create(path)
+		if err != nil || pprof.StartCPUProfile(file) != nil {
+			log.Fatalf("cannot write the profile %s: %v", path, err)
+		}
+		defer pprof.StopCPUProfile()
 	}
 	var measured meter
 	if err := benchmark(context.Background(), &load, &measured); err != nil {
 		log.Fatal(err)
 	}
-	fmt.Println(int(float64(measured.count) / measured.end.Sub(measured.start).Seconds()))
+	timed := float64(count - 1)
+	fmt.Printf("%.0f %.3f\n", timed/measured.elapsed.Seconds(), measured.cpu.Seconds()*1e6/timed)
 }
 
-func produceHeadwater(ctx context.Context, load *workload, measured *meter) error {
+func produceHeadwater(ctx context.Context, load *workload, measured *meter) (err error) {
 	client, err := headwater.NewClient(&headwater.Config{Endpoint: load.address})
 	if err != nil {
 		return err
 	}
+	defer func() { err = errors.Join(err, client.Close()) }()
 	producer := client.Producer(load.topic, nil)
-	measured.add(0)
-	for n := range load.count {
-		producer.Send(ctx, headwater.Record{Key: load.keys[n%keyCount], Value: load.value})
-	}
-	err = producer.Flush(ctx)
-	measured.add(load.count)
-	return errors.Join(err, client.Close())
-}
-
-func consumeHeadwater(ctx context.Context, load *workload, measured *meter) error {
-	client, err := headwater.NewClient(&headwater.Config{Endpoint: load.address})
-	if err != nil {
+	if _, err := producer.Send(ctx, headwater.Record{Key: load.key(0), Value: load.value(0)}).Wait(ctx); err != nil {
 		return err
 	}
-	group := client.Group(rand.Text(), []string{load.topic}, &headwater.GroupOptions{MaxRecords: pollRecordsMax})
-	for batch, err := range group.Batches(ctx) {
-		if err != nil {
-			return err
-		}
-		if measured.add(len(batch)); measured.count >= load.count {
-			break
-		}
+	measured.start()
+	defer measured.stop()
+	for n := 1; n < load.count; n++ {
+		producer.Send(ctx, headwater.Record{Key: load.key(n), Value: load.value(n)})
 	}
-	err = group.CommitAndClose()
-	measured.add(0)
-	return errors.Join(err, client.Close())
+	// Flush fails if any of the records has.
+	return producer.Flush(ctx)
 }
 
-// produceKafka relies on franz-go's default of idempotent writes. Its buffer is as large as the SDK's.
-func produceKafka(ctx context.Context, load *workload, measured *meter) error {
-	client, err := kgo.NewClient(
-		kgo.SeedBrokers(load.address),
-		kgo.DefaultProduceTopic(load.topic),
-		kgo.RequiredAcks(kgo.AllISRAcks()),
-		kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.ProducerLinger(5*time.Millisecond),
-		kgo.MaxBufferedRecords(100_000),
-		kgo.MaxBufferedBytes(32<<20),
-	)
+func produceFranz(ctx context.Context, load *workload, measured *meter) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(load.address), kgo.DefaultProduceTopic(load.topic))
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	var failure error
-	var once sync.Once
-	keepFailure := func(_ *kgo.Record, err error) {
+	if err := client.ProduceSync(ctx, &kgo.Record{Key: load.key(0), Value: load.value(0)}).FirstErr(); err != nil {
+		return err
+	}
+	var failure atomic.Pointer[error]
+	check := func(_ *kgo.Record, err error) {
 		if err != nil {
-			once.Do(func() { failure = err })
+			failure.CompareAndSwap(nil, new(err))
 		}
 	}
-	measured.add(0)
-	for n := range load.count {
-		client.Produce(ctx, &kgo.Record{Key: load.keys[n%keyCount], Value: load.value}, keepFailure)
+	measured.start()
+	defer measured.stop()
+	for n := 1; n < load.count; n++ {
+		client.Produce(ctx, &kgo.Record{Key: load.key(n), Value: load.value(n)}, check)
 	}
-	err = client.Flush(ctx)
-	measured.add(load.count)
-	return errors.Join(err, failure)
+	if err := client.Flush(ctx); err != nil || failure.Load() == nil {
+		return err
+	}
+	return *failure.Load()
 }
 
-// consumeKafka commits in the background, as franz-go does by default, and once at the end.
-func consumeKafka(ctx context.Context, load *workload, measured *meter) error {
+// Both consumers commit in the background while they are timed.
+func consumeHeadwater(ctx context.Context, load *workload, measured *meter) (err error) {
+	client, err := headwater.NewClient(&headwater.Config{Endpoint: load.address})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, client.Close()) }()
+	errDone := errors.New("all records are consumed")
+	err = client.Group(rand.Text(), []string{load.topic}, nil).Each(ctx, func(record headwater.Record) error {
+		if measured.consume(load, record.Key, record.Value) {
+			return errDone
+		}
+		return nil
+	})
+	if err == errDone {
+		return nil
+	}
+	return err
+}
+
+func consumeFranz(ctx context.Context, load *workload, measured *meter) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(load.address), kgo.ConsumerGroup(rand.Text()), kgo.ConsumeTopics(load.topic))
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	for measured.count < load.count {
-		fetches := client.PollRecords(ctx, pollRecordsMax)
+	for {
+		fetches := client.PollFetches(ctx)
 		if err := fetches.Err(); err != nil {
 			return err
 		}
-		if !fetches.Empty() {
-			measured.add(fetches.NumRecords())
+		for record := range fetches.RecordsAll() {
+			if measured.consume(load, record.Key, record.Value) {
+				return nil
+			}
 		}
 	}
-	err = client.CommitUncommittedOffsets(ctx)
-	measured.add(0)
-	return err
 }
