@@ -3,6 +3,13 @@ import { decompress } from "./codecs.js";
 import { crc32c } from "./crc32c.js";
 import { Attribute, Field, HEADER_BYTES, MAGIC } from "./format.js";
 
+/** The constructor that `subarray` ends in, without its conversions of the arguments. */
+const BufferView = Reflect.get(Buffer, Symbol.species) as new (
+  memory: ArrayBufferLike,
+  offset: number,
+  length: number,
+) => Buffer;
+
 /** Throws unless the bytes are complete batches with correct checksums. */
 export function verifyBatches(batches: Buffer): void {
   for (let start = 0; start < batches.length;) {
@@ -31,6 +38,9 @@ export class BatchReader {
   #nextBatchStart = 0;
   /** The records of the current batch, after decompression. */
   #records: Buffer;
+  /** The memory of `#records`. Its getters, which `subarray` calls too, cost more than decoding a field. */
+  #memory: ArrayBufferLike;
+  #memoryOffset = 0;
   #position = 0;
   #remainingCount = 0;
   #baseOffset = 0n;
@@ -41,6 +51,7 @@ export class BatchReader {
     this.#source = source;
     this.#batches = batches;
     this.#records = batches;
+    this.#memory = batches.buffer;
   }
 
   /** Returns nothing after the last record. Throws if a batch cannot be decoded. */
@@ -73,6 +84,8 @@ export class BatchReader {
     const codec = count === 0 ? 0 : attributes & Attribute.CODEC;
     const records = batch.subarray(HEADER_BYTES);
     this.#records = codec === 0 ? records : decompress(codec, records);
+    this.#memory = this.#records.buffer;
+    this.#memoryOffset = this.#records.byteOffset;
     this.#position = 0;
     this.#remainingCount = count;
     this.#baseOffset = batch.readBigInt64BE(Field.BASE_OFFSET);
@@ -89,7 +102,7 @@ export class BatchReader {
     const start = this.#position;
     this.#position += length;
     if (this.#position > this.#records.length) throw new Error("a record is incomplete");
-    return this.#records.subarray(start, this.#position);
+    return new BufferView(this.#memory, this.#memoryOffset + start, length);
   }
 
   #readVarint(): number {

@@ -2,7 +2,11 @@ import { status } from "@grpc/grpc-js";
 import { PRODUCE_STREAM } from "../batch/framing.js";
 import type { Connection } from "../connection.js";
 import { type HeadwaterError, unavailable } from "../errors.js";
-import type { ProduceStreamAcks, ProduceStreamRequest, ProduceStreamResponse } from "../gen/headwater/v1/producer_service.js";
+import type {
+  ProduceStreamAcks,
+  ProduceStreamRequest,
+  ProduceStreamResponse,
+} from "../gen/headwater/v1/producer_service.js";
 import { Acks } from "../gen/headwater/v1/types.js";
 import type { Stream } from "../stream.js";
 import type { Batch, Payload } from "./batch.js";

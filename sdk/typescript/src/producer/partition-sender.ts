@@ -13,6 +13,7 @@ import { MAY_BE_STORED, NOT_SENT, NOT_STORED, type RecordQueue } from "./queue.j
 
 /** The broker detects duplicates among a producer's last 16 batches. */
 const BATCHES_IN_FLIGHT_MAX = 5;
+const CAPACITY_MARGIN = 1.25;
 const SEQUENCE_LIMIT = 2 ** 31;
 /** One record can cause these, so the others of its batch are resent. */
 const CONTENT_REASONS = [
@@ -74,9 +75,9 @@ export class PartitionSender {
     let batch = this.#batches.at(-1);
     if (!batch?.fits(content, recordBytes, batchBytesMax)) {
       if (batch) batch.isOpen = false;
-      // A partition that is behind fills its batches, so a large buffer saves the copies of a growing one.
-      const capacityBytes = Math.max(recordBytes, batch?.bytes ?? this.#lastBatchBytes / 2);
-      batch = new Batch(Math.ceil(capacityBytes), createdAt);
+      // A batch is usually about as large as the one before, and a buffer that must grow is copied.
+      const expectedBytes = Math.min(batchBytesMax, CAPACITY_MARGIN * (batch?.bytes ?? this.#lastBatchBytes));
+      batch = new Batch(Math.ceil(Math.max(recordBytes, expectedBytes)), createdAt);
       this.#batches.push(batch);
     }
     batch.append(content, recordBytes, ticket);
