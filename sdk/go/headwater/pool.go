@@ -19,6 +19,10 @@ import (
 const (
 	responseBytesMax = 128 << 20
 	targetPrefix     = "dns:///"
+	// With gRPC's 32 KiB, a batch takes dozens of system calls.
+	socketBufferBytes = 256 << 10
+	// Credit bounds the streams already. A fixed window saves the pings that would estimate one.
+	windowBytes = 16 << 20
 )
 
 // pool holds at most one connection for each address, and selects the address that all calls use.
@@ -59,6 +63,10 @@ func newPool(config Config) (*pool, error) {
 			grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: config.RequestTimeout}),
 			// Detects a frozen broker even if the callers' contexts end before their attempts time out.
 			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 15 * time.Second, Timeout: 5 * time.Second}),
+			grpc.WithReadBufferSize(socketBufferBytes),
+			grpc.WithWriteBufferSize(socketBufferBytes),
+			grpc.WithStaticStreamWindowSize(windowBytes),
+			grpc.WithStaticConnWindowSize(windowBytes),
 			grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(responseBytesMax)),
 		},
 		closed:         make(chan struct{}),

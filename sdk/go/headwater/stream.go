@@ -60,7 +60,8 @@ func openStream[Request, Response any](ctx context.Context, c caller, method str
 }
 
 func (s *stream[Request, Response]) run(ctx context.Context, method string) error {
-	call, err := s.route.conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, method)
+	description := &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
+	call, err := s.route.conn.NewStream(ctx, description, method, grpc.ForceCodecV2(newStreamCodec()))
 	if err != nil {
 		return err
 	}
