@@ -61,6 +61,10 @@ def test_records_that_cannot_be_stored_at_the_end_are_reported(refusing_endpoint
     assert sum(int(line.split()[0]) for line in log.splitlines() if "the program has ended" in line) == 100
 
 
+def test_a_program_under_gevent_produces_and_consumes(broker, topic):
+    assert run_program(broker.endpoint, topic, "greenlets.py") == ("b'tea'\n", "")
+
+
 def test_closing_in_a_signal_handler_flushes(broker, client, topic):
     output, _ = run_program(broker.endpoint, topic, "interrupted.py")
     assert client.producer(topic).send("tea").result().offset == int(output) > 0

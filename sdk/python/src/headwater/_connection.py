@@ -5,7 +5,11 @@ It uses gRPC's threaded API, whose calls end with a status when the channel is c
 """
 
 import asyncio
+import functools
+import importlib
+import os
 import queue
+import sys
 import threading
 from collections import deque
 from time import monotonic
@@ -34,6 +38,7 @@ CHANNEL_OPTIONS = (
 
 class Connection:
     def __init__(self, address: str, config: Config) -> None:
+        _cooperate_with_gevent(os.getpid())
         self.address = address
         self.call_count = 0
         self._rack = (("headwater-rack", config.rack),) if config.rack else ()
@@ -127,6 +132,14 @@ class Stream(Generic[Response]):
         if not self.error:
             self._responses.append(data)
             self._changed.notify()
+
+
+@functools.cache
+def _cooperate_with_gevent(_process_id: int) -> None:
+    """Once gevent has replaced threads, gRPC's wait for an open stream would block all greenlets."""
+    monkey = sys.modules.get("gevent.monkey")
+    if monkey and monkey.is_module_patched("threading"):
+        importlib.import_module("grpc.experimental.gevent").init_gevent()
 
 
 def method_name(request: Message) -> str:

@@ -11,6 +11,7 @@ import sys
 import threading
 import weakref
 from collections.abc import Callable, Coroutine
+from contextlib import suppress
 from time import monotonic
 from typing import Any, Protocol, TypeVar
 
@@ -22,7 +23,8 @@ class ResetOnFork(Protocol):
 
 
 class DrainOnExit(Protocol):
-    async def _drain_at_exit(self) -> None: ...
+    async def _drain_at_exit(self, *, is_final: bool) -> None:
+        """Other threads of the application may still be running, unless the call is final."""
 
 
 class _LoopThread(threading.Thread):
@@ -144,16 +146,20 @@ def _after_fork() -> None:
         subject._reset()
 
 
-async def _drain() -> None:
+async def _drain(is_final: bool) -> None:
     subjects = [reference() for reference in _drain_on_exit.valuerefs()]
-    await asyncio.gather(*(it._drain_at_exit() for it in subjects if it))
+    await asyncio.gather(*(it._drain_at_exit(is_final=is_final) for it in subjects if it))
 
 
-@atexit.register
-def _at_exit() -> None:
+def _at_exit(is_final: bool = True) -> None:
     if os.getpid() in _threads:
-        run(_drain())
+        run(_drain(is_final))
 
 
+atexit.register(_at_exit)
+# gRPC starts threads for its calls, which Python 3.12 forbids during `atexit`. This hook runs earlier, when the main
+# thread ends. Registering fails if it has already ended.
+with suppress(AttributeError, RuntimeError):
+    threading._register_atexit(_at_exit, False)  # type: ignore[attr-defined]
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=_after_fork)

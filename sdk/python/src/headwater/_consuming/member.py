@@ -357,8 +357,8 @@ class Member:
                 self._session.warn(Error(StatusCode.DEADLINE_EXCEEDED, "UNKNOWN_MEMBER", message))
                 await self._leave()
 
-    async def _drain_at_exit(self) -> None:
-        if self._process_id == os.getpid():
+    async def _drain_at_exit(self, *, is_final: bool) -> None:
+        if is_final and self._process_id == os.getpid():
             try:
                 await self.close()
             except Error as error:

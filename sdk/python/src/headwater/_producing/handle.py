@@ -20,7 +20,8 @@ from headwater._producing.router import Options
 from headwater._records import Data, Headers, to_unix_ms
 from headwater._transport import Transport
 
-_EXIT_TIMEOUT = 10.0
+# For each of the two hooks at exit.
+_EXIT_TIMEOUT = 5.0
 
 
 class Producers:
@@ -61,9 +62,9 @@ class Producers:
             pipeline.abort()
         self._failures.flush_log()
 
-    async def _drain_at_exit(self) -> None:
-        message = f"the program has ended, and the broker has not responded within {_EXIT_TIMEOUT:g} s"
-        await asyncio.gather(*(it.drain(_EXIT_TIMEOUT, timed_out(message)) for it in self._live_pipelines()))
+    async def _drain_at_exit(self, *, is_final: bool) -> None:
+        error = timed_out("the program has ended before the broker responded") if is_final else None
+        await asyncio.gather(*(it.drain(_EXIT_TIMEOUT, error) for it in self._live_pipelines()))
         self._failures.flush_log()
 
     def _live_pipelines(self) -> list[Pipeline]:

@@ -30,7 +30,7 @@ _STALE_ROUTES = ("TOPIC_NOT_FOUND", "TOPIC_REPLACED", "PARTITION_NOT_FOUND")
 
 
 class Results(Protocol):
-    def on_stored(self, entries: list[Entry], partition: int, base_offset: int) -> None: ...
+    def on_stored(self, batch: "Batch", partition: int, base_offset: int) -> None: ...
     def on_failed(self, entries: list[Entry], error: Exception) -> None: ...
 
 
@@ -102,7 +102,7 @@ class Partition:
         self._failure_count = 0
         self._progressed_at = now
         self.last_error = None
-        self._results.on_stored(batch.entries, self.index, base_offset)
+        self._results.on_stored(batch, self.index, base_offset)
 
     def on_rejected(self, error: Error, now: float) -> None:
         """Handles the rejection of the first batch."""

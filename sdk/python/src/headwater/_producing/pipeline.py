@@ -14,13 +14,14 @@ from typing import Any
 
 from grpc import StatusCode
 
+from headwater._batch_format import HEADER_BYTES
 from headwater._errors import Error, closed, timed_out
 from headwater._loop import Notifier, call_soon, reset_on_fork
 from headwater._producing import futures
 from headwater._producing.entries import OVERHEAD_BYTES, Entry, epoch_of, future_of, size_of
 from headwater._producing.failures import Failures
-from headwater._producing.ledger import Ledger
-from headwater._producing.partition import Partition
+from headwater._producing.ledger import Epoch, Ledger
+from headwater._producing.partition import Batch, Partition
 from headwater._producing.router import Layout, Options, Router
 from headwater._producing.sender import Sender
 from headwater._transport import Transport
@@ -121,12 +122,13 @@ class Pipeline:
             if error := ledger.report(last_epoch, caller, pending_count, self._failures()):
                 raise error
 
-    async def drain(self, timeout: float, error: Error) -> None:
-        """Waits for the records of all handles, and fails those that remain after the timeout."""
+    async def drain(self, timeout: float, error: Error | None) -> None:
+        """Waits for the records of all handles, and fails those that remain after the timeout with the error."""
         self._collect()
         if self._pending:
             self._schedule()
-            if not await self._progress.wait_until(lambda: not self._pending, monotonic() + timeout):
+            await self._progress.wait_until(lambda: not self._pending, monotonic() + timeout)
+            if error:
                 self._fail_all(error)
 
     def reject_new_records(self) -> None:
@@ -140,9 +142,9 @@ class Pipeline:
         self._abort_error = closed("producer")
         self._step()
 
-    def on_stored(self, entries: list[Entry], partition: int, base_offset: int) -> None:
-        futures.resolve(list(map(future_of, entries)), partition, base_offset)
-        self._release(entries)
+    def on_stored(self, batch: Batch, partition: int, base_offset: int) -> None:
+        futures.resolve(list(map(future_of, batch.entries)), partition, base_offset)
+        self._release(batch.entries, batch.size - HEADER_BYTES)
 
     def on_failed(self, entries: list[Entry], error: Exception) -> None:
         failures = self._failures()
@@ -150,11 +152,11 @@ class Pipeline:
             epoch_of(entry).ledger.add_failure(self._options.topic, entry, error, failures)
         failures.log(self._options.topic, len(entries), error)
         futures.reject(list(map(future_of, entries)), error)
-        self._release(entries)
+        self._release(entries, sum(map(size_of, entries)))
 
-    def _release(self, entries: list[Entry]) -> None:
-        self._held_bytes -= _memory_of(entries)
-        for epoch, count in Counter(map(epoch_of, entries)).items():
+    def _release(self, entries: list[Entry], size: int) -> None:
+        self._held_bytes -= size + len(entries) * OVERHEAD_BYTES
+        for epoch, count in _count_by_epoch(entries).items():
             pending = self._pending[epoch.ledger]
             pending[epoch.number] -= count
             if not pending[epoch.number]:
@@ -170,8 +172,8 @@ class Pipeline:
         for start in range(0, count, _CHUNK_RECORDS):
             entries = [take() for _ in range(min(count - start, _CHUNK_RECORDS))]
             self._unrouted.append((monotonic(), entries))
-            self._held_bytes += _memory_of(entries)
-            for epoch, added in Counter(map(epoch_of, entries)).items():
+            self._held_bytes += sum(map(size_of, entries)) + len(entries) * OVERHEAD_BYTES
+            for epoch, added in _count_by_epoch(entries).items():
                 pending = self._pending.setdefault(epoch.ledger, {})
                 pending[epoch.number] = pending.get(epoch.number, 0) + added
         if not self.is_closed:
@@ -329,6 +331,6 @@ class Pipeline:
         self._identity = (await self._transport.call(InitProducerRequest(), InitProducerResponse)).producer
 
 
-def _memory_of(entries: list[Entry]) -> int:
-    size: int = sum(map(size_of, entries))
-    return size + len(entries) * OVERHEAD_BYTES
+def _count_by_epoch(entries: list[Entry]) -> dict[Epoch, int]:
+    epochs = list(map(epoch_of, entries))
+    return {epochs[0]: len(epochs)} if epochs.count(epochs[0]) == len(epochs) else Counter(epochs)
