@@ -43,6 +43,8 @@ type batch struct {
 	partition int32
 	serial    uint64
 	createdAt time.Time
+	// The size of the partition's previous batch. Starting at that saves the copies of a growing buffer.
+	expectedBytes int
 	// Room for the header, then the uncompressed records.
 	buffer                      []byte
 	count, entries              int
@@ -77,7 +79,7 @@ func (b *batch) memory() int {
 func (b *batch) append(record *Record, sizeBound int, from origin) {
 	timestamp := record.Timestamp.UnixMilli()
 	if b.count == 0 {
-		b.buffer = getBuffer(batchHeaderBytes + sizeBound)[:batchHeaderBytes]
+		b.buffer = getBuffer(max(batchHeaderBytes+sizeBound, b.expectedBytes))[:batchHeaderBytes]
 		b.baseTimestamp = timestamp
 		b.maxTimestamp = timestamp
 	} else if size := len(b.buffer) + sizeBound; size > cap(b.buffer) {

@@ -30,6 +30,8 @@ type partitionQueue struct {
 	// The pipeline's mutex guards these. Only the last waiting batch takes records.
 	waiting  []*batch
 	isActive bool
+	// The size of the last batch that was sealed.
+	sealedBytes int
 
 	// Only the sender uses the rest. In an intact window, the outstanding batches are the first.
 	inFlight         []*batch
@@ -58,8 +60,15 @@ type partitionQueue struct {
 
 func (q *partitionQueue) popWaiting() *batch {
 	b := popFront(&q.waiting)
-	b.isSealed = true
+	q.seal(b)
 	return b
+}
+
+func (q *partitionQueue) seal(b *batch) {
+	if !b.isSealed {
+		b.isSealed = true
+		q.sealedBytes = len(b.buffer)
+	}
 }
 
 func (q *partitionQueue) needsIdentity() bool {

@@ -37,7 +37,8 @@ type pipeline struct {
 	// A batch takes no records beyond this age, because they would expire with its first one.
 	batchAgeMax time.Duration
 
-	mu sync.Mutex
+	mu    sync.Mutex
+	clock time.Time
 	// Records that wait for the topic's metadata, each in a batch of its own.
 	unrouted []*batch
 	// After this time, the metadata is too old to choose a partition by.
@@ -66,10 +67,21 @@ func newPipeline(caller caller, settings pipelineSettings) *pipeline {
 		pipelineSettings: settings,
 		wake:             newWakeup(),
 		batchAgeMax:      saturatingSum(settings.linger, min(caller.retryTimeout/10, time.Second)),
+		clock:            time.Now(),
 		keylessTurn:      rand.IntN(1 << 20),
 	}
 	p.sender = newSender(p, caller)
 	return p
+}
+
+// now reads only the monotonic clock while the last reading of the wall clock is recent. time.Now reads
+// both, and is the largest single cost of Send.
+func (p *pipeline) now() time.Time {
+	if elapsed := time.Since(p.clock); elapsed < time.Millisecond {
+		return p.clock.Add(elapsed)
+	}
+	p.clock = time.Now()
+	return p.clock
 }
 
 func (p *pipeline) isFull() bool {
@@ -133,9 +145,12 @@ func (p *pipeline) fits(b *batch, record *Record, size int, sentAt time.Time) bo
 
 func (p *pipeline) startBatch(queue *partitionQueue, createdAt time.Time) {
 	if len(queue.waiting) > 0 {
-		queue.waiting[len(queue.waiting)-1].isSealed = true
+		queue.seal(queue.waiting[len(queue.waiting)-1])
 	}
-	queue.waiting = append(queue.waiting, p.newBatch(queue.index, createdAt))
+	started := p.newBatch(queue.index, createdAt)
+	// Unused capacity is not counted as memory, so all partitions together get at most one more queue.
+	started.expectedBytes = min(queue.sealedBytes, p.batchBytesMax, p.queueBytes/len(p.partitions))
+	queue.waiting = append(queue.waiting, started)
 	if !queue.isActive {
 		queue.isActive = true
 		p.active = append(p.active, queue)

@@ -84,17 +84,17 @@ func (p *Producer) send(ctx context.Context, record *Record, err error) Future {
 	if err == nil && len(record.Headers) > 0 {
 		err = record.validate()
 	}
-	now := time.Now()
-	if record.Timestamp.IsZero() {
-		record.Timestamp = now
-	}
 
 	pipeline := p.pipeline
 	pipeline.mu.Lock()
 	defer pipeline.mu.Unlock()
+	now := pipeline.now()
+	if record.Timestamp.IsZero() {
+		record.Timestamp = now
+	}
 	if err == nil && (p.isClosed || pipeline.isClosed || pipeline.isFull()) {
 		err = p.awaitCapacity(ctx)
-		now = time.Now()
+		now = pipeline.now()
 	}
 	from := origin{p, ctx, p.flushes.generation}
 	p.flushes.pending++
