@@ -22,21 +22,29 @@ const CHANNEL_OPTIONS: ChannelOptions = {
   "grpc-node.flow_control_window": 4 << 20,
 };
 
+/** A broker limits the calls of one connection, by default to 1,024, and each topic's producer holds a stream. */
+const STREAMS_PER_SOCKET_MAX = 100;
+
 /**
- * The connection to one broker. Its socket does not keep the process alive. A unary call does so with the timer of its
+ * The connection to one broker. Its sockets do not keep the process alive. A unary call does so with the timer of its
  * deadline, and the user of a stream needs a timer while it waits.
  */
 export class Channel {
   readonly address: string;
   readonly certificate: string | undefined;
   readonly #client: Client;
+  /** The open streams of each socket. The first is that of `#client`. */
+  readonly #streamCounts = new Map<Client, number>();
+  readonly #connect: () => Client;
   readonly #rack: string;
 
   constructor({ rack, transport }: Config, address: string) {
     const { credentials, certificate } = transport();
     // A proxy would see the plain-text login that is meant for this machine.
     const options = { ...CHANNEL_OPTIONS, "grpc.enable_http_proxy": isLoopback(address) ? 0 : 1 };
-    this.#client = new Client(`dns:${address}`, withUnreferencedSockets(credentials), options);
+    this.#connect = () => new Client(`dns:${address}`, withUnreferencedSockets(credentials), options);
+    this.#client = this.#connect();
+    this.#streamCounts.set(this.#client, 0);
     this.#rack = rack;
     this.address = address;
     this.certificate = certificate;
@@ -68,12 +76,16 @@ export class Channel {
     authorization: string | undefined,
   ): ClientDuplexStream<Request, Response> {
     const metadata = this.#metadata(authorization);
-    return this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata);
+    const client = [...this.#streamCounts].find(([, count]) => count < STREAMS_PER_SOCKET_MAX)?.[0] ?? this.#connect();
+    const count = (change: number) => this.#streamCounts.set(client, (this.#streamCounts.get(client) ?? 0) + change);
+    const call = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadata);
+    count(1);
+    return call.once("status", () => count(-1));
   }
 
   /** Calls that have started continue. */
   close(): void {
-    this.#client.close();
+    for (const client of this.#streamCounts.keys()) client.close();
   }
 
   #metadata(authorization: string | undefined): Metadata {

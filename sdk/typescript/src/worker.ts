@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { inspect } from "node:util";
 import { Acknowledger } from "./acknowledger.js";
@@ -86,27 +87,32 @@ export class Worker implements AsyncDisposable {
   }
 
   async #dispatch(handler: Handler): Promise<void> {
-    const held = new Set<Promise<void>>();
+    const held = new Map<HeldDelivery, Promise<void>>();
     let onCapacity = () => {};
-    const process = (delivery: HeldDelivery) =>
-      this.#process(handler, delivery).catch((error: unknown) => this.#log(delivery.record, error));
+    const start = (delivery: HeldDelivery) => {
+      const processing = this.#process(handler, delivery)
+        .catch((error: unknown) => this.#log(delivery.record, error))
+        .finally(() => {
+          held.delete(delivery);
+          onCapacity();
+        });
+      held.set(delivery, processing);
+    };
+    // A delivery whose lock is lost has failed already, so a crash costs it nothing. Its handler may never end.
+    const waitForLocked = async () => {
+      for (const [{ signal }, processing] of held) {
+        if (!signal.aborted) await Promise.race([processing, once(signal, "abort")]);
+      }
+    };
     try {
       while (!this.#isStopped) {
         const response = await this.#pull(this.#concurrency - held.size);
-        const deliveries = await this.#hold(response);
-        if (response.runAlone) {
-          // The waiting deliveries renew their locks meanwhile.
-          await Promise.all(held);
-          for (const delivery of deliveries) await process(delivery);
-          continue;
+        // Deliveries renew their locks while they wait for their turn.
+        for (const delivery of await this.#hold(response)) {
+          if (response.runAlone) await waitForLocked();
+          start(delivery);
         }
-        for (const delivery of deliveries) {
-          const processing = process(delivery).finally(() => {
-            held.delete(processing);
-            onCapacity();
-          });
-          held.add(processing);
-        }
+        if (response.runAlone) await waitForLocked();
         // The other outcomes of the same request free their handlers before the next pull.
         while (held.size >= this.#concurrency) {
           await new Promise<void>((resolve) => (onCapacity = resolve));
@@ -116,7 +122,7 @@ export class Worker implements AsyncDisposable {
     } catch (error) {
       if (!this.#abandon.signal.aborted) throw error;
     } finally {
-      await Promise.all(held);
+      await Promise.all(held.values());
       this.#holder.renewals.close();
     }
   }

@@ -130,3 +130,21 @@ test("a generator is no handler, and its job is not accepted", async (t) => {
   assert.equal((await confirm())[0], RELEASE);
   await failPull();
 });
+
+test("a handler that has lost its lock does not hold back a suspect job or the next pull", async (t) => {
+  const finish = new AbortController();
+  let startedCount = 0;
+  const handler = () => {
+    startedCount++;
+    return once(finish.signal, "abort");
+  };
+  const { pull, confirm, failPull } = await start(t, handler, { concurrency: 8, maxProcessingTimeMs: 1 });
+  (await pull()).respond(deliveries(1, 100));
+  (await pull()).respond({ ...deliveries(1, 1000), runAlone: true });
+  const next = await pull();
+  assert.deepEqual([startedCount, next.request.maxRecords], [2, 6]);
+  next.respond({});
+  finish.abort();
+  assert.deepEqual(await confirm(), [ACCEPT, ACCEPT]);
+  await failPull();
+});

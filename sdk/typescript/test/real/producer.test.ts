@@ -3,6 +3,7 @@ import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { CleanupPolicy, Compression, type FlushError, type HeadwaterError } from "@headwater/client";
+import { TestBroker } from "@headwater/client/testing";
 import express from "express";
 import kafkajs from "kafkajs";
 import { broker, connect, headwater, numbers, range, start, until } from "./site.js";
@@ -244,4 +245,15 @@ test("without a broker, a flush ends at its deadline, and records fail as not se
     message: /1 records are pending/,
   });
   await assert.rejects(sent, /was not sent$/);
+});
+
+test("a client may have more producers than one connection takes streams", async (t) => {
+  const limited = await TestBroker.start({ settings: { "limits.streams_per_connection_max": "150" } });
+  t.after(() => limited.close());
+  const client = limited.client({ retryTimeoutMs: 0 });
+  await client.topics.create("orders", { partitions: 1 });
+  for (const number of range(160)) {
+    const { offset } = await client.producer("orders", { batchBytes: 1000 + number }).send("tea");
+    assert.equal(offset, BigInt(number));
+  }
 });
