@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use headwater_test_support::cli::{
-    Broker, Cluster, Pair, choose_ports, program, run, run_to_completion,
+    AuthenticatedBroker, Broker, Cluster, Pair, choose_ports, program, run, run_to_completion,
 };
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
@@ -21,14 +21,22 @@ const ONE_BROKER: &[&str] = &[
     "docs/guides/groups.md",
     "docs/guides/queues.md",
     "docs/guides/records.md",
+    "docs/operations/bucket-replication.md",
     "docs/operations/compaction.md",
     "docs/operations/permissions.md",
-    "docs/operations/production.md",
     "docs/operations/sizing.md",
     "docs/operations/standalone.md",
     "docs/operations/tenants.md",
     "docs/operations/tiering.md",
     "docs/operations/upgrade.md",
+];
+
+/// Pages whose `headwater` commands run as the administrator of a broker that requires logins.
+const AUTHENTICATED: &[&str] = &[
+    "docs/operations/certificates.md",
+    "docs/operations/logins.md",
+    "docs/operations/require-logins.md",
+    "docs/operations/tokens.md",
 ];
 
 /// Pages whose `headwater` commands run against three brokers.
@@ -66,10 +74,13 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("README.md", "export PATH", "this test sets PATH itself"),
     ("CONTRIBUTING.md", "", "these commands start the tests and generators"),
     ("", "cargo xtask ", "takes minutes; the proofs build the image and the packages"),
+    ("docs/operations/production.md", "", "needs Kubernetes; e2e/tests/kubernetes/production.rs runs these lines"),
     ("", "helm ", "needs Kubernetes; e2e/tests/kubernetes installs, upgrades and uninstalls"),
     ("", "kubectl ", "needs Kubernetes; e2e/tests/kubernetes tests the operations, not these lines"),
     ("", "headwater k8s ", "needs Kubernetes; kubernetes.rs runs it against a mock"),
     ("", "headwater context import ", "needs Kubernetes; .ci/run executes it from the README"),
+    ("docs/operations/install.md", "headwater topic list", "needs the imported context; e2e/tests/kubernetes/command_line.rs runs commands in one"),
+    ("docs/operations/kubernetes-clusters.md", "headwater cluster brokers", "needs the imported context; this test runs it from cluster.md"),
     ("", "headwater tier check ", "would contact a cloud; tier.rs runs it on a store of its own"),
     ("", "headwater cluster start ", "uses fixed ports; this test starts it on free ones"),
     ("", "headwater cluster restart ", "needs the directory of `cluster start`; local.rs runs it"),
@@ -90,12 +101,13 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("docs/operations/cluster.md#On three machines", "headwater-broker ", "needs three hosts; e2e/tests/cluster uses loopback"),
     ("docs/operations/replace-broker.md", "headwater broker replace ", "needs a lost disk; e2e/tests/cluster/remedies/brokers.rs runs both steps"),
     ("docs/operations/security.md", "", "needs a cluster that requires authentication; security.rs runs such commands on one"),
-    ("docs/operations/logins.md", "", "needs a cluster that requires authentication; security.rs runs such commands on one"),
+    ("docs/operations/tokens.md", "headwater security add-issuer ", "would contact an identity provider; broker/tests/security adds issuers through the API"),
+    ("docs/operations/permissions.md#Repair a lock-out", "", "names a host; security.rs calls the internal port of its own broker"),
     ("docs/guides/transactions.md", "", "needs an open transaction; transactions.rs runs these commands on one"),
     ("docs/operations/quorum-recovery.md", "", "needs a lost quorum; e2e/tests/cluster/recovery.rs recovers one"),
     ("docs/operations/sizing.md", "headwater-broker ", "is another program; broker/service/src/config/tests.rs checks the printed settings"),
     ("docs/operations/standalone.md", "sudo ", "changes the host; e2e/tests/standalone/installation.rs installs into a directory"),
-    ("docs/operations/disaster-recovery.md", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),
+    ("docs/operations/restore.md", "", "needs a bucket; e2e/tests/tier/restore.rs restores its own"),
     ("docs/reference/restore.md", "headwater tier release ", "needs a bucket; e2e/tests/cluster/remedies/cleanup.rs runs it"),
     ("broker/tests/fixtures/", "", "replaces committed files; broker/tests/storage runs the writer"),
     ("e2e/clients/", "", "needs other toolchains; .ci/run runs these programs"),
@@ -128,6 +140,20 @@ fn every_command_runs_or_has_a_reason() {
 fn the_commands_for_one_broker_succeed() {
     for page in ONE_BROKER {
         execute(page, &Broker::start().endpoint);
+    }
+}
+
+#[test]
+fn the_commands_for_a_broker_with_logins_succeed() {
+    for page in AUTHENTICATED {
+        let broker = AuthenticatedBroker::start(&["tls.client_ca_file=clients/ca.crt"]);
+        broker.run("topic create orders").exits(0);
+        execute_with(page, |shell| {
+            let contexts = broker.path("config/contexts.yaml");
+            shell
+                .current_dir(broker.path(""))
+                .env("HEADWATER_CONTEXTS", contexts);
+        });
     }
 }
 
@@ -206,7 +232,7 @@ impl DocumentedCommand {
     }
 
     fn runs(&self) -> bool {
-        [ONE_BROKER, THREE_BROKERS, TWO_CLUSTERS]
+        [ONE_BROKER, AUTHENTICATED, THREE_BROKERS, TWO_CLUSTERS]
             .concat()
             .contains(&self.page.as_str())
             && headwater_arguments(&self.text).is_some()
@@ -215,13 +241,21 @@ impl DocumentedCommand {
 }
 
 fn headwater_arguments(pipeline: &str) -> Option<&str> {
-    pipeline
+    let command = pipeline
         .split(" | ")
-        .find_map(|part| part.strip_prefix("headwater "))
+        .find_map(|part| part.strip_prefix("headwater "))?;
+    // A redirection belongs to the shell.
+    command.split(" > ").next()
 }
 
-/// Runs a page's commands in order, each in a shell.
 fn execute(page: &str, endpoint: &str) {
+    execute_with(page, |shell| {
+        shell.env("HEADWATER_ENDPOINT", endpoint);
+    });
+}
+
+/// Runs a page's commands in order, each in a shell that `connect` points at the cluster.
+fn execute_with(page: &str, connect: impl Fn(&mut Command)) {
     let commands: Vec<_> = commands(page)
         .into_iter()
         .filter(DocumentedCommand::runs)
@@ -237,15 +271,15 @@ fn execute(page: &str, endpoint: &str) {
             .filter_map(|(name, value)| Some((name, value?)))
     };
     for command in commands {
-        let run = run_to_completion(
-            Command::new("/bin/sh")
-                .args(["-c", &command.text])
-                .env_clear()
-                .envs(variables())
-                .env("PATH", directory)
-                .env("HEADWATER_ENDPOINT", endpoint)
-                .stdin(Stdio::null()),
-        );
+        let mut shell = Command::new("/bin/sh");
+        shell
+            .args(["-c", &command.text])
+            .env_clear()
+            .envs(variables())
+            .env("PATH", directory)
+            .stdin(Stdio::null());
+        connect(&mut shell);
+        let run = run_to_completion(&mut shell);
         assert_eq!(run.code, Some(0), "{command:?}\n{}", run.stderr);
     }
 }

@@ -330,5 +330,5 @@ fn the_sizing_guide_has_the_parts_of_each_limit() {
     table += &row("number of connections with large frames", &|it| {
         it.large_frame_connections() as u64
     });
-    assert_table("../operations/sizing.md", "memory", &table);
+    assert_table("memory.md", "memory", &table);
 }
