@@ -7,6 +7,8 @@ use std::sync::{Arc, Mutex};
 use headwater_crds::Cluster;
 use http::{Request, Response};
 use kube::client::Body;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize as _, Serialize};
 use serde_json::{Value, json};
 
 use crate::brokers::{BrokerError, GrpcBrokers, ResponseFuture};
@@ -160,4 +162,37 @@ pub(crate) fn deleted_cluster() -> Cluster {
         "spec": {"storage": {"size": "1Gi"}, "deletionPolicy": "Delete"},
     }))
     .unwrap()
+}
+
+/// The resource of kind `K` in the manual's manifest for production.
+pub(crate) fn production_resource<K>() -> K
+where
+    K: kube::Resource<DynamicType = ()> + DeserializeOwned + Serialize,
+{
+    let manifest = include_str!("../../examples/kubernetes/production.yaml");
+    let declared = serde_yaml::Deserializer::from_str(manifest)
+        .map(|document| Value::deserialize(document).unwrap())
+        .find(|document| document["kind"] == *K::kind(&()))
+        .unwrap();
+    let resource: K = serde_json::from_value(declared.clone()).unwrap();
+    assert_keeps_fields(&declared, &serde_json::to_value(&resource).unwrap());
+    resource
+}
+
+/// Parsing drops a misspelt field silently, whereas `kubectl apply` rejects it.
+fn assert_keeps_fields(declared: &Value, parsed: &Value) {
+    match declared {
+        Value::Object(fields) => {
+            for (name, value) in fields {
+                assert!(parsed.get(name).is_some(), "unknown field {name}");
+                assert_keeps_fields(value, &parsed[name]);
+            }
+        }
+        Value::Array(items) => {
+            for (index, item) in items.iter().enumerate() {
+                assert_keeps_fields(item, &parsed[index]);
+            }
+        }
+        _ => {}
+    }
 }

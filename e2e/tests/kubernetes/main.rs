@@ -19,6 +19,7 @@ mod omissions;
 mod operator_crashes;
 mod order_shop;
 mod other_namespaces;
+mod production;
 mod queues;
 mod rbac;
 mod security;

@@ -114,6 +114,29 @@ fn a_secured_cluster_matches_its_golden_children() {
 }
 
 #[test]
+fn the_production_cluster_is_valid_and_its_spread_selects_its_brokers() {
+    let cluster: Cluster = crate::fake::production_resource();
+    let settings = Settings {
+        requires_security: true,
+        ..settings()
+    };
+    let valid = validate(&cluster, &observed_state(), &settings).unwrap();
+    assert_eq!(valid.version, env!("CARGO_PKG_VERSION"));
+
+    let set = build::stateful_set(&cluster, &valid, &cluster.spec.storage.size.0);
+    let pod = set.spec.unwrap().template;
+    let labels = pod.metadata.unwrap().labels.unwrap();
+    let constraints = pod.spec.unwrap().topology_spread_constraints.unwrap();
+    assert_eq!(constraints[0].topology_key, "topology.kubernetes.io/zone");
+    assert_eq!(constraints[0].when_unsatisfiable, "DoNotSchedule");
+    for constraint in constraints {
+        for (name, value) in constraint.label_selector.unwrap().match_labels.unwrap() {
+            assert_eq!(labels.get(&name), Some(&value), "{name}");
+        }
+    }
+}
+
+#[test]
 fn the_version_is_fixed_at_creation_and_does_not_follow_the_operator() {
     let mut resource = cluster(MINIMAL);
     assert_eq!(valid(&resource).image, settings().default_image);

@@ -60,6 +60,18 @@ fn rejection(spec: &str, observed: &ObservedState) -> Readiness {
 }
 
 #[test]
+fn the_production_topic_is_valid_for_its_cluster() {
+    let cluster: Cluster = crate::fake::production_resource();
+    let topic: Topic = crate::fake::production_resource();
+    assert_eq!(topic.cluster().1, cluster.metadata.name.as_ref().unwrap());
+    let observed = ObservedState {
+        cluster: ClusterLookup::Present(Arc::new(cluster)),
+        ..observed_state()
+    };
+    assert_eq!(validate(&topic, &observed).unwrap().name, "shop/orders");
+}
+
+#[test]
 fn every_setting_is_converted_to_its_protobuf_field() {
     let valid = valid(
         "  partitions: 6

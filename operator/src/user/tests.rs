@@ -242,3 +242,13 @@ fn only_claim_mappings_and_storage_quotas_need_the_newer_call() {
     assert_eq!(set.claim_mappings[0].name_claim, "email");
     assert_eq!(set.storage_quotas[0].limit_bytes, Some(1_024));
 }
+
+#[test]
+fn the_production_user_is_valid_for_its_cluster() {
+    let cluster: Cluster = fake::production_resource();
+    let user: User = fake::production_resource();
+    assert_eq!(user.cluster().1, cluster.name_any());
+    let cluster = ClusterLookup::Present(Arc::new(cluster));
+    let brokers = Endpoints::Serving(vec![endpoint(true)]);
+    assert_eq!(validate::validate(&user, &cluster, &brokers).err(), None);
+}
