@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// The broker's range for a session, which also applied to the processing timeout of Poll.
+	// The broker's range for the timeouts of a member.
 	groupTimeoutMin = time.Second
 	groupTimeoutMax = 30 * time.Minute
 	// A batch should take about this fraction of the processing timeout.
