@@ -93,6 +93,19 @@ def test_suspect_jobs_run_alone_and_keep_their_locks_while_they_wait(client, bro
     end(broker, running)
 
 
+def test_a_suspect_job_that_has_lost_its_lock_no_longer_stops_the_worker(client, broker, background):
+    finish = threading.Event()
+    worker = client.worker("jobs", concurrency=2, max_processing_time=0.01)
+    running = background(worker.run, lambda _: finish.wait(3 * TIMEOUT))
+    deliver(broker.expect("Pull"), 0, lock_ms=100, run_alone=True)
+    call = broker.expect("Pull")
+    assert call.request.max_records == 1
+    finish.set()
+    confirm(broker, failures=NOT_LOCKED)
+    call.fail(StatusCode.NOT_FOUND, "GROUP_NOT_FOUND")
+    assert running.exception().reason == "GROUP_NOT_FOUND"
+
+
 def test_a_worker_pulls_for_its_free_handlers_and_returns_what_arrives_after_a_stop(client, broker, background):
     started, finish = queue.Queue(), threading.Event()
     worker = client.worker("jobs", concurrency=3)

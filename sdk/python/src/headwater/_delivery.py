@@ -92,6 +92,9 @@ class Delivery:
         # Before Python 3.12, `wait_for` can swallow the cancellation.
         while self._confirmation is None and monotonic() + lock_duration / 3 < min(self._renews_until, expires_at):
             await asyncio.sleep(lock_duration / 3)
+            # A postponed job may have started meanwhile.
+            if monotonic() >= self._renews_until:
+                break
             try:
                 lock_duration = await asyncio.wait_for(self._holder.renewals.send(entry), expires_at - monotonic())
                 expires_at = monotonic() + lock_duration

@@ -102,7 +102,7 @@ class Worker:
         await asyncio.shield(self._running)
 
     async def _dispatch(self, handler: Handler) -> None:
-        held: set[asyncio.Task[None]] = set()
+        held: dict[asyncio.Task[None], Delivery] = {}
         has_capacity = asyncio.Event()
         abandoning = asyncio.create_task(self._wait_for_last_pull_timeout())
         try:
@@ -118,19 +118,21 @@ class Worker:
                     for delivery in deliveries:
                         delivery._postpone()
                 for delivery in deliveries:
-                    if response.run_alone and held:
-                        await asyncio.wait(held)
+                    if response.run_alone:
+                        await _wait_until_unlocked(held)
                     task = asyncio.create_task(self._process(handler, delivery))
-                    held.add(task)
-                    task.add_done_callback(held.discard)
+                    held[task] = delivery
+                    task.add_done_callback(held.pop)
                     task.add_done_callback(lambda _: has_capacity.set())
-                while len(held) >= (1 if response.run_alone else self._concurrency):
+                if response.run_alone:
+                    await _wait_until_unlocked(held)
+                while len(held) >= self._concurrency:
                     has_capacity.clear()
                     await has_capacity.wait()
         finally:
             abandoning.cancel()
             if held:
-                await asyncio.wait(held)
+                await asyncio.wait(list(held))
             self._holder.renewals.close()
             self._on_close(self)
 
@@ -194,6 +196,14 @@ class Worker:
         job = f"offset {record.offset} of {record.topic}, partition {record.partition}"
         trace = None if isinstance(error, Error | asyncio.CancelledError) else error
         log.warning("queue %s: %s failed: %r", self._queue, job, _describe(error), exc_info=trace)
+
+
+async def _wait_until_unlocked(held: dict[asyncio.Task[None], Delivery]) -> None:
+    """Waits for the jobs' outcomes. A handler that hangs counts only until its lock ends."""
+    for task, delivery in list(held.items()):
+        await asyncio.wait((task, delivery._renewing), return_when=asyncio.FIRST_COMPLETED)
+        if not delivery.is_lock_lost:
+            await asyncio.wait([task])
 
 
 def _describe(error: BaseException) -> str:
