@@ -1,7 +1,6 @@
 """A member's unary calls."""
 
 import asyncio
-from contextlib import suppress
 
 from headwater._consuming.partition import Key
 from headwater._errors import Error
@@ -40,7 +39,11 @@ async def fetch_committed(transport: Transport, opening: ConsumeOpen, keys: list
     request = FetchOffsetsRequest(namespace=opening.namespace, group=opening.group)
     for topic, index in keys:
         request.partitions.add(topic=topic, partitions=[index])
-    with suppress(Error, asyncio.TimeoutError):
-        response = await asyncio.wait_for(transport.call(request, FetchOffsetsResponse), _FETCH_TIMEOUT)
-        return {(it.topic, it.partition): it.offset for it in response.offsets}
-    return {}
+    fetching = asyncio.create_task(transport.call(request, FetchOffsetsResponse))
+    try:
+        # Before Python 3.12, `wait_for` can swallow a cancellation.
+        await asyncio.wait([fetching], timeout=_FETCH_TIMEOUT)
+        offsets = fetching.result().offsets if fetching.done() and not fetching.exception() else []
+        return {(it.topic, it.partition): it.offset for it in offsets}
+    finally:
+        fetching.cancel()

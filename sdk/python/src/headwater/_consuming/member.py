@@ -24,6 +24,7 @@ from headwater.v1.types_pb2 import Position
 
 _TICK_MAX = 0.5
 _COMMIT_TIMEOUT = 10.0
+_CANCELLATION_WAIT = 0.05
 # A poll with a shorter timeout still waits this long for records that are probably on their way.
 _ARRIVAL_WAIT = 0.5
 # A batch is sized to take this share of the processing timeout.
@@ -92,6 +93,9 @@ class Member:
 
     async def next(self, deadline: float) -> Batch | Change | None:
         """Finishes the previous batch as far as the reader has marked it. Returns None at the deadline or a stop."""
+        if self._is_reading:
+            # A read that was cancelled needs a few turns of the loop to end.
+            await asyncio.sleep(_CANCELLATION_WAIT)
         if self._is_reading:
             raise RuntimeError("another thread or task is reading from this consumer; give each its own")
         self._is_reading = True
