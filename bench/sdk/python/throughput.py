@@ -20,8 +20,7 @@ import headwater
 KEYS = [f"k{number}".encode() for number in range(1024)]
 # The SDK's default batch. confluent-kafka's `consume` has no useful default.
 BATCH_RECORDS = 500
-# As many unchecked results as librdkafka's queue holds by default.
-UNCHECKED_MAX = 100_000
+# Both producers check the results that have arrived after this many records.
 CHECK_INTERVAL = 1000
 
 
@@ -43,8 +42,9 @@ def headwater_produce(address: str, topic: str, count: int, value_bytes: int) ->
         stopwatch = Stopwatch()
         for number in range(1, count):
             unchecked.append(producer.send(value, key=KEYS[number % len(KEYS)]))
-            if len(unchecked) > UNCHECKED_MAX:
-                unchecked.popleft().result()
+            if not number % CHECK_INTERVAL:
+                while unchecked and unchecked[0].done():
+                    unchecked.popleft().result()
         producer.flush()
         while unchecked:
             unchecked.popleft().result()

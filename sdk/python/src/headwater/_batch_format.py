@@ -1,8 +1,7 @@
 """Kafka's record batch, format v2. The loops over records are written for speed."""
 
 import struct
-from collections.abc import Iterable, Sequence
-from operator import itemgetter
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Any, NamedTuple, TypeAlias
 
 import google_crc32c
@@ -26,6 +25,9 @@ _APPEND_TIME = 0x08
 _CONTROL = 0x20
 _VARINT_BITS_MAX = 70
 _CACHED_VARINT_MAX = 1 << 15
+_CHUNK_RECORDS = 250
+# The values of varints of one and two bytes, by the second byte or 0, and by the first byte.
+_SHORT_VARINTS = [[(n >> 1) ^ -(n & 1) for n in range(high << 7, (high + 1) << 7)] * 2 for high in range(0x80)]
 
 
 class _Varints(dict[int, bytes]):
@@ -69,16 +71,21 @@ class EncodedRecords(NamedTuple):
         )
         crc = google_crc32c.extend(google_crc32c.value(checked), self.body)
         prefix = _PREFIX.pack(0, HEADER_BYTES - _LENGTH_END + len(self.body), -1, _MAGIC, crc)
-        return prefix + checked + self.body
+        return b"".join((prefix, checked, self.body))
 
 
-class DecodedBatch(NamedTuple):
-    records: list[Record]
+class StoredBatch(NamedTuple):
+    """A batch whose CRC is checked and whose records are decompressed. A control batch has none."""
+
+    body: bytes
+    record_count: int
+    base_offset: int
     # The offset after the batch, which may lie beyond its last record.
     end_offset: int
-    decompressed_bytes: int
-    # The position of the next batch in the input.
-    end: int
+    base_timestamp_ms: int
+    # Replaces the timestamps of all records, if the topic stamps them.
+    append_time_ms: int | None
+    size: int
 
 
 def encode_headers(headers: Iterable[tuple[bytes, bytes | None]]) -> bytes:
@@ -89,13 +96,16 @@ def encode_headers(headers: Iterable[tuple[bytes, bytes | None]]) -> bytes:
 def encode_records(entries: Sequence[tuple[Any, ...]], codec: int) -> EncodedRecords:
     """Each entry starts with a key, a value, encoded headers and a timestamp."""
     varints = _varints
-    base_timestamp_ms = entries[0][3]
+    base_timestamp_ms = max_timestamp_ms = entries[0][3]
     last_timestamp_ms = None
     parts: list[bytes] = []
     for offset_delta, entry in enumerate(entries):
-        key, value, headers, timestamp_ms = entry[:4]
+        key = entry[0]
+        value = entry[1]
+        timestamp_ms = entry[3]
         if timestamp_ms != last_timestamp_ms:
             last_timestamp_ms = timestamp_ms
+            max_timestamp_ms = max(max_timestamp_ms, timestamp_ms)
             attributes_and_time = b"\0" + varints[timestamp_ms - base_timestamp_ms]
         if key is None:
             key = b""
@@ -107,35 +117,49 @@ def encode_records(entries: Sequence[tuple[Any, ...]], codec: int) -> EncodedRec
             value_length = b"\1"
         else:
             value_length = varints[len(value)]
-        record = b"".join((attributes_and_time, varints[offset_delta], key_length, key, value_length, value, headers))
+        record = b"".join((attributes_and_time, varints[offset_delta], key_length, key, value_length, value, entry[2]))
         parts.append(varints[len(record)])
         parts.append(record)
     body = compress(codec, b"".join(parts))
-    return EncodedRecords(body, codec, len(entries), base_timestamp_ms, max(map(itemgetter(3), entries)))
+    return EncodedRecords(body, codec, len(entries), base_timestamp_ms, max_timestamp_ms)
 
 
-def decode_batch(data: bytes, start: int, record_type: type[Record], topic: str, partition: int) -> DecodedBatch:
-    """Decodes the batch at `start`. A control batch has no records. Raises `ValueError` if it is malformed."""
-    try:
-        base_offset, length, _, magic, crc = _PREFIX.unpack_from(data, start)
-        end = start + _LENGTH_END + length
-        if magic != _MAGIC or not start + HEADER_BYTES <= end <= len(data):
-            raise ValueError("its header is not that of format v2")
-        checked = data[start + _PREFIX.size : start + HEADER_BYTES]
-        body = data[start + HEADER_BYTES : end]
-        if google_crc32c.extend(google_crc32c.value(checked), body) != crc:
-            raise ValueError("its CRC does not match")
-        attributes, last_delta, base_timestamp_ms, max_timestamp_ms, *_, count = _CHECKED.unpack(checked)
-        end_offset = base_offset + last_delta + 1
-        if attributes & _CONTROL or not count:
-            return DecodedBatch([], end_offset, 0, end)
-        body = decompress(attributes & _CODEC_MASK, body)
-        records = _decode_records(body, count, record_type, topic, partition, base_offset, base_timestamp_ms)
-    except (IndexError, struct.error):
-        raise ValueError("it is truncated") from None
-    if attributes & _APPEND_TIME:
-        records = [record_type(*record[:-1], max_timestamp_ms) for record in records]
-    return DecodedBatch(records, end_offset, len(body), end)
+def read_batch(data: bytes, start: int) -> StoredBatch:
+    """Raises `ValueError` if the batch at `start` is malformed."""
+    if len(data) < start + HEADER_BYTES:
+        raise ValueError("it is truncated")
+    base_offset, length, _, magic, crc = _PREFIX.unpack_from(data, start)
+    size = _LENGTH_END + length
+    if magic != _MAGIC or not HEADER_BYTES <= size <= len(data) - start:
+        raise ValueError("its header is not that of format v2")
+    checked = data[start + _PREFIX.size : start + HEADER_BYTES]
+    body = data[start + HEADER_BYTES : start + size]
+    if google_crc32c.extend(google_crc32c.value(checked), body) != crc:
+        raise ValueError("its CRC does not match")
+    attributes, last_delta, base_timestamp_ms, max_timestamp_ms, *_, count = _CHECKED.unpack(checked)
+    count = 0 if attributes & _CONTROL else max(count, 0)
+    body = decompress(attributes & _CODEC_MASK, body) if count else b""
+    append_time_ms = max_timestamp_ms if attributes & _APPEND_TIME else None
+    return StoredBatch(body, count, base_offset, base_offset + last_delta + 1, base_timestamp_ms, append_time_ms, size)
+
+
+def decode_chunks(batch: StoredBatch, record_type: type[Record], topic: str, partition: int) -> Iterator[list[Record]]:
+    """Decodes a few records at a time, so that they are freed before the garbage collector has to visit them.
+
+    Raises `ValueError` at a malformed record.
+    """
+    position = 0
+    for start in range(0, batch.record_count, _CHUNK_RECORDS):
+        count = min(batch.record_count - start, _CHUNK_RECORDS)
+        try:
+            records, position = _decode_records(batch, position, count, record_type, topic, partition)
+        except IndexError:
+            raise ValueError("it is truncated") from None
+        if start + count == batch.record_count and position != len(batch.body):
+            raise ValueError("its records do not fill it exactly")
+        if batch.append_time_ms is not None:
+            records = [it._replace(timestamp_ms=batch.append_time_ms) for it in records]
+        yield records
 
 
 def decode_headers(data: bytes, position: int = 0) -> tuple[HeaderPairs, int]:
@@ -149,62 +173,63 @@ def decode_headers(data: bytes, position: int = 0) -> tuple[HeaderPairs, int]:
 
 
 def _decode_records(
-    data: bytes, count: int, record_type: type[Record], topic: str, partition: int, base_offset: int, base_time_ms: int
-) -> list[Record]:
-    """Varints of one and two bytes are read inline. A length is doubled by the zigzag encoding, and odd for null."""
+    batch: StoredBatch, at: int, count: int, record_type: type[Record], topic: str, partition: int
+) -> tuple[list[Record], int]:
+    """Varints of one and two bytes are looked up in tables. A length of -1, which is the byte 1, means null."""
+    data, _, base_offset, _, base_timestamp_ms, *_ = batch
     records: list[Record] = []
     new = tuple.__new__
+    short = _SHORT_VARINTS
     key: bytes | None
     value: bytes | None
     headers: HeaderPairs
-    at = 0
     for _ in range(count):
         # Skips the record's length and attributes.
-        while data[at] > 0x7F:
-            at += 1
-        at += 2
-
-        number = data[at]
-        if number < 0x80 and not number & 1:
-            timestamp_ms = base_time_ms + (number >> 1)
-            at += 1
+        if data[at] < 0x80:
+            at += 2
+        elif data[at + 1] < 0x80:
+            at += 3
         else:
-            number, at = _read_varint(data, at)
-            timestamp_ms = base_time_ms + number
+            at = _read_varint(data, at)[1] + 1
 
-        number = data[at]
-        if number < 0x80:
-            offset = base_offset + (number >> 1)
+        if (low := data[at]) < 0x80:
+            time_delta = short[0][low]
             at += 1
         elif (high := data[at + 1]) < 0x80:
-            offset = base_offset + (number >> 1) - 0x40 + high * 0x40
+            time_delta = short[high][low]
             at += 2
         else:
-            number, at = _read_varint(data, at)
-            offset = base_offset + number
+            time_delta, at = _read_varint(data, at)
 
-        number = data[at]
-        if number == 1:
+        if (low := data[at]) < 0x80:
+            offset_delta = short[0][low]
+            at += 1
+        elif (high := data[at + 1]) < 0x80:
+            offset_delta = short[high][low]
+            at += 2
+        else:
+            offset_delta, at = _read_varint(data, at)
+
+        if (low := data[at]) == 1:
             key = None
             at += 1
-        elif number < 0x80:
+        elif low < 0x80:
             start = at + 1
-            at = start + (number >> 1)
+            at = start + (low >> 1)
             key = data[start:at]
         else:
             key, at = _read_field(data, at)
 
-        number = data[at]
-        if number == 1:
+        if (low := data[at]) == 1:
             value = None
             at += 1
-        elif number < 0x80:
+        elif low < 0x80:
             start = at + 1
-            at = start + (number >> 1)
+            at = start + (low >> 1)
             value = data[start:at]
         elif (high := data[at + 1]) < 0x80:
             start = at + 2
-            at = start + (number >> 1) - 0x40 + high * 0x40
+            at = start + short[high][low & 0xFE]
             value = data[start:at]
         else:
             value, at = _read_field(data, at)
@@ -214,10 +239,9 @@ def _decode_records(
         else:
             headers = ()
             at += 1
-        records.append(new(record_type, (topic, partition, offset, key, value, headers, timestamp_ms)))
-    if at != len(data):
-        raise ValueError("its records do not fill it exactly")
-    return records
+        fields = (topic, partition, base_offset + offset_delta, key, value, headers, base_timestamp_ms + time_delta)
+        records.append(new(record_type, fields))
+    return records, at
 
 
 def _field(data: bytes | None) -> bytes:

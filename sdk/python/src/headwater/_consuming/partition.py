@@ -1,12 +1,13 @@
 """One ownership of a partition: its prefetched records, its position and its commits. It does no I/O."""
 
 from collections import deque
-from dataclasses import dataclass
+from collections.abc import Iterator
+from dataclasses import dataclass, field
 from typing import Protocol, TypeAlias
 
 from grpc import StatusCode
 
-from headwater._batch_format import decode_batch
+from headwater._batch_format import StoredBatch, decode_chunks, read_batch
 from headwater._errors import Error
 from headwater._records import Record, TopicPartition, record_type
 from headwater.v1.consumer_service_pb2 import AssignedPartition, PartitionData
@@ -26,7 +27,11 @@ class _Message:
     log_start_offset: int
     next_offset: int
     charged_bytes: int
-    decoded_bytes: int = 0
+    read_bytes: int = 0
+    # The batch that is being decoded.
+    batch: StoredBatch | None = None
+    chunks: Iterator[list[Record]] = field(default_factory=lambda: iter(()))
+    remaining_count: int = 0
 
 
 class Partition:
@@ -93,11 +98,18 @@ class Partition:
         self._messages.append(_Message(data.batches, data.log_start_offset, data.next_offset, charged_bytes))
 
     def decode(self) -> bool:
-        """Decodes stored batches until there are records to take, and returns whether there are."""
+        """Decodes until there are records to take, and returns whether there are."""
         while self._taken_count == len(self._records):
             if not self._messages:
                 return False
-            self._decode_next(self._messages[0])
+            try:
+                self._decode_next(self._messages[0])
+            except ValueError as problem:
+                self.drop_prefetched()
+                text = (
+                    f"the batch at offset {self.next_offset} of {describe(self.key)} cannot be read, because {problem}"
+                )
+                self.error = Error(StatusCode.DATA_LOSS, "INVALID_BATCH", f"{text}; seek beyond it to continue")
         return True
 
     def take(self, count: int) -> list[Record]:
@@ -145,24 +157,24 @@ class Partition:
         if self.next_offset < message.log_start_offset:
             self._source.warn(moved(self.key, self.next_offset, message.log_start_offset))
             self.next_offset = message.log_start_offset
-        if message.decoded_bytes < len(message.batches):
-            try:
-                batch = decode_batch(message.batches, message.decoded_bytes, self._record_type, *self.key)
-            except ValueError as problem:
-                self.drop_prefetched()
-                text = (
-                    f"the batch at offset {self.next_offset} of {describe(self.key)} cannot be read, because {problem}"
-                )
-                self.error = Error(StatusCode.DATA_LOSS, "INVALID_BATCH", f"{text}; seek beyond it to continue")
-                return
-            records = batch.records
-            self.record_bytes = batch.decompressed_bytes // len(records) if records else 1
-            if records and records[0].offset < self.next_offset:
+        if message.read_bytes < len(message.batches) and not message.batch:
+            message.batch = read_batch(message.batches, message.read_bytes)
+            message.read_bytes += message.batch.size
+            message.chunks = decode_chunks(message.batch, self._record_type, *self.key)
+            message.remaining_count = message.batch.record_count
+            self.record_bytes = max(len(message.batch.body) // max(message.remaining_count, 1), 1)
+        if message.remaining_count:
+            records = next(message.chunks)
+            message.remaining_count -= len(records)
+            end_offset = records[-1].offset + 1
+            if records[0].offset < self.next_offset:
                 records = [it for it in records if it.offset >= self.next_offset]
             self._set_records(records)
-            self.next_offset = max(self.next_offset, batch.end_offset)
-            message.decoded_bytes = batch.end
-        if message.decoded_bytes == len(message.batches):
+            self.next_offset = max(self.next_offset, end_offset)
+        if message.batch and not message.remaining_count:
+            self.next_offset = max(self.next_offset, message.batch.end_offset)
+            message.batch = None
+        if message.read_bytes == len(message.batches) and not message.batch:
             self.next_offset = max(self.next_offset, message.next_offset)
             self._source.return_credit(self._messages.popleft().charged_bytes)
 

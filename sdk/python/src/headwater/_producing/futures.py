@@ -24,7 +24,7 @@ class _ConditionOnDemand:
         # This sets the flag and then reads the outcome. The loop sets the outcome and then reads the flag. So at
         # least one of them publishes it.
         future._is_used = True
-        if future._has_outcome():
+        if future._offset >= 0 or future._error is not None:
             future._copy_outcome(model)
         # The condition comes last, because another thread that finds it expects the other fields.
         for name in sorted(vars(model), key=lambda name: name == "_condition"):
@@ -43,13 +43,13 @@ class SendFuture(concurrent.futures.Future[RecordMetadata]):
     _offset = -1
     _error: Exception | None = None
 
+    def done(self) -> bool:
+        return super().done() if self._is_used else self._offset >= 0 or self._error is not None
+
     def result(self, timeout: float | None = None) -> RecordMetadata:
         if self._offset >= 0 and not self._is_used:
             return tuple.__new__(RecordMetadata, (self._partition, self._offset))
         return super().result(timeout)
-
-    def _has_outcome(self) -> bool:
-        return self._offset >= 0 or self._error is not None
 
     def _copy_outcome(self, target: concurrent.futures.Future[RecordMetadata]) -> None:
         if self._error is None:
