@@ -2,7 +2,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { status } from "@grpc/grpc-js";
 import { Backoff } from "../backoff.js";
 import type { Connection } from "../connection.js";
-import { fromEntry, HeadwaterError, isTransient, messageOf } from "../errors.js";
+import { fromEntry, HeadwaterError, isTransient, messageOf, unavailable } from "../errors.js";
 import type { Member } from "./member.js";
 import type { Partition } from "./partition.js";
 
@@ -43,6 +43,8 @@ export class Committer {
       }
       try {
         if (await this.#attempt(partitions)) return;
+        // The session may have a more precise error, which the next round throws.
+        if (!member.session.failure) throw unavailable("the stream has ended before the commit was confirmed");
       } catch (error) {
         if (!isTransient(error) || performance.now() >= giveUpAt) throw error;
         await sleep(backoff.next(error));

@@ -139,8 +139,13 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     const partitions = records.length === 0 ? this.#feed.markDelivered() : [this.#markRecord(records[0])];
     if (records.length === 0) this.#hasUnfinishedBatch = false;
     member.session.checkExpiry(performance.now());
-    if (member.busySince !== undefined) member.busySince = performance.now();
-    await this.#committer.commit(partitions);
+    member.awaitedCommitCount++;
+    try {
+      await this.#committer.commit(partitions);
+    } finally {
+      member.awaitedCommitCount--;
+      if (member.busySince !== undefined) member.busySince = performance.now();
+    }
   }
 
   /** Stops delivering records of the partitions, by default of all. They stay assigned. */

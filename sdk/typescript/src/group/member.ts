@@ -29,6 +29,8 @@ export class Member {
   hasChanged = false;
   /** The time of the application's last progress. Absent while it waits for records. */
   busySince: number | undefined;
+  /** The processing timeout does not run while the application waits for a commit. */
+  awaitedCommitCount = 0;
   /** The member has left the group, because the application made no progress. */
   hasTimedOut = false;
   readonly #connection: Connection;
@@ -218,7 +220,8 @@ export class Member {
   #onTick(): void {
     this.fetcher.onTick();
     const { processingTimeoutMs } = this.#settings;
-    if (this.hasTimedOut || performance.now() - (this.busySince ?? Infinity) < processingTimeoutMs) return;
+    if (this.hasTimedOut || this.awaitedCommitCount > 0) return;
+    if (performance.now() - (this.busySince ?? Infinity) < processingTimeoutMs) return;
     this.hasTimedOut = true;
     this.session.leave();
     this.#loseAll(

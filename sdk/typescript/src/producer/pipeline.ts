@@ -13,7 +13,7 @@ import { Link, TICKS_PER_TIMEOUT } from "./link.js";
 import { MISSING_REASONS, type PartitionSender } from "./partition-sender.js";
 import { RecordQueue } from "./queue.js";
 
-/** No topic takes a larger record, and the broker would end the stream for it. */
+/** No topic takes a larger record, and the broker would end the stream with `REQUEST_TOO_LARGE`. */
 const RECORD_BYTES_MAX = 16 << 20;
 /** The age at which the layout is looked up again, to find added partitions and new leaders. */
 const LAYOUT_AGE_MAX_MS = 1000;
@@ -312,5 +312,5 @@ export class Pipeline {
 
 function tooLarge(bytes: number): HeadwaterError {
   const message = `the record has ${bytes} bytes, and no topic takes more than ${RECORD_BYTES_MAX}; split it`;
-  return new HeadwaterError(message, { code: status.INVALID_ARGUMENT, reason: "RECORD_TOO_LARGE" });
+  return new HeadwaterError(message, { code: status.RESOURCE_EXHAUSTED, reason: "REQUEST_TOO_LARGE" });
 }

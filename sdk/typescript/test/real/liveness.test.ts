@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ConsumerRecord } from "@headwater/client";
-import { connect, numbers, range, start, startScript, until } from "./site.js";
+import { broker, connect, numbers, range, start, startScript, until } from "./site.js";
 
 function block(milliseconds: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, milliseconds);
@@ -78,4 +78,14 @@ test("a killed member is replaced within 15 s", async (t) => {
   const consumer = client.group(topic, topic);
   await until("the record is delivered again", async () => (await consumer.poll(1000)).length > 0);
   assert.ok(performance.now() - killedAt < 15_000);
+});
+
+test("a commit during an outage fails at the retry timeout, although that exceeds the processing timeout", async (t) => {
+  const { client, topic, fill } = await start(t, {}, { retryTimeoutMs: 3000 });
+  await fill(1);
+  const consumer = client.group(topic, topic, { autoCommit: false, processingTimeoutMs: 1000 });
+  await consumer.poll(60_000);
+  await broker.stop();
+  t.after(() => broker.restart());
+  await assert.rejects(consumer.commit(), /UNAVAILABLE/);
 });

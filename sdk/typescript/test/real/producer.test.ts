@@ -77,7 +77,7 @@ for (const [reason, value, options] of [
   ["KEY_REQUIRED", "bad", {}],
   ["TIMESTAMP_AHEAD", "bad", { key: "k", timestamp: Date.now() + 2 * 86_400_000 }],
   ["RECORD_TOO_LARGE", OVERSIZED, { key: "k" }],
-  ["RECORD_TOO_LARGE", Buffer.alloc(20 << 20), { key: "k" }],
+  ["REQUEST_TOO_LARGE", Buffer.alloc(20 << 20), { key: "k" }],
 ] as const) {
   test(`a record of ${value.length} bytes fails alone with ${reason}, and the others keep their order`, async (t) => {
     const config = { cleanupPolicy: CleanupPolicy.COMPACT };
