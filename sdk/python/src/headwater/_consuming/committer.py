@@ -1,11 +1,15 @@
 """Commits the finished offsets of the partitions that the application holds."""
 
+import asyncio
 from collections.abc import Collection, Iterable
 
 from headwater._consuming.partition import Partition, not_assigned
 from headwater._consuming.session import Session
 from headwater._errors import Error, from_entry, timed_out
 from headwater.v1 import consumer_service_pb2 as pb
+
+# A message costs as much CPU time as a few hundred records, so commits that no caller waits for keep this distance.
+_AUTOMATIC_INTERVAL = 0.05
 
 
 class Committer:
@@ -15,8 +19,13 @@ class Committer:
         self.waiter_count = 0
         self._session = session
         self._held = held
+        self._pause: asyncio.TimerHandle | None = None
         # Each partition with the offset and the version that were sent.
         self._in_flight: list[tuple[Partition, int, int]] = []
+
+    def send_soon(self) -> None:
+        if self._pause is None:
+            self.send()
 
     def send(self) -> None:
         if self._in_flight or not self._session.is_joined:
@@ -34,6 +43,7 @@ class Committer:
             self._in_flight.append((partition, partition.finished, partition.finished_version))
         if self._in_flight:
             self._session.send(request)
+            self._pause = self._pause or asyncio.get_running_loop().call_later(_AUTOMATIC_INTERVAL, self._end_pause)
 
     def resend(self) -> None:
         """Repeats the commit that an earlier stream has left without a response."""
@@ -54,7 +64,7 @@ class Committer:
                 self._session.warn(from_entry(result.error))
             else:
                 self._fail(partition, from_entry(result.error))
-        if not must_back_off:
+        if not must_back_off and (self.waiter_count or self._pause is None):
             self.send()
 
     async def wait(self, partitions: Iterable[Partition], deadline: float) -> Error | None:
@@ -81,6 +91,10 @@ class Committer:
                 "the broker has not confirmed the commit; records may be delivered again"
             )
         return next((it.commit_error for it in uncommitted()), None)
+
+    def _end_pause(self) -> None:
+        self._pause = None
+        self.send()
 
     def _fail(self, partition: Partition, error: Error) -> None:
         partition.commit_error = error

@@ -320,7 +320,7 @@ class Member:
             finished = self._offsets_after(batch.finished_count if batch else 0)
             for partition, offset in finished.items():
                 partition.finish(offset)
-        self._committer.send()
+        self._committer.send_soon()
 
     def _offsets_after(self, count: int) -> dict[Partition, int]:
         rest = self.batch.remainder(count) if self.batch else {}
