@@ -61,6 +61,11 @@ const TABLE: &[Rule] = &[
         external: Only(&["proc-macro2", "quote", "syn"]),
     },
     Rule {
+        krate: "headwater-conversions",
+        internal: &[],
+        external: Only(&[]),
+    },
+    Rule {
         krate: "headwater-schemas",
         internal: &[],
         // No Avro library: apache-avro would add 16 crates, four of them as second versions.
@@ -134,6 +139,7 @@ const TABLE: &[Rule] = &[
         krate: "headwater-core",
         internal: &[
             "headwater-auth",
+            "headwater-conversions",
             "headwater-log",
             "headwater-record",
             "headwater-settings",
@@ -219,6 +225,7 @@ const TABLE: &[Rule] = &[
         internal: &[
             "headwater-auth",
             "headwater-boxed",
+            "headwater-conversions",
             "headwater-core",
             "headwater-kafka-client",
             "headwater-log",

@@ -3,10 +3,6 @@
 //!
 //! Decoding revalidates all ids, names, numbers and references.
 
-// First, because the other modules use its macros.
-#[macro_use]
-mod table;
-
 mod applied;
 mod command;
 mod delta;
@@ -22,15 +18,17 @@ mod security;
 mod tests;
 mod topic;
 
+use std::collections::BTreeMap;
+
 pub(crate) use command::{decode_command, encode_command};
 pub use digest::Digest;
+use headwater_conversions::{enumeration, message, proto_trait, required, values};
 use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
 use headwater_settings::topic_settings;
 pub(crate) use image::{decode_image, encode_image};
 pub(crate) use outcome::{Mismatch, Outcome};
 
-use self::table::Proto;
 use super::FEATURE_LEVEL;
 use super::entities::{AdminState, LogEnd};
 use super::impairment::Impairment;
@@ -59,6 +57,16 @@ pub enum WireError {
     /// The contents are invalid.
     #[error("{0}")]
     Malformed(String),
+}
+
+impl WireError {
+    fn missing(name: &str) -> WireError {
+        malformed(name, "absent")
+    }
+
+    fn unknown_number(name: &str, number: i32) -> WireError {
+        malformed(name, number)
+    }
 }
 
 impl From<prost::DecodeError> for WireError {
@@ -91,6 +99,20 @@ fn parsed<T>(result: Result<T, impl ToString>) -> Result<T, WireError> {
     result.map_err(|error| WireError::Malformed(error.to_string()))
 }
 
+proto_trait!(pub(super));
+
+impl<Q: Ord, P, K: Proto<Q> + Ord, T: Proto<P>> Proto<BTreeMap<Q, P>> for BTreeMap<K, T> {
+    fn to_proto(&self) -> BTreeMap<Q, P> {
+        let encode = |(key, value): (&K, &T)| (key.to_proto(), value.to_proto());
+        self.iter().map(encode).collect()
+    }
+
+    fn from_proto(proto: BTreeMap<Q, P>) -> Result<Self, WireError> {
+        let decode = |(key, value)| Ok((K::from_proto(key)?, T::from_proto(value)?));
+        proto.into_iter().map(decode).collect()
+    }
+}
+
 values! {
     bool => bool: Clone::clone, Ok;
     u32 => u32: Clone::clone, Ok;
@@ -120,13 +142,11 @@ values! {
         |key| pb::TopicPartition { topic: key.topic.into(), partition: key.index },
         |message| Proto::from_proto((message.topic, message.partition));
 }
-when_absent!(PartitionKey => TopicPartition: Err(malformed("partition", "absent")));
+required!(PartitionKey => TopicPartition, absent: Err(malformed("partition", "absent")));
 
-message!(Peer => BrokerRegistration { broker => broker, epoch => epoch });
-when_absent!(Peer => BrokerRegistration: Ok(Default::default()));
+message!(Peer => BrokerRegistration { broker => broker, epoch => epoch }, absent: Ok(Default::default()));
 
-message!(LogEnd => LogEnd { leader_epoch => leader_epoch, offset => offset });
-when_absent!(LogEnd => LogEnd: Ok(Default::default()));
+message!(LogEnd => LogEnd { leader_epoch => leader_epoch, offset => offset }, absent: Ok(Default::default()));
 
 // Not validated here, because a command may propose an invalid head.
 message!(TierHead => TierHead {
@@ -136,8 +156,7 @@ message!(TierHead => TierHead {
     end => end,
     record_epoch => record_epoch,
     first_dirty_offset => compacted_end,
-});
-when_absent!(TierHead => TierHead: Err(malformed("tier head", "absent")));
+}, absent: Err(malformed("tier head", "absent")));
 
 enumeration!(AdminState => AdminState, "admin state" {
     Active => Active,
@@ -183,7 +202,7 @@ macro_rules! topic_config {
     };
 }
 topic_settings!(topic_config);
-when_absent!(TopicConfig => TopicConfig: Ok(Default::default()));
+required!(TopicConfig => TopicConfig, absent: Ok(Default::default()));
 
 fn setting<T: Value>(what: &str, number: Option<i64>) -> Result<Option<T>, WireError> {
     let read = |number| T::from_number(number).ok_or_else(|| malformed(what, number));

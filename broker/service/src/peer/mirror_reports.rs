@@ -34,7 +34,7 @@ impl MirrorReportService for MirrorReportServer {
             .map_err(|error| BrokerError::invalid("topic_ids", error.to_string()))?;
         let topics = Vec::from_iter(ids.into_iter().map(TopicId));
         Ok(Response::new(
-            self.0.mirror_report(&mirror, &topics).into_proto(),
+            self.0.mirror_report(&mirror, &topics).to_proto(),
         ))
     }
 }
@@ -48,7 +48,7 @@ impl RemoteBrokers<'_> {
     ) -> Vec<BrokerReport> {
         let request = v1::GetMirrorReportRequest {
             mirror: mirror.to_owned(),
-            topic_ids: topics.iter().map(|id| id.0.into_proto()).collect(),
+            topic_ids: topics.iter().map(|id| id.0.to_proto()).collect(),
         };
         let call = |channel, request| async move {
             let client = MirrorReportServiceClient::new(channel);

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use headwater_conversions::{message, values};
 use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
 

@@ -1,5 +1,6 @@
 //! The persisted form of a command.
 
+use headwater_conversions::{enumeration, message, oneof, pair, values};
 use headwater_log::PartitionKey;
 use prost::Message as _;
 
@@ -104,7 +105,7 @@ message!(CreateTopic => CreateTopic {
     assignments => assignments,
     config => config,
     create_time_ms => create_time_ms,
-});
+}, absent: Err(malformed("mirrored topic", "absent")));
 
 message!(UpdateTopic => UpdateTopic {
     id => id,
@@ -139,7 +140,7 @@ message!(IsrChange => IsrChange {
 
 message!(ReportLogEnds => ReportLogEnds { broker => broker, ends => ends });
 
-per_partition!(LogEnd => PartitionLogEnd { end });
+pair!((PartitionKey, LogEnd) => PartitionLogEnd { (topic, partition), end });
 
 message!(MoveReplicas => MoveReplicas { moves => moves });
 
@@ -147,7 +148,7 @@ message!(ReplicaMove => ReplicaMove { partition => (topic, partition), replicas 
 
 message!(ReportReplicas => ReportReplicas { broker => broker, conditions => replicas });
 
-per_partition!(ReplicaHealth => ReplicaReport { health });
+pair!((PartitionKey, ReplicaHealth) => ReplicaReport { (topic, partition), health });
 
 enumeration!(ReplicaHealth => ReplicaHealth, "condition of a replica" {
     Healthy => Healthy,

@@ -51,7 +51,7 @@ impl Digest {
     /// Turns the sum for the entities of `before` into that for the entities of `after`.
     pub(in crate::metadata) fn update(&mut self, before: &Image, after: &Image) {
         for (_, old, new) in after.brokers.changes_since(&before.brokers) {
-            let messages = [old, new].map(|it| it.map(Broker::to_proto));
+            let messages: [Option<pb::Broker>; 2] = [old, new].map(|it| it.map(Broker::to_proto));
             self.replace(Kind::Broker, &[], messages);
         }
         for (storage, old, new) in after.retired_brokers.changes_since(&before.retired_brokers) {
@@ -78,7 +78,8 @@ impl Digest {
             self.replace(Kind::GroupSettings, &[], messages);
         }
         for (_, old, new) in after.mirrors.changes_since(&before.mirrors) {
-            let messages = [old, new].map(|it| Some(Mirror::to_proto(it?)));
+            let messages: [Option<pb::Mirror>; 2] =
+                [old, new].map(|it| Some(Mirror::to_proto(it?)));
             self.replace(Kind::Mirror, &[], messages);
         }
         let (before, after) = (&before.security, &after.security);
@@ -87,7 +88,8 @@ impl Digest {
             self.replace(Kind::Account, &[], messages);
         }
         for (_, old, new) in after.issuers.changes_since(&before.issuers) {
-            let messages = [old, new].map(|it| Some(Issuer::to_proto(it?)));
+            let messages: [Option<pb::Issuer>; 2] =
+                [old, new].map(|it| Some(Issuer::to_proto(it?)));
             self.replace(Kind::Issuer, &[], messages);
         }
     }
@@ -99,7 +101,7 @@ impl Digest {
         new: Option<&Partition>,
     ) {
         let key = [&key.topic.as_bytes()[..], &key.index.to_le_bytes()].concat();
-        let messages = [old, new].map(|it| it.map(Partition::to_proto));
+        let messages: [Option<pb::Partition>; 2] = [old, new].map(|it| it.map(Partition::to_proto));
         self.replace(Kind::Partition, &key, messages);
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::mem::take;
 use std::sync::Arc;
 
+use headwater_conversions::message;
 use headwater_record::LeaderEpoch;
 use prost::Message as _;
 

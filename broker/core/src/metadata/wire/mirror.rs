@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
+use headwater_conversions::{enumeration, message, oneof, values};
+
 use super::{Proto, WireError, malformed};
 use crate::metadata::{
-    ChangeMirror, CopyPhase, CreateTopic, LinkState, LinkUpdate, Mirror, MirrorChange,
-    MirrorConfig, MirrorLink, NameFilter,
+    ChangeMirror, CopyPhase, LinkState, LinkUpdate, Mirror, MirrorChange, MirrorConfig, MirrorLink,
+    NameFilter,
 };
 use crate::pb::metadata as pb;
 use crate::pb::metadata::change_mirror::Change;
@@ -27,11 +29,9 @@ message!(MirrorConfig => MirrorConfig {
     copies_acls => copy_acls,
     principals => principals,
     bytes_per_second_max => bytes_per_second_max,
-});
-when_absent!(MirrorConfig => MirrorConfig: Err(malformed("mirror config", "absent")));
+}, absent: Err(malformed("mirror config", "absent")));
 
-message!(NameFilter => NameFilter { include => include, exclude => exclude });
-when_absent!(NameFilter => NameFilter: Ok(Default::default()));
+message!(NameFilter => NameFilter { include => include, exclude => exclude }, absent: Ok(Default::default()));
 
 message!(MirrorLink => MirrorLink {
     mirror => mirror,
@@ -40,8 +40,7 @@ message!(MirrorLink => MirrorLink {
     state => state,
     phase => phase,
     complete_time_ms => complete_time_ms,
-});
-when_absent!(MirrorLink => MirrorLink: Err(malformed("link", "absent")));
+}, absent: Err(malformed("link", "absent")));
 
 oneof!(LinkState => State {
     Mirroring => Mirroring(Mirroring {}),
@@ -69,7 +68,6 @@ oneof!(MirrorChange => Change {
     SetLinks { updates } => SetLinks(pb::SetLinks { updates }),
     Delete => Delete(pb::DeleteMirror {}),
 });
-when_absent!(CreateTopic => CreateTopic: Err(malformed("mirrored topic", "absent")));
 
 message!(LinkUpdate => LinkUpdate { topic => topic, expected_revision => expected_revision, link => link });
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::mem::take;
 
 use headwater_auth::{Algorithm, Mechanism, PublicKey, Verifier};
+use headwater_conversions::{enumeration, message, values};
 
 use super::{Proto, WireError, malformed, parsed};
 use crate::pb::metadata as pb;

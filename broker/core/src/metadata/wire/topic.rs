@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use headwater_conversions::{message, values};
+
 use super::{Proto, WireError, malformed};
 use crate::ids::{BrokerId, Revision, TopicId};
 use crate::limits::COUNTER_MAX;

@@ -113,9 +113,9 @@ impl Forwarding {
         previous: Option<Receipt>,
     ) -> Result<Option<Receipt>, TransactionError> {
         let request = v1::WriteMarkerRequest {
-            partition: key.into_proto(),
-            decision: decision.into_proto(),
-            previous: previous.into_proto(),
+            partition: key.to_proto(),
+            decision: decision.to_proto(),
+            previous: previous.to_proto(),
         };
         let Ok(channel) = self.channel(leader) else {
             return Err(TransactionError::Unavailable);

@@ -114,7 +114,7 @@ impl Forwarding {
         leader_epoch: LeaderEpoch,
     ) -> Option<(Offset, RecentEpochs)> {
         let request = FindEpochEndRequest {
-            partition: partition.key.into_proto(),
+            partition: partition.key.to_proto(),
             epoch: epoch.0,
             leader_epoch: leader_epoch.0,
         };

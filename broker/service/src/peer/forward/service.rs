@@ -200,7 +200,7 @@ impl ForwardServer {
         let result = self.broker.append_marker(key, decision, previous).await;
         Ok(v1::WriteMarkerResponse {
             is_committed: result.is_ok(),
-            receipt: result.ok().flatten().into_proto(),
+            receipt: result.ok().flatten().to_proto(),
         })
     }
 
@@ -218,8 +218,8 @@ impl ForwardServer {
             .await
             .unzip();
         Ok(v1::FindEpochEndResponse {
-            end_offset: end.into_proto(),
-            epochs: epochs.unwrap_or_default().into_proto(),
+            end_offset: end.to_proto(),
+            epochs: epochs.unwrap_or_default().to_proto(),
         })
     }
 

@@ -51,7 +51,7 @@ impl Encoding {
     /// Returns the values of the protobuf field and the JSON field.
     pub(super) fn encode<P, T: Proto<P> + Legacy>(self, value: T) -> (Option<P>, Bytes) {
         match self {
-            Encoding::Protobuf => (Some(value.into_proto()), Bytes::new()),
+            Encoding::Protobuf => (Some(value.to_proto()), Bytes::new()),
             Encoding::LegacyJson => (None, legacy::encode(value)),
         }
     }
@@ -61,7 +61,7 @@ impl Encoding {
 pub(super) fn decode<P, T: Proto<P> + Legacy>(
     message: Option<P>,
     json: &[u8],
-) -> Result<(T, Encoding), DecodeError> {
+) -> Result<(T, Encoding), WireError> {
     match message {
         Some(message) => Ok((T::from_proto(message)?, Encoding::Protobuf)),
         None => Ok((legacy::decode(json)?, Encoding::LegacyJson)),
@@ -69,7 +69,7 @@ pub(super) fn decode<P, T: Proto<P> + Legacy>(
 }
 
 #[derive(Debug, thiserror::Error)]
-pub(in crate::peer) enum DecodeError {
+pub(in crate::peer) enum WireError {
     /// A field is absent, or holds a `oneof` case that this version does not know. Protobuf drops
     /// unknown cases, so the two are indistinguishable.
     #[error("{0} is missing or of an unknown kind")]
@@ -80,9 +80,17 @@ pub(in crate::peer) enum DecodeError {
     Json(#[from] serde_json::Error),
 }
 
-impl DecodeError {
-    fn invalid(name: &'static str, reason: impl ToString) -> DecodeError {
+impl WireError {
+    fn missing(name: &'static str) -> WireError {
+        WireError::Missing(name)
+    }
+
+    fn unknown_number(name: &'static str, number: i32) -> WireError {
+        WireError::invalid(name, format!("unknown value {number}"))
+    }
+
+    fn invalid(name: &'static str, reason: impl ToString) -> WireError {
         let reason = reason.to_string();
-        DecodeError::Invalid { name, reason }
+        WireError::Invalid { name, reason }
     }
 }

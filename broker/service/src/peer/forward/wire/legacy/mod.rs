@@ -21,14 +21,14 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{DecodeError, Proto};
+use super::{Proto, WireError};
 
 /// A conversion to and from a frozen serde type.
 pub(in crate::peer::forward) trait Legacy: Sized {
     type Json: Serialize + DeserializeOwned;
 
     fn into_json(self) -> Self::Json;
-    fn from_json(json: Self::Json) -> Result<Self, DecodeError>;
+    fn from_json(json: Self::Json) -> Result<Self, WireError>;
 }
 
 pub(super) fn encode(value: impl Legacy) -> Bytes {
@@ -37,7 +37,7 @@ pub(super) fn encode(value: impl Legacy) -> Bytes {
         .into()
 }
 
-pub(super) fn decode<T: Legacy>(json: &[u8]) -> Result<T, DecodeError> {
+pub(super) fn decode<T: Legacy>(json: &[u8]) -> Result<T, WireError> {
     T::from_json(serde_json::from_slice(json)?)
 }
 
@@ -57,7 +57,7 @@ macro_rules! object {
                     Object { $($field: self.$field.into_json()),* }
                 }
 
-                fn from_json(json: Object) -> Result<Self, DecodeError> {
+                fn from_json(json: Object) -> Result<Self, WireError> {
                     Ok(Self { $($field: Legacy::from_json(json.$field)?),* })
                 }
             }
@@ -93,7 +93,7 @@ macro_rules! tagged {
                     )*}
                 }
 
-                fn from_json(json: Tagged) -> Result<Self, DecodeError> {
+                fn from_json(json: Tagged) -> Result<Self, WireError> {
                     Ok(match json {$(
                         Tagged::$variant $(($($item),*))? $({ $($field),* })? => Self::$variant
                             $(($(Legacy::from_json($item)?),*))?
@@ -114,10 +114,10 @@ macro_rules! scalars {
             type Json = $json;
 
             fn into_json(self) -> $json {
-                self.into_proto()
+                self.to_proto()
             }
 
-            fn from_json(json: $json) -> Result<Self, DecodeError> {
+            fn from_json(json: $json) -> Result<Self, WireError> {
                 Self::from_proto(json)
             }
         }
@@ -143,7 +143,7 @@ macro_rules! values {
                 $encode(self)
             }
 
-            fn from_json(json: $json) -> Result<Self, DecodeError> {
+            fn from_json(json: $json) -> Result<Self, WireError> {
                 Ok($decode(json))
             }
         }
@@ -164,12 +164,12 @@ macro_rules! embedded {
             type Json = Vec<u8>;
 
             fn into_json(self) -> Vec<u8> {
-                Proto::<v1::$proto>::into_proto(self).encode_to_vec()
+                Proto::<v1::$proto>::to_proto(&self).encode_to_vec()
             }
 
-            fn from_json(json: Vec<u8>) -> Result<Self, DecodeError> {
+            fn from_json(json: Vec<u8>) -> Result<Self, WireError> {
                 let message = v1::$proto::decode(&json[..]);
-                Self::from_proto(message.map_err(|error| DecodeError::invalid(stringify!($proto), error))?)
+                Self::from_proto(message.map_err(|error| WireError::invalid(stringify!($proto), error))?)
             }
         }
     )*};
@@ -201,11 +201,11 @@ impl Legacy for Subscription {
     type Json = SubscriptionJson;
 
     fn into_json(self) -> SubscriptionJson {
-        let v1::GroupSubscription { topics, pattern } = self.into_proto();
+        let v1::GroupSubscription { topics, pattern } = self.to_proto();
         SubscriptionJson { topics, pattern }
     }
 
-    fn from_json(json: SubscriptionJson) -> Result<Self, DecodeError> {
+    fn from_json(json: SubscriptionJson) -> Result<Self, WireError> {
         let SubscriptionJson { topics, pattern } = json;
         Self::from_proto(v1::GroupSubscription { topics, pattern })
     }
@@ -218,7 +218,7 @@ impl<T: Legacy> Legacy for Option<T> {
         self.map(T::into_json)
     }
 
-    fn from_json(json: Self::Json) -> Result<Self, DecodeError> {
+    fn from_json(json: Self::Json) -> Result<Self, WireError> {
         json.map(T::from_json).transpose()
     }
 }
@@ -230,7 +230,7 @@ impl<T: Legacy> Legacy for Vec<T> {
         self.into_iter().map(T::into_json).collect()
     }
 
-    fn from_json(json: Self::Json) -> Result<Self, DecodeError> {
+    fn from_json(json: Self::Json) -> Result<Self, WireError> {
         json.into_iter().map(T::from_json).collect()
     }
 }
@@ -242,7 +242,7 @@ impl<T: Legacy> Legacy for Box<T> {
         Box::new(T::into_json(*self))
     }
 
-    fn from_json(json: Self::Json) -> Result<Self, DecodeError> {
+    fn from_json(json: Self::Json) -> Result<Self, WireError> {
         T::from_json(*json).map(Box::new)
     }
 }
@@ -254,7 +254,7 @@ impl<A: Legacy, B: Legacy> Legacy for (A, B) {
         (self.0.into_json(), self.1.into_json())
     }
 
-    fn from_json(json: Self::Json) -> Result<Self, DecodeError> {
+    fn from_json(json: Self::Json) -> Result<Self, WireError> {
         Ok((A::from_json(json.0)?, B::from_json(json.1)?))
     }
 }
@@ -266,7 +266,7 @@ impl<T: Legacy, E: Legacy> Legacy for Result<T, E> {
         self.map(T::into_json).map_err(E::into_json)
     }
 
-    fn from_json(json: Self::Json) -> Result<Self, DecodeError> {
+    fn from_json(json: Self::Json) -> Result<Self, WireError> {
         match json {
             Ok(value) => T::from_json(value).map(Ok),
             Err(error) => E::from_json(error).map(Err),

@@ -24,7 +24,7 @@ use uuid::Uuid;
 
 use super::Legacy;
 use crate::peer::forward::CoordinatorRequest;
-use crate::peer::forward::wire::{AppendOptions, DecodeError};
+use crate::peer::forward::wire::{AppendOptions, WireError};
 
 type ConditionJson = <CommitCondition as Legacy>::Json;
 type PipelineJson = <PipelinePosition as Legacy>::Json;

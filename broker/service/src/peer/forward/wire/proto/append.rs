@@ -1,10 +1,11 @@
 //! The table for `forward_append.proto`.
 
+use headwater_conversions::{enumeration, message, oneof};
 use headwater_core::replica::{Acks, DuplicateMatch, Order, Outcome, PipelinePosition, Rejection};
-use headwater_proto::internal::v1::{self, Empty};
+use headwater_proto::internal::v1::{self as pb, Empty};
 
 use super::Proto;
-use crate::peer::forward::wire::{AppendOptions, DecodeError};
+use crate::peer::forward::wire::{AppendOptions, WireError};
 
 message!(AppendOptions => AppendOptions {
     acks => acks,
@@ -15,7 +16,11 @@ message!(AppendOptions => AppendOptions {
     transaction => transaction,
 });
 
-enumeration!(Acks => AppendAcks { None => None, Leader => Leader, All => All });
+enumeration!(Acks => AppendAcks, "AppendAcks" {
+    None => None,
+    Leader => Leader,
+    All => All,
+}, invalid: Unspecified);
 
 message!(Order => StreamOrder { stream => stream, window => window, position => position });
 
@@ -25,7 +30,7 @@ oneof!(DuplicateMatch => DuplicateMatch in duplicate_match {
     SameSequences => Sequences(Empty {}),
 });
 
-enumeration!(PipelinePosition => PipelinePosition {
+enumeration!(PipelinePosition => PipelinePosition, "PipelinePosition" {
     Unknown => Unspecified,
     Behind => Later,
     First => First,

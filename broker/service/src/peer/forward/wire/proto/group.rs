@@ -1,14 +1,15 @@
 //! The table for `forward_group.proto`.
 
+use headwater_conversions::{enumeration, message, oneof, pair};
 use headwater_core::group::{
     self, CommittedOffset, MemberId, Progress, Rejection, classic, consumer,
 };
 use headwater_log::PartitionKey;
-use headwater_proto::internal::v1::{self, Empty, EntryResults};
+use headwater_proto::internal::v1::{self as pb, Empty, EntryResults};
 
 use super::Proto;
 use crate::peer::forward::CoordinatorRequest;
-use crate::peer::forward::wire::DecodeError;
+use crate::peer::forward::wire::WireError;
 
 oneof!(CoordinatorRequest => CoordinatorRequest in coordinator_request {
     Group(group, request) => Group(Group { group, request }),
@@ -37,7 +38,11 @@ oneof!(group::Request => GroupRequest in group_request {
     Delete => Delete(Empty {}),
 });
 
-enumeration!(group::CommitCondition => CommitCondition { Always => Unspecified, NotBehind => NotBehind, First => First });
+enumeration!(group::CommitCondition => CommitCondition, "CommitCondition" {
+    Always => Unspecified,
+    NotBehind => NotBehind,
+    First => First,
+});
 
 oneof!(group::Response => GroupResponse in group_response {
     Joined { join_epoch, assignment, retained }
@@ -98,7 +103,11 @@ oneof!(Progress => GroupProgress in group_progress {
 
 message!(group::Client => GroupClient { id => id, address => address, rack => rack });
 
-enumeration!(group::Assignor => GroupAssignor { Sticky => Sticky, Range => Range, RoundRobin => RoundRobin });
+enumeration!(group::Assignor => GroupAssignor, "GroupAssignor" {
+    Sticky => Sticky,
+    Range => Range,
+    RoundRobin => RoundRobin,
+}, invalid: Unspecified);
 
 message!(group::Join => ConsumerJoin {
     member => member_id,
@@ -213,15 +222,20 @@ oneof!(classic::LeavingMember => ClassicLeave in classic_leave {
     Instance(instance_id) => InstanceId(instance_id),
 });
 
-enumeration!(group::GroupKind => GroupType { Consumer => Consumer, Classic => Classic, Mixed => Shared, Queue => Queue });
+enumeration!(group::GroupKind => GroupType, "GroupType" {
+    Consumer => Consumer,
+    Classic => Classic,
+    Mixed => Shared,
+    Queue => Queue,
+}, invalid: Unspecified);
 
-enumeration!(group::GroupState => GroupState {
+enumeration!(group::GroupState => GroupState, "GroupState" {
     Empty => Empty,
     Reconciling => Reconciling,
     Stable => Stable,
     Preparing => PreparingRebalance,
     Completing => CompletingRebalance,
-});
+}, invalid: Unspecified);
 
 message!(group::GroupDescription => GroupDescription {
     summary => summary,

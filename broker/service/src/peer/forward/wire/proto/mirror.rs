@@ -1,10 +1,11 @@
 //! The table for `mirror_report_service.proto`.
 
+use headwater_conversions::message;
 use headwater_mirror::{BrokerReport, LeaderState, PartitionReport, Progress};
-use headwater_proto::internal::v1;
+use headwater_proto::internal::v1 as pb;
 
 use super::Proto;
-use crate::peer::forward::wire::DecodeError;
+use crate::peer::forward::wire::WireError;
 
 message!(BrokerReport => GetMirrorReportResponse {
     partitions => partitions,

@@ -1,11 +1,16 @@
 //! Conversions between domain types and the messages of `forward_append.proto` and `forward_group.proto`.
-//!
-//! One table entry generates both directions. The compiler rejects an entry that omits a field or a case on either side.
+
+mod append;
+mod group;
+mod mirror;
+mod queue;
+mod transaction;
 
 use std::borrow::Cow;
 use std::num::{NonZeroI64, NonZeroU64};
 
 use bytes::Bytes;
+use headwater_conversions::{message, proto_trait, required, values};
 use headwater_core::group::classic::GenerationId;
 use headwater_core::group::consumer::MemberEpoch;
 use headwater_core::group::{GroupEpoch, InstanceId, MemberId, Subscription, TopicPattern};
@@ -14,177 +19,33 @@ use headwater_core::names::{GroupKey, TopicName, TransactionalId};
 use headwater_core::replica::OrderStream;
 use headwater_core::transaction::Serial;
 use headwater_log::PartitionKey;
-use headwater_proto::internal::v1;
+use headwater_proto::internal::v1 as pb;
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
-use super::DecodeError;
+use super::WireError;
 
-/// A lossless conversion to and from the protobuf type `P`.
-pub(in crate::peer) trait Proto<P>: Sized {
-    fn into_proto(self) -> P;
-    fn from_proto(proto: P) -> Result<Self, DecodeError>;
-}
+proto_trait!(pub(in crate::peer));
 
-/// Lets a mandatory value fill a message field, which protobuf always makes optional.
-macro_rules! required {
-    ($domain:ty, $proto:ident) => {
-        impl Proto<Option<v1::$proto>> for $domain {
-            fn into_proto(self) -> Option<v1::$proto> {
-                Some(Proto::<v1::$proto>::into_proto(self))
-            }
-
-            fn from_proto(proto: Option<v1::$proto>) -> Result<Self, DecodeError> {
-                let proto = proto.ok_or(DecodeError::Missing(stringify!($proto)))?;
-                Proto::<v1::$proto>::from_proto(proto)
-            }
-        }
-    };
-}
-
-/// `Struct { field => proto_field, .. }` as a message.
-macro_rules! message {
-    ($domain:ty => $proto:ident { $($field:tt => $proto_field:ident),* $(,)? }) => {
-        impl Proto<v1::$proto> for $domain {
-            fn into_proto(self) -> v1::$proto {
-                v1::$proto { $($proto_field: self.$field.into_proto()),* }
-            }
-
-            fn from_proto(proto: v1::$proto) -> Result<Self, DecodeError> {
-                Ok(Self { $($field: Proto::from_proto(proto.$proto_field)?),* })
-            }
-        }
-        required!($domain, $proto);
-    };
-}
-
-/// A pair as a message of two fields.
-macro_rules! pair {
-    ($domain:ty => $proto:ident { $first:ident, $second:ident }) => {
-        impl Proto<v1::$proto> for $domain {
-            fn into_proto(self) -> v1::$proto {
-                v1::$proto {
-                    $first: self.0.into_proto(),
-                    $second: self.1.into_proto(),
-                }
-            }
-
-            fn from_proto(proto: v1::$proto) -> Result<Self, DecodeError> {
-                Ok((
-                    Proto::from_proto(proto.$first)?,
-                    Proto::from_proto(proto.$second)?,
-                ))
-            }
-        }
-    };
-}
-
-/// The variable that `field` or `field: variable` binds.
-macro_rules! binding {
-    ($field:ident) => {
-        $field
-    };
-    ($field:ident $variable:ident) => {
-        $variable
-    };
-}
-
-/// An enum as a message whose only field is the `oneof kind`. Each right side serves as an expression and as a pattern.
-/// An optional field after `;` is not sent.
-macro_rules! oneof {
-    ($domain:ty => $proto:ident in $module:ident {
-        $($variant:ident $(($($item:ident),*))? $({ $($field:ident $(: $variable:ident)?),* $(; $local:ident)? })?
-            => $case:ident $payload:tt,)*
-    }) => {
-        impl Proto<v1::$proto> for $domain {
-            fn into_proto(self) -> v1::$proto {
-                use v1::$module::*;
-                let kind = match self {
-                    $(Self::$variant $(($($item),*))? $({ $($field $(: $variable)?),* $(, $local: _)? })? => {
-                        $($(let $item = $item.into_proto();)*)?
-                        $($(let binding!($field $($variable)?) = binding!($field $($variable)?).into_proto();)*)?
-                        Kind::$case $payload
-                    })*
-                };
-                v1::$proto { kind: Some(kind) }
-            }
-
-            fn from_proto(proto: v1::$proto) -> Result<Self, DecodeError> {
-                use v1::$module::*;
-                Ok(match proto.kind.ok_or(DecodeError::Missing(stringify!($proto)))? {
-                    $(Kind::$case $payload => Self::$variant
-                        $(($(Proto::from_proto($item)?),*))?
-                        $({ $($field: Proto::from_proto(binding!($field $($variable)?))?),* $(, $local: None)? })?,)*
-                })
-            }
-        }
-        required!($domain, $proto);
-    };
-}
-
-/// An enum without data as a protobuf enum. A value without an entry is an error.
-macro_rules! enumeration {
-    ($domain:ty => $proto:ident { $($variant:ident => $value:ident),* $(,)? }) => {
-        impl Proto<i32> for $domain {
-            fn into_proto(self) -> i32 {
-                match self {
-                    $(Self::$variant => v1::$proto::$value.into(),)*
-                }
-            }
-
-            fn from_proto(number: i32) -> Result<Self, DecodeError> {
-                match v1::$proto::try_from(number) {
-                    $(Ok(v1::$proto::$value) => Ok(Self::$variant),)*
-                    _ => Err(DecodeError::invalid(stringify!($proto), format!("unknown value {number}"))),
-                }
-            }
-        }
-    };
-}
-
-// The tables use the macros above.
-mod append;
-mod group;
-mod mirror;
-mod queue;
-mod transaction;
-
-/// `Type => Proto: encode, decode;`
-macro_rules! scalars {
-    ($($domain:ty => $proto:ty: $encode:expr, $decode:expr;)*) => {$(
-        impl Proto<$proto> for $domain {
-            fn into_proto(self) -> $proto {
-                let encode: fn(Self) -> $proto = $encode;
-                encode(self)
-            }
-
-            fn from_proto(proto: $proto) -> Result<Self, DecodeError> {
-                let decode: fn($proto) -> Result<Self, DecodeError> = $decode;
-                decode(proto)
-            }
-        }
-    )*};
-}
-
-scalars! {
-    bool => bool: |it| it, Ok;
-    i32 => i32: |it| it, Ok;
-    i64 => i64: |it| it, Ok;
-    u32 => u32: |it| it, Ok;
-    u64 => u64: |it| it, Ok;
-    String => String: |it| it, Ok;
-    () => v1::Empty: |()| v1::Empty {}, |_| Ok(());
-    i16 => i32: i32::from, |it| checked("producer epoch", it.try_into());
-    usize => u64: |it| it as u64, |it| checked("size", it.try_into());
-    NonZeroI64 => i64: i64::from, |it| checked("sentinel", it.try_into());
-    NonZeroU64 => u64: u64::from, |it| checked("serial", it.try_into());
-    Box<str> => String: String::from, |it| Ok(it.into());
-    Cow<'static, str> => String: String::from, |it| Ok(it.into());
-    // A group keeps these bytes, and a slice would keep the whole request in memory.
-    Bytes => Bytes: |it| it, |it| Ok(Bytes::copy_from_slice(&it));
+values! {
+    bool => bool: Clone::clone, Ok;
+    i32 => i32: Clone::clone, Ok;
+    i64 => i64: Clone::clone, Ok;
+    u32 => u32: Clone::clone, Ok;
+    u64 => u64: Clone::clone, Ok;
+    String => String: Clone::clone, Ok;
+    () => pb::Empty: |()| pb::Empty {}, |_| Ok(());
+    i16 => i32: |it| (*it).into(), |it| checked("producer epoch", it.try_into());
+    usize => u64: |it| *it as u64, |it| checked("size", it.try_into());
+    NonZeroI64 => i64: |it| it.get(), |it| checked("sentinel", it.try_into());
+    NonZeroU64 => u64: |it| it.get(), |it| checked("serial", it.try_into());
+    Box<str> => String: ToString::to_string, |it| Ok(it.into());
+    Cow<'static, str> => String: ToString::to_string, |it| Ok(it.into());
+    // Decoding copies: a group keeps these bytes, and a slice would keep the whole request in memory.
+    Bytes => Bytes: Clone::clone, |it| Ok(Bytes::copy_from_slice(&it));
     Uuid => Bytes: |it| Bytes::copy_from_slice(it.as_bytes()), |it| checked("topic id", Uuid::from_slice(&it));
-    TopicId => Bytes: |it| it.0.into_proto(), |it| Uuid::from_proto(it).map(TopicId);
-    Offset => u64: Offset::get, |it| checked("offset", i64::try_from(it)).map(|_| Offset::new(it));
+    TopicId => Bytes: |it| it.0.to_proto(), |it| Uuid::from_proto(it).map(TopicId);
+    Offset => u64: |it| it.get(), |it| checked("offset", i64::try_from(it)).map(|_| Offset::new(it));
     LeaderEpoch => u32: |it| it.0, |it| Ok(LeaderEpoch(it));
     PartitionIdx => u32: |it| it.0, |it| Ok(PartitionIdx(it));
     OrderStream => u64: |it| it.0, |it| Ok(OrderStream(it));
@@ -202,43 +63,43 @@ scalars! {
         |it| checked("pattern", TopicPattern::from_stored(&it).ok_or("it has no namespace"));
 }
 
-fn checked<T>(name: &'static str, result: Result<T, impl ToString>) -> Result<T, DecodeError> {
-    result.map_err(|reason| DecodeError::invalid(name, reason))
+fn checked<T>(name: &'static str, result: Result<T, impl ToString>) -> Result<T, WireError> {
+    result.map_err(|reason| WireError::invalid(name, reason))
 }
 
 message!(PartitionKey => ReplicaKey { topic => topic_id, index => partition });
 
-impl Proto<v1::PartitionList> for Vec<PartitionKey> {
-    fn into_proto(self) -> v1::PartitionList {
-        let partitions = self.into_proto();
-        v1::PartitionList { partitions }
+impl Proto<pb::PartitionList> for Vec<PartitionKey> {
+    fn to_proto(&self) -> pb::PartitionList {
+        let partitions = self.to_proto();
+        pb::PartitionList { partitions }
     }
 
-    fn from_proto(proto: v1::PartitionList) -> Result<Self, DecodeError> {
+    fn from_proto(proto: pb::PartitionList) -> Result<Self, WireError> {
         Proto::from_proto(proto.partitions)
     }
 }
 
-impl Proto<v1::TopicList> for Vec<TopicName> {
-    fn into_proto(self) -> v1::TopicList {
-        let topics = self.into_proto();
-        v1::TopicList { topics }
+impl Proto<pb::TopicList> for Vec<TopicName> {
+    fn to_proto(&self) -> pb::TopicList {
+        let topics = self.to_proto();
+        pb::TopicList { topics }
     }
 
-    fn from_proto(proto: v1::TopicList) -> Result<Self, DecodeError> {
+    fn from_proto(proto: pb::TopicList) -> Result<Self, WireError> {
         Proto::from_proto(proto.topics)
     }
 }
 
-impl Proto<v1::GroupSubscription> for Subscription {
-    fn into_proto(self) -> v1::GroupSubscription {
-        v1::GroupSubscription {
-            topics: self.topics().to_vec().into_proto(),
-            pattern: self.pattern().cloned().into_proto(),
+impl Proto<pb::GroupSubscription> for Subscription {
+    fn to_proto(&self) -> pb::GroupSubscription {
+        pb::GroupSubscription {
+            topics: self.topics().iter().map(TopicName::to_proto).collect(),
+            pattern: self.pattern().map(TopicPattern::to_proto),
         }
     }
 
-    fn from_proto(proto: v1::GroupSubscription) -> Result<Self, DecodeError> {
+    fn from_proto(proto: pb::GroupSubscription) -> Result<Self, WireError> {
         let topics = Proto::from_proto(proto.topics)?;
         let pattern = Proto::from_proto(proto.pattern)?;
         checked(
@@ -247,34 +108,14 @@ impl Proto<v1::GroupSubscription> for Subscription {
         )
     }
 }
-required!(Subscription, GroupSubscription);
-
-impl<P, T: Proto<P>> Proto<Option<P>> for Option<T> {
-    fn into_proto(self) -> Option<P> {
-        self.map(T::into_proto)
-    }
-
-    fn from_proto(proto: Option<P>) -> Result<Self, DecodeError> {
-        proto.map(T::from_proto).transpose()
-    }
-}
-
-impl<P, T: Proto<P>> Proto<Vec<P>> for Vec<T> {
-    fn into_proto(self) -> Vec<P> {
-        self.into_iter().map(T::into_proto).collect()
-    }
-
-    fn from_proto(proto: Vec<P>) -> Result<Self, DecodeError> {
-        proto.into_iter().map(T::from_proto).collect()
-    }
-}
+required!(Subscription => GroupSubscription);
 
 impl<P, T: Proto<P>> Proto<P> for Box<T> {
-    fn into_proto(self) -> P {
-        T::into_proto(*self)
+    fn to_proto(&self) -> P {
+        T::to_proto(self)
     }
 
-    fn from_proto(proto: P) -> Result<Self, DecodeError> {
+    fn from_proto(proto: P) -> Result<Self, WireError> {
         T::from_proto(proto).map(Box::new)
     }
 }

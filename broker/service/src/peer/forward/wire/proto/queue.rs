@@ -2,13 +2,14 @@
 
 use std::ops::Range;
 
+use headwater_conversions::{enumeration, message, oneof, pair};
 use headwater_core::group::queue;
 use headwater_log::PartitionKey;
-use headwater_proto::internal::v1::{self, Empty};
+use headwater_proto::internal::v1::{self as pb, Empty};
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::Proto;
-use crate::peer::forward::wire::DecodeError;
+use crate::peer::forward::wire::WireError;
 
 oneof!(queue::Request => QueueRequest in queue_request {
     Heartbeat(heartbeat) => Heartbeat(heartbeat),
@@ -69,13 +70,13 @@ message!(queue::Acquire => QueueAcquire {
 
 message!(queue::AcquiredRange => QueueAcquiredRange { offsets => offsets, delivery_count => delivery_count });
 
-enumeration!(queue::Outcome => QueueOutcome {
+enumeration!(queue::Outcome => QueueOutcome, "QueueOutcome" {
     Accept => Accept,
     Release => Release,
     Reject => Reject,
     Renew => Renew,
     Return => Return,
-});
+}, invalid: Unspecified);
 
 message!(queue::AcknowledgedRange => QueueAcknowledgedRange {
     offsets => offsets,

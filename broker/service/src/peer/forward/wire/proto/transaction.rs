@@ -1,31 +1,35 @@
 //! The table for `transaction.proto`.
 
+use headwater_conversions::{enumeration, message, oneof, required};
 use headwater_core::transaction::{
     CommitRun, Decision, Description, EndProtocol, Participant, Phase, Position, Producer, Receipt,
     Request, Response, Serial, TransactionError, TransactionOutcome, TransactionRef,
 };
 use headwater_proto::internal::v1::transaction_response::{Kind as ResponseKind, Transactions};
-use headwater_proto::internal::v1::{self, Empty};
+use headwater_proto::internal::v1::{self as pb, Empty};
 
 use super::Proto;
-use crate::peer::forward::wire::DecodeError;
+use crate::peer::forward::wire::WireError;
 
-impl Proto<v1::TransactionProducer> for Producer {
-    fn into_proto(self) -> v1::TransactionProducer {
-        v1::TransactionProducer {
+impl Proto<pb::TransactionProducer> for Producer {
+    fn to_proto(&self) -> pb::TransactionProducer {
+        pb::TransactionProducer {
             id: self.id,
             epoch: self.epoch.into(),
         }
     }
 
-    fn from_proto(proto: v1::TransactionProducer) -> Result<Self, DecodeError> {
+    fn from_proto(proto: pb::TransactionProducer) -> Result<Self, WireError> {
         let producer = Producer::new(proto.id, proto.epoch);
-        producer.ok_or_else(|| DecodeError::invalid("producer", "its id or epoch is out of range"))
+        producer.ok_or_else(|| WireError::invalid("producer", "its id or epoch is out of range"))
     }
 }
-required!(Producer, TransactionProducer);
+required!(Producer => TransactionProducer);
 
-enumeration!(TransactionOutcome => TransactionOutcome { Abort => Abort, Commit => Commit });
+enumeration!(TransactionOutcome => TransactionOutcome, "TransactionOutcome" {
+    Abort => Abort,
+    Commit => Commit,
+}, invalid: Unspecified);
 
 message!(Decision => TransactionDecision { producer => producer, serial => serial, outcome => outcome });
 
@@ -60,36 +64,38 @@ message!(CommitRun => CommitRun { first_offset => first_offset, last => last });
 message!(Receipt => MarkerReceipt { marker => marker, serial => serial, commits => commits });
 
 // The receipt is outside the `oneof`, so that older brokers ignore it.
-impl Proto<v1::TransactionResponse> for Response {
-    fn into_proto(self) -> v1::TransactionResponse {
+impl Proto<pb::TransactionResponse> for Response {
+    fn to_proto(&self) -> pb::TransactionResponse {
         let (kind, receipt) = match self {
-            Response::Producer(producer) => (ResponseKind::Producer(producer.into_proto()), None),
+            Response::Producer(producer) => (ResponseKind::Producer(producer.to_proto()), None),
             Response::PartitionsAdded(serial, receipt) => {
-                (ResponseKind::Enrolled(serial.0), receipt)
+                (ResponseKind::Enrolled(serial.0), receipt.as_ref())
             }
             Response::Done => (ResponseKind::Done(Empty {}), None),
-            Response::Owned(is_owned, receipt) => (ResponseKind::Owned(is_owned), receipt),
-            Response::Marked(receipt) => (ResponseKind::Marked(Empty {}), receipt),
-            Response::HasReceivedOffsets(it) => (ResponseKind::HasReceivedOffsets(it), None),
+            Response::Owned(is_owned, receipt) => {
+                (ResponseKind::Owned(*is_owned), receipt.as_ref())
+            }
+            Response::Marked(receipt) => (ResponseKind::Marked(Empty {}), receipt.as_ref()),
+            Response::HasReceivedOffsets(it) => (ResponseKind::HasReceivedOffsets(*it), None),
             Response::Transactions(list) => {
-                let transactions = list.into_proto();
+                let transactions = list.to_proto();
                 (
                     ResponseKind::Transactions(Transactions { transactions }),
                     None,
                 )
             }
         };
-        v1::TransactionResponse {
+        pb::TransactionResponse {
             kind: Some(kind),
-            receipt: receipt.into_proto(),
+            receipt: receipt.map(Receipt::to_proto),
         }
     }
 
-    fn from_proto(proto: v1::TransactionResponse) -> Result<Self, DecodeError> {
+    fn from_proto(proto: pb::TransactionResponse) -> Result<Self, WireError> {
         let receipt = Proto::from_proto(proto.receipt)?;
         let kind = proto
             .kind
-            .ok_or(DecodeError::Missing("TransactionResponse"))?;
+            .ok_or(WireError::Missing("TransactionResponse"))?;
         Ok(match kind {
             ResponseKind::Producer(producer) => Response::Producer(Proto::from_proto(producer)?),
             ResponseKind::Enrolled(serial) => Response::PartitionsAdded(Serial(serial), receipt),

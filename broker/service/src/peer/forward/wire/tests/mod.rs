@@ -152,7 +152,7 @@ fn malformed_messages_are_errors_that_name_the_cause() {
     }
     // Field 15 is a case that a later version might add.
     let unknown_case = v1::AppendResult::decode(&[15 << 3, 1][..]).unwrap();
-    let options = || samples::append_options().remove(0).into_proto();
+    let options = || samples::append_options().remove(0).to_proto();
     let caller = v1::ConsumerIdentity::default();
     for (error, cause) in [
         (
