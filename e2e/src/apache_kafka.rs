@@ -44,7 +44,8 @@ impl ApacheKafka {
             .map(|(id, port)| format!("{id}@127.0.0.1:{port}"))
             .collect::<Vec<String>>()
             .join(",");
-        let (mut commands, mut processes) = (Vec::new(), Vec::new());
+        let mut commands = Vec::new();
+        let mut processes = Vec::new();
         for (id, (port, controller_port)) in (1..).zip(ports.iter().zip(&controller_ports)) {
             let path = |name: &str| directory.path().join(format!("{id}.{name}"));
             let listeners =
@@ -110,7 +111,8 @@ impl ApacheKafka {
     }
 
     fn wait_until_listening(&mut self, index: usize) {
-        let (id, port) = (index + 1, self.ports[index]);
+        let id = index + 1;
+        let port = self.ports[index];
         if let Err(error) = self.processes[index].wait_until_listening(port, START_TIMEOUT) {
             let log = std::fs::read_to_string(self.directory.path().join(format!("{id}.log")));
             panic!("Kafka {id}: {error}\n{}", log.unwrap_or_default());

@@ -135,7 +135,8 @@ impl History {
 
     /// The queue must have no backlog, because only then has an accept in doubt taken effect.
     pub fn check(&self) -> Result<Totals, Vec<String>> {
-        let (mut totals, mut violations) = (Totals::default(), self.violations.clone());
+        let mut totals = Totals::default();
+        let mut violations = self.violations.clone();
         for (id, job) in self.jobs.iter().enumerate() {
             totals.repeated_dead_letters += job.dead_letters.saturating_sub(1);
             match (job.confirmed_at, job.dead_letters) {

@@ -142,10 +142,8 @@ impl Printed<'_> {
 }
 
 fn shell(line: &str) -> Output {
-    let (program, home) = (
-        Program::Cli.path(),
-        tempfile::tempdir().expect("a temporary directory"),
-    );
+    let program = Program::Cli.path();
+    let home = tempfile::tempdir().expect("a temporary directory");
     Command::new("/bin/sh")
         .args(["-c", line])
         .env_clear()

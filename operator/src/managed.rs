@@ -67,7 +67,8 @@ async fn update(
 }
 
 fn resources(cluster: &Cluster, topics: &[Arc<Topic>], groups: &[Arc<ConsumerGroup>]) -> Resources {
-    let (namespace, name) = (cluster.namespace().unwrap_or_default(), cluster.name_any());
+    let namespace = cluster.namespace().unwrap_or_default();
+    let name = cluster.name_any();
     let accepts = |reference: (&str, &str), from: Option<String>| {
         reference == (&namespace, &name)
             && cluster

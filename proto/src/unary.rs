@@ -83,7 +83,8 @@ where
     Q: Message + 'static,
     R: Message + Default + 'static,
 {
-    let (request, codec) = (request.map(Outgoing::new), BoxCodec::decoding::<R>());
+    let request = request.map(Outgoing::new);
+    let codec = BoxCodec::decoding::<R>();
     let response = call_boxed(client, path, request, codec).await?;
     Ok(response.map(Incoming::downcast))
 }

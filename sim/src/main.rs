@@ -177,13 +177,16 @@ fn replay_command(profile: Profile, seed: u64) -> String {
 
 /// Prints the failures and the coverage. Returns whether all seeds have passed.
 fn run_seeds(args: &Args) -> bool {
-    let (started, range) = (Instant::now(), args.range());
+    let started = Instant::now();
+    let range = args.range();
     println!(
         "running --first {} --seeds {}",
         range.start,
         range.end - range.start
     );
-    let (mut counts, mut failed, mut seed_count) = (Counts::default(), Vec::new(), 0_u64);
+    let mut counts = Counts::default();
+    let mut failed = Vec::new();
+    let mut seed_count = 0_u64;
     let mut profiles: BTreeMap<Profile, (u64, Duration)> = BTreeMap::new();
     let seed_at = args.order(range.clone());
     let run = |turn| {
@@ -207,7 +210,8 @@ fn run_seeds(args: &Args) -> bool {
         }
         seed_count += 1;
         if seed_count.is_multiple_of(PROGRESS_INTERVAL_SEEDS) {
-            let (elapsed, failed_count) = (started.elapsed(), failed.len());
+            let elapsed = started.elapsed();
+            let failed_count = failed.len();
             println!("{seed_count} seeds after {elapsed:.0?}, {failed_count} failed");
         }
         args.check_time(started)
@@ -274,7 +278,9 @@ fn find_bug(args: &Args, bug: Bug) -> bool {
 
 /// Stops at the first seed that fails with the bug and passes without it. Returns whether there is one.
 fn search(args: &Args, bug: Bug, profile: Option<Profile>, range: Range<u64>) -> bool {
-    let (name, started, mut is_found) = (bugs::name(bug), Instant::now(), false);
+    let name = bugs::name(bug);
+    let started = Instant::now();
+    let mut is_found = false;
     let run = |seed| {
         let profile = profile.unwrap_or_else(|| args.profile(seed));
         let outcome = run(profile, seed, Some(bug), args.trace);
@@ -284,7 +290,8 @@ fn search(args: &Args, bug: Bug, profile: Option<Profile>, range: Range<u64>) ->
             .and_then(|_| run(profile, seed, None, false).failure);
         (profile, outcome, unplanted)
     };
-    let (first, mut count) = (range.start, 0_u64);
+    let first = range.start;
+    let mut count = 0_u64;
     seeds::each(
         range,
         args.threads,

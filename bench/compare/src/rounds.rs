@@ -183,7 +183,8 @@ mod tests {
 
     #[test]
     fn a_subject_that_keeps_failing_is_skipped() {
-        let (mut rounds, mut tries) = (Rounds::new("bulk-produce", 5, 0), 0);
+        let mut rounds = Rounds::new("bulk-produce", 5, 0);
+        let mut tries = 0;
         while rounds.start_next_run() {
             rounds.measure("broken", || {
                 tries += 1;

@@ -44,7 +44,8 @@ async fn relay(mut client: TcpStream, target_port: u16, delay: Duration) -> io::
     let mut server = TcpStream::connect((Ipv4Addr::LOCALHOST, target_port)).await?;
     client.set_nodelay(true)?;
     server.set_nodelay(true)?;
-    let (client, server) = (client.split(), server.split());
+    let client = client.split();
+    let server = server.split();
     tokio::try_join!(
         forward(client.0, server.1, delay),
         forward(server.0, client.1, delay)

@@ -54,7 +54,8 @@ impl SlowStore {
             .enable_all()
             .build()?;
         let listener = runtime.block_on(tokio::net::TcpListener::bind("127.0.0.1:0"))?;
-        let (address, shared) = (listener.local_addr()?, Arc::<Shared>::default());
+        let address = listener.local_addr()?;
+        let shared = Arc::<Shared>::default();
         let listener = listener.tap_io(|stream| drop(stream.set_nodelay(true)));
         let router = axum::Router::new()
             .fallback(serve)
@@ -120,14 +121,10 @@ impl SlowStore {
     fn send_plain(&self, method: &str) -> Result<()> {
         let mut stream = TcpStream::connect(self.address)?;
         stream.set_nodelay(true)?;
-        let (mut responses, mut bytes) = (
-            BufReader::new(stream.try_clone()?),
-            vec![1; PLAIN_MIB << 20],
-        );
-        let (sent, last) = (
-            if method == "PUT" { bytes.len() } else { 0 },
-            bytes.len() - 1,
-        );
+        let mut responses = BufReader::new(stream.try_clone()?);
+        let mut bytes = vec![1; PLAIN_MIB << 20];
+        let sent = if method == "PUT" { bytes.len() } else { 0 };
+        let last = bytes.len() - 1;
         let head = format!(
             "{method} /tier/plain HTTP/1.1\r\nrange: bytes=0-{last}\r\ncontent-length: {sent}\r\n\r\n"
         );
@@ -162,10 +159,8 @@ async fn serve(
         .expect("no handler panics")
         .entry(request.method.clone())
         .or_default() += 1;
-    let (received, number) = (
-        size(&body),
-        shared.request_count.fetch_add(1, Ordering::Relaxed),
-    );
+    let received = size(&body);
+    let number = shared.request_count.fetch_add(1, Ordering::Relaxed);
     let is_fault =
         |remainder: u64| shared.has_faults.load(Ordering::Relaxed) && number % 100 == remainder;
     let response = if is_fault(0) {

@@ -183,10 +183,8 @@ impl Compactor {
         if self.storage.is_full() {
             config.dirty_percent_min = 0;
         }
-        let (view, durable_end) = (
-            &published.view,
-            published.last_stable_offset.min(published.synced_end),
-        );
+        let view = &published.view;
+        let durable_end = published.last_stable_offset.min(published.synced_end);
         let limit = view.compaction_limit(&config, durable_end, now);
         let backlog = view.compaction_backlog(limit);
         let (progress, deleted_end) = (view.compaction(), view.deleted_end());

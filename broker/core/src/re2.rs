@@ -70,7 +70,8 @@ pub fn compile(pattern: &str, alphabet: Alphabet, bytes_max: usize) -> Result<Re
         }
     }
     if !translator.outer_flags.is_empty() {
-        let (problem, position) = ("missing `)`", pattern.len());
+        let problem = "missing `)`";
+        let position = pattern.len();
         return Err(PatternError::Syntax { problem, position });
     }
     RegexBuilder::new(&format!("^(?:{})$", translator.output))

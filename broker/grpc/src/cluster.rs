@@ -73,7 +73,8 @@ impl ClusterService for Service {
         &self,
         request: Request<v1::GetBrokerSettingsRequest>,
     ) -> Result<Response<v1::GetBrokerSettingsResponse>, Status> {
-        let (principal, timeout) = (self.principal(&request), report_timeout(&request));
+        let principal = self.principal(&request);
+        let timeout = report_timeout(&request);
         let own_id = self.broker.id().0 as usize;
         let id = convert::non_negative_or("broker_id", request.get_ref().broker_id, own_id)?;
         let reports = self.broker.reports();
@@ -240,8 +241,8 @@ impl ClusterService for Service {
         &self,
         request: Request<v1::ResumeCleanupRequest>,
     ) -> Result<Response<v1::ResumeCleanupResponse>, Status> {
-        let (principal, validate_only) =
-            (self.principal(&request), request.get_ref().validate_only);
+        let principal = self.principal(&request);
+        let validate_only = request.get_ref().validate_only;
         let was_paused = self
             .broker
             .resume_cleanup(&principal, validate_only)

@@ -105,7 +105,8 @@ pub(super) struct Cursors {
 impl Cursors {
     pub(super) fn add(&mut self, mut cursor: Cursor) {
         // The task of a cursor that was paused or moved would wake its former id.
-        (cursor.wake_task, cursor.is_queued) = (None, true);
+        cursor.wake_task = None;
+        cursor.is_queued = true;
         self.ready.push_back(self.next_id);
         self.cursors.insert(self.next_id, cursor);
         self.next_id += 1;
@@ -204,7 +205,8 @@ impl CursorReader {
         cursors: &mut Cursors,
         cursor_id: usize,
     ) -> Option<FetchedPartition> {
-        let (waiter, upcoming) = (cursors.waiter.clone(), cursors.cold_after(cursor_id));
+        let waiter = cursors.waiter.clone();
+        let upcoming = cursors.cold_after(cursor_id);
         let cursor = cursors.get_mut(cursor_id);
         // The login layer ends the stream of an ended session as soon as the stream waits.
         if broker.check_session(&self.principal).is_err() {
@@ -233,7 +235,8 @@ impl CursorReader {
             upcoming,
         };
         let read = {
-            let (broker, principal) = (broker.clone(), self.principal.clone());
+            let broker = broker.clone();
+            let principal = self.principal.clone();
             Box::pin(async move { broker.fetch_for(&principal, fetch).await })
         };
         let (mut fetched, memory) = spawn_if_pending(read).await;
@@ -256,7 +259,8 @@ impl CursorReader {
                 if let Route::Remote(remote) = &cursor.partition
                     && fetched.next_offset == cursor.next_offset
                 {
-                    let (broker, leader) = (broker.clone(), remote.leader);
+                    let broker = broker.clone();
+                    let leader = remote.leader;
                     let task = tokio::spawn(async move {
                         broker.wait_for_remote_records(leader, &entry).await;
                         waiter.wake(cursor_id);

@@ -81,12 +81,13 @@ where
                 Err(error) => return Ok(Status::from(error).into_http()),
             };
             broker.observe_caller(&principal, client_id(request.headers()));
-            let (memory, tenant) = (broker.memory(), principal.tenant());
+            let memory = broker.memory();
+            let tenant = principal.tenant();
             let Some(call_memory) = memory.calls.try_take(tenant, CALL_BYTES) else {
                 return Ok(Status::from(BrokerError::MemoryFull { what: "open calls" }).into_http());
             };
-            let (handler_memory, reader) =
-                (HandlerMemory::default(), connection.close_handle.clone());
+            let handler_memory = HandlerMemory::default();
+            let reader = connection.close_handle.clone();
             let body_end = meter(
                 &mut request,
                 broker.clone(),

@@ -96,7 +96,8 @@ impl MirrorService for Service {
             topic,
             partition,
         } = request.into_inner();
-        let (name, topic) = (bounded("name", &name)?, bounded("topic", &topic)?);
+        let name = bounded("name", &name)?;
+        let topic = bounded("topic", &topic)?;
         let partition = u32::try_from(partition)
             .map_err(|_| BrokerError::invalid("partition", "give an index of 0 or more"))?;
         let verification = self

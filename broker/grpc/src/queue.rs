@@ -40,7 +40,8 @@ impl QueueService for Service {
         &self,
         request: Request<v1::DeclareQueueRequest>,
     ) -> Result<Response<v1::DeclareQueueResponse>, Status> {
-        let (principal, request) = (self.proxied_principal(&request), request.into_inner());
+        let principal = self.proxied_principal(&request);
+        let request = request.into_inner();
         let key = queue_key(&self.broker, &request.namespace, &request.queue)?;
         let plan = QueuePlan {
             topics: request.topics,
@@ -59,7 +60,8 @@ impl QueueService for Service {
         &self,
         request: Request<v1::GetQueueRequest>,
     ) -> Result<Response<v1::GetQueueResponse>, Status> {
-        let (principal, request) = (self.proxied_principal(&request), request.into_inner());
+        let principal = self.proxied_principal(&request);
+        let request = request.into_inner();
         let key = queue_key(&self.broker, &request.namespace, &request.queue)?;
         let queue = Some(self.describe_queue(&principal, key).await?);
         Ok(Response::new(v1::GetQueueResponse { queue }))
@@ -69,7 +71,8 @@ impl QueueService for Service {
         &self,
         request: Request<v1::ListQueuesRequest>,
     ) -> Result<Response<v1::ListQueuesResponse>, Status> {
-        let (principal, request) = (self.proxied_principal(&request), request.into_inner());
+        let principal = self.proxied_principal(&request);
+        let request = request.into_inner();
         let namespace = Some(request.namespace.as_str()).filter(|it| !it.is_empty());
         let page_size = non_negative_or("page_size", request.page_size, usize::MAX)?
             .min(QUEUE_LIST_PAGE_SIZE_MAX);
@@ -113,7 +116,8 @@ impl QueueService for Service {
         &self,
         request: Request<v1::DeleteQueueRequest>,
     ) -> Result<Response<v1::DeleteQueueResponse>, Status> {
-        let (principal, request) = (self.proxied_principal(&request), request.into_inner());
+        let principal = self.proxied_principal(&request);
+        let request = request.into_inner();
         let key = queue_key(&self.broker, &request.namespace, &request.queue)?;
         self.broker.delete_queue(&principal, &key).await?;
         Ok(Response::new(v1::DeleteQueueResponse {}))
@@ -150,7 +154,8 @@ impl QueueService for Service {
         &self,
         request: Request<v1::RedriveRequest>,
     ) -> Result<Response<v1::RedriveResponse>, Status> {
-        let (principal, request) = (self.proxied_principal(&request), request.into_inner());
+        let principal = self.proxied_principal(&request);
+        let request = request.into_inner();
         let key = queue_key(&self.broker, &request.namespace, &request.queue)?;
         let request = RedriveRequest {
             records_max: non_negative_or("max_records", request.max_records, usize::MAX)?,

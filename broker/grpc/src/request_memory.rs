@@ -206,7 +206,8 @@ impl Reader {
                 None,
             ));
         }
-        let (memory, tenant) = (self.broker.memory(), &self.tenant);
+        let memory = self.broker.memory();
+        let tenant = &self.tenant;
         let partial = self.connection.messages.lock().await;
         let is_interleaved = Arc::strong_count(&partial) > 1;
         let mut reservation = memory.ingest.try_take(tenant, bytes);

@@ -62,7 +62,8 @@ impl SecurityService for Service {
         &self,
         request: Request<v1::GetSecurityRequest>,
     ) -> Result<Response<v1::GetSecurityResponse>, Status> {
-        let (principal, timeout) = (self.principal(&request), report_timeout(&request));
+        let principal = self.principal(&request);
+        let timeout = report_timeout(&request);
         let reports = self.broker.reports();
         let (anonymous_clients, unanswered) =
             reports.anonymous_clients(&principal, timeout).await?;
@@ -98,7 +99,8 @@ impl SecurityService for Service {
         let v1::ListPrincipalsRequest { name, page_token } = request.into_inner();
         let image = self.broker.image();
         let accounts = image.security().accounts();
-        let (mut response, mut entries) = (v1::ListPrincipalsResponse::default(), 0);
+        let mut response = v1::ListPrincipalsResponse::default();
+        let mut entries = 0;
         for (found, account) in accounts.filter(|(it, _)| it.as_str() >= &*page_token) {
             if entries >= PRINCIPAL_PAGE_ENTRIES {
                 response.next_page_token = found.to_string();
@@ -146,11 +148,10 @@ impl SecurityService for Service {
         &self,
         request: Request<v1::ChangeSecurityOptionsRequest>,
     ) -> Result<Response<v1::ChangeSecurityOptionsResponse>, Status> {
-        let (principal, request) = (self.principal(&request), request.into_inner());
-        let (changes, options) = (
-            request.changes.unwrap_or_default(),
-            request.options.unwrap_or_default(),
-        );
+        let principal = self.principal(&request);
+        let request = request.into_inner();
+        let changes = request.changes.unwrap_or_default();
+        let options = request.options.unwrap_or_default();
         let changed = self.apply_changes(&principal, changes, options).await?;
         Ok(Response::new(v1::ChangeSecurityOptionsResponse { changed }))
     }

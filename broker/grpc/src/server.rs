@@ -81,7 +81,8 @@ pub fn serve(
                 .set_service_status(name, tonic_health::ServingStatus::Serving)
                 .await;
         }
-        let (mut draining, mut quorum_contact) = (broker.draining(), broker.watch_quorum_contact());
+        let mut draining = broker.draining();
+        let mut quorum_contact = broker.watch_quorum_contact();
         spawn(async move {
             loop {
                 let is_isolated =
@@ -168,12 +169,15 @@ pub fn serve(
             };
         // A connection keeps a buffer of its largest frame, so only some may send large ones. The
         // connection limit bounds the queues.
-        let ((large, large_connections), (small, small_connections)) =
-            (unbounded_channel(), unbounded_channel());
+        let (large, large_connections) = unbounded_channel();
+        let (small, small_connections) = unbounded_channel();
         let buffers = Arc::new(Semaphore::new(settings.memory.large_frame_connections()));
         let assign = |mut connection: Connection| {
-            let (large, small, buffers) = (large.clone(), small.clone(), buffers.clone());
-            let (calls, stopped) = (calls.clone(), stopped.clone());
+            let large = large.clone();
+            let small = small.clone();
+            let buffers = buffers.clone();
+            let calls = calls.clone();
+            let stopped = stopped.clone();
             async move {
                 let Ok(is_http1) = connection.is_http1().await else {
                     return;
@@ -197,7 +201,8 @@ pub fn serve(
             }
         };
         let distribute = async {
-            let (mut incoming, mut tasks) = (incoming.take_until(stopped.clone()), JoinSet::new());
+            let mut incoming = incoming.take_until(stopped.clone());
+            let mut tasks = JoinSet::new();
             while let Some(Ok(connection)) = incoming.next().await {
                 while tasks.try_join_next().is_some() {}
                 tasks.spawn(assign(connection));

@@ -136,7 +136,8 @@ impl TopicService for Service {
         &self,
         request: Request<v1::PreviewRetentionRequest>,
     ) -> Result<Response<v1::PreviewRetentionResponse>, Status> {
-        let (principal, timeout) = (self.principal(&request), report_timeout(&request));
+        let principal = self.principal(&request);
+        let timeout = report_timeout(&request);
         let reports = self.broker.reports();
         let preview = reports.preview_retention(&principal, request.into_inner(), timeout);
         Ok(Response::new(preview.await?))

@@ -62,7 +62,8 @@ pub(crate) async fn first_ok<T, E>(
     attempts: Vec<impl Future<Output = Result<T, E>>>,
 ) -> Result<T, Vec<E>> {
     let mut attempts = attempts.into_iter().take(ADDRESSES_MAX);
-    let (mut running, mut errors) = (FuturesUnordered::new(), Vec::new());
+    let mut running = FuturesUnordered::new();
+    let mut errors = Vec::new();
     loop {
         running.extend(attempts.next());
         match timeout(CONNECT_STAGGER, running.next()).await {
@@ -148,7 +149,8 @@ async fn log_in(connection: &mut Connection, login: &Login) -> Result<(), CallEr
 }
 
 async fn authenticate(connection: &mut Connection, message: String) -> Result<Bytes, CallError> {
-    let (start, auth_bytes) = (Instant::now(), message.into());
+    let start = Instant::now();
+    let auth_bytes = message.into();
     let response = connection
         .handshake(SaslAuthenticateRequest { auth_bytes })
         .await?;

@@ -80,14 +80,16 @@ impl Connection {
         calls: &[C],
         bytes_max: usize,
     ) -> Result<Vec<C::Response>, CallError> {
-        let (mut headers, mut bytes) = (Vec::new(), Vec::new());
+        let mut headers = Vec::new();
+        let mut bytes = Vec::new();
         for call in calls {
             headers.push(self.encode(call, &mut bytes)?);
         }
         // A broker stops reading while its responses are not read.
         let (mut reader, mut writer) = tokio::io::split(&mut self.stream);
         let receive = async {
-            let (mut frames, mut remaining) = (Vec::new(), bytes_max);
+            let mut frames = Vec::new();
+            let mut remaining = bytes_max;
             while frames.len() < calls.len() {
                 let length = read_length(&mut reader, remaining).await?;
                 remaining -= length;
@@ -143,7 +145,8 @@ impl Connection {
         call: &C,
         bytes: &mut Vec<u8>,
     ) -> Result<RequestHeader, SourceError> {
-        let (api, versions) = (C::API, call.versions());
+        let api = C::API;
+        let versions = call.versions();
         let version = self.version(api, versions.clone()).ok_or_else(|| {
             let (first, last) = versions.into_inner();
             SourceError::Failed(format!(
@@ -216,7 +219,8 @@ async fn read_body(
     stream: &mut (impl AsyncRead + Unpin),
     length: usize,
 ) -> Result<Bytes, CallError> {
-    let (mut body, mut stream) = (Vec::with_capacity(length), stream.take(length as u64));
+    let mut body = Vec::with_capacity(length);
+    let mut stream = stream.take(length as u64);
     while body.len() < length {
         let end = length.min(body.len() + TIMED_READ_BYTES);
         let part = async {

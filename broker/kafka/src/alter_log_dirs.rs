@@ -18,7 +18,8 @@ pub(super) fn alter(
     caller: &Caller,
     request: &AlterReplicaLogDirsRequest,
 ) -> AlterReplicaLogDirsResponse {
-    let (broker, image) = (&caller.broker, caller.broker.image());
+    let broker = &caller.broker;
+    let image = caller.broker.image();
     let own = broker
         .authorize(&caller.principal, Action::Alter, Resource::Cluster)
         .map(|()| broker.log_dir())

@@ -75,10 +75,8 @@ async fn send(
 ) -> Result<HeartbeatResponse, BrokerError> {
     let (broker, principal) = (&caller.broker, &caller.principal);
     if heartbeat.epoch != MemberEpoch::JOIN {
-        let (member, revision) = (
-            heartbeat.member.clone(),
-            broker.image().security().revision(),
-        );
+        let member = heartbeat.member.clone();
+        let revision = broker.image().security().revision();
         let mut response = broker
             .consumer_heartbeat(principal, group, heartbeat)
             .await?;

@@ -192,7 +192,8 @@ async fn epoch_end(
     topic: &str,
     requested: &OffsetForLeaderPartition,
 ) -> Result<Option<(LeaderEpoch, Offset)>, BrokerError> {
-    let (broker, image) = (&caller.broker, caller.broker.image());
+    let broker = &caller.broker;
+    let image = caller.broker.image();
     let topic = names::topic(caller, &image, Action::Describe, topic)?;
     let epoch = parse_epoch(requested.leader_epoch);
     let Route::Local(partition) =

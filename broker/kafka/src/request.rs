@@ -21,7 +21,8 @@ pub(super) async fn dispatch(
         // whichever broker made it. Catch up with the quorum to give the same guarantee.
         caller.broker.catch_up().await;
     }
-    let (responses, tenant) = (&caller.broker.memory().responses, caller.principal.tenant());
+    let responses = &caller.broker.memory().responses;
+    let tenant = caller.principal.tenant();
     // Clients need metadata to leave a failed broker, so it does not wait behind slow lists.
     let is_metadata = matches!(request, Request::Metadata(_));
     let memory = if is_list(&request) || (is_metadata && responses.has_list_overdraft(tenant)) {

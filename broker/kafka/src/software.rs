@@ -19,10 +19,8 @@ impl Software {
         if header.client_id.as_deref() == Some(OPT_IN_CLIENT_ID) {
             return Software::Mirror;
         }
-        let (name, version) = (
-            &request.client_software_name,
-            &request.client_software_version,
-        );
+        let name = &request.client_software_name;
+        let version = &request.client_software_version;
         // Bindings replace librdkafka's name with their own, and some move it into the version.
         if name.starts_with("confluent-kafka")
             || name.contains("rdkafka")

@@ -30,7 +30,8 @@ impl Caller {
         if self.software != Software::Librdkafka || self.is_proxied() {
             return None;
         }
-        let (broker, principal) = (&self.broker, &self.principal);
+        let broker = &self.broker;
+        let principal = &self.principal;
         broker.image().groups_topic()?;
         let id = broker.transactional_id("", name).ok();
         id.filter(|id| broker.may_describe(principal, Resource::Transaction(id)))
@@ -62,7 +63,8 @@ impl Caller {
     }
 
     async fn awaiting_offsets(&self, id: &TransactionalId) -> Result<Option<Serial>, BrokerError> {
-        let (broker, principal) = (&self.broker, &self.principal);
+        let broker = &self.broker;
+        let principal = &self.principal;
         match broker.transaction_awaiting_offsets(principal, id).await {
             Err(error) if error.transaction_error() == Some(TransactionError::NotFound) => Ok(None),
             result => result,

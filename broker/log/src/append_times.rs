@@ -153,7 +153,8 @@ impl AppendTimes {
 
     /// Adds the markers that are in order.
     fn extend(&mut self, markers: &[(Offset, i64)]) -> Option<MarkerWrite> {
-        let (position, mut bytes) = (self.file_entries * ENTRY_BYTES as u64, Vec::new());
+        let position = self.file_entries * ENTRY_BYTES as u64;
+        let mut bytes = Vec::new();
         for &(offset, ms) in markers {
             let mark = AppendTimeMarker { offset, ms };
             if mark.may_follow(&self.markers) {

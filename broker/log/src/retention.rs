@@ -153,7 +153,8 @@ impl Log {
     }
 
     fn has_segment_below_start(&self) -> bool {
-        let (first, start) = (self.segments.first(), self.durable_local_start());
+        let first = self.segments.first();
+        let start = self.durable_local_start();
         self.segments.len() > 1 && first.is_some_and(|first| first.end_offset() <= start)
     }
 
@@ -161,7 +162,8 @@ impl Log {
     /// that, unless the start was in the active segment, which then rolled exactly there.
     fn sync_start_producers(&self) -> Result<(), LogError> {
         let base = self.first_base_from(self.durable_local_start());
-        let (pending, disk) = (&self.shared.start_producers, &*self.env.disk);
+        let pending = &self.shared.start_producers;
+        let disk = &*self.env.disk;
         if pending.is_synced(base) {
             return Ok(());
         }

@@ -170,7 +170,8 @@ impl Trash {
 
     /// An empty directory would be quarantined as unknown once the topic is deleted.
     fn remove_topic_dir_if_empty(&self, topic: Uuid) -> Result<(), LogError> {
-        let (disk, topics) = (&*self.env.disk, Path::new(TOPICS_DIR));
+        let disk = &*self.env.disk;
+        let topics = Path::new(TOPICS_DIR);
         // Fails if other partitions remain.
         if disk.remove_dir(&topic_dir(topic)).is_ok() {
             disk.sync_dir(topics).map_err(io_error("sync", topics))?;
@@ -248,9 +249,11 @@ impl Trash {
     /// Moves an entry to quarantine, and returns its unique name there. A topic's sync marks stay, in
     /// case it is moved back.
     fn quarantine(&self, from: &Path, name: &str) -> Result<String, LogError> {
-        let (disk, quarantine) = (&*self.env.disk, Path::new(QUARANTINE_DIR));
+        let disk = &*self.env.disk;
+        let quarantine = Path::new(QUARANTINE_DIR);
         create_dir_all_synced(disk, quarantine).map_err(io_error("create", quarantine))?;
-        let (mut unique, mut number) = (name.to_owned(), 1);
+        let mut unique = name.to_owned();
+        let mut number = 1;
         while disk
             .exists(&quarantine.join(&unique))
             .map_err(io_error("stat", quarantine))?

@@ -44,8 +44,11 @@ pub fn plan(
             ],
         };
     }
-    let (security, owner) = (image.security(), Owner::of_mirror(&mirror.name));
-    let (mut desired, mut stored, mut ignored) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+    let security = image.security();
+    let owner = Owner::of_mirror(&mirror.name);
+    let mut desired = BTreeSet::new();
+    let mut stored = BTreeSet::new();
+    let mut ignored = Vec::new();
     for result in map(security, &mirror.config.principals, default_namespace, acls) {
         match result {
             Ok(rule) => drop(desired.insert(rule)),
@@ -134,7 +137,8 @@ pub fn map(
             .insert(affected_user(acl));
     }
     let may_be_overruled = |acl: &SourceAcl| {
-        let (user, denied) = (affected_user(acl), lost_denials.get(&acl.resource_type));
+        let user = affected_user(acl);
+        let denied = lost_denials.get(&acl.resource_type);
         denied.is_some_and(|it| user == WILDCARD || it.contains(WILDCARD) || it.contains(user))
     };
     let finish = |(acl, result): (&SourceAcl, Result<PrincipalRule, String>)| match result {

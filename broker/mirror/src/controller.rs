@@ -133,7 +133,8 @@ async fn check_promoted_ends(
         mirror,
     }: Context<'_>,
 ) -> Result<Notes, MirrorError> {
-    let (image, mut notes) = (host.image(), Notes::default());
+    let image = host.image();
+    let mut notes = Notes::default();
     let mut promoted: Vec<_> = image
         .linked_topics(&mirror.name)
         .filter(|it| it.1.is_promoted())

@@ -25,7 +25,8 @@ pub(crate) fn stable_batches(
     let mut aborts = fetched.aborted.clone();
     aborts.sort();
     let mut aborts = aborts.into_iter().peekable();
-    let (mut aborting, mut previous_end) = (BTreeSet::new(), Offset::ZERO);
+    let mut aborting = BTreeSet::new();
+    let mut previous_end = Offset::ZERO;
     let batches = source_batches(fetched.batches.clone(), BATCH_BYTES_MAX);
     let classified = batches.map(move |batch| {
         let offset = previous_end.max(from);
@@ -86,7 +87,8 @@ impl Converted {
         mut batches: impl Iterator<Item = Result<(SourceBatch, bool), MirrorError>>,
         log_end: Offset,
     ) -> Converted {
-        let (mut converted, mut received_end) = (Converted::new(log_end), log_end);
+        let mut converted = Converted::new(log_end);
+        let mut received_end = log_end;
         let result = batches.try_for_each(|batch| {
             let (batch, is_committed) = batch?;
             if is_committed && batch.offsets.end > log_end {
@@ -148,7 +150,8 @@ fn copy_from(batch: &SourceBatch, start: Offset) -> Result<Vec<Batch>, RecordErr
     if batch.offsets.start < start {
         return copy.records_from(start, DECODED_BYTES_MAX);
     }
-    let (bytes_max, window_bytes_max) = (BATCH_BYTES_MAX / 2, DECODED_BYTES_MAX);
+    let bytes_max = BATCH_BYTES_MAX / 2;
+    let window_bytes_max = DECODED_BYTES_MAX;
     match copy.check_records(Decoding::Buffered { bytes_max }) {
         Err(RecordError::DecodedTooLarge { .. }) => {
             copy.check_records(Decoding::Streamed { window_bytes_max })?

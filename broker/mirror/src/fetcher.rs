@@ -150,7 +150,9 @@ impl Fetcher<'_> {
 
     /// Hands each idle copy to its next task.
     fn dispatch(&mut self, now: Now) {
-        let (host, source, mirror) = (self.host, self.source, self.mirror);
+        let host = self.host;
+        let source = self.source;
+        let mirror = self.mirror;
         let mut ready: BTreeMap<NodeId, Vec<PartitionCopy>> = BTreeMap::new();
         for mut copy in std::mem::take(&mut self.idle) {
             if !self.configure(&mut copy) {

@@ -75,7 +75,8 @@ pub(crate) fn unknown_topic(name: &str) -> MirrorError {
 }
 
 fn invalid_topics(given: &str, allowed: &str) -> MirrorError {
-    let (given, allowed) = (given.to_owned(), allowed.to_owned());
+    let given = given.to_owned();
+    let allowed = allowed.to_owned();
     Rejected::Invalid {
         field: "topics".into(),
         given,

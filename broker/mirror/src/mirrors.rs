@@ -135,7 +135,8 @@ impl Mirrors {
 
     /// Returns at most one finding per mirror and reason. The quorum's leader reports the failed topics.
     pub fn findings(&self, host: &dyn Host) -> Vec<Finding> {
-        let (image, mut findings) = (host.image(), Vec::new());
+        let image = host.image();
+        let mut findings = Vec::new();
         let grace_ms = host.timers().error_grace_ms;
         for mirror in image.mirrors() {
             let mut problems =

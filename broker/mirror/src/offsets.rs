@@ -28,7 +28,8 @@ impl GroupOffsets {
         topics: &[Linked<'_>],
         requires_stable: bool,
     ) -> Result<GroupOffsets, MirrorError> {
-        let (mut result, mut bytes) = (GroupOffsets::default(), 0);
+        let mut result = GroupOffsets::default();
+        let mut bytes = 0;
         if topics.is_empty() {
             return Ok(result);
         }

@@ -70,7 +70,8 @@ impl Overlap {
         batch: &SourceBatch,
         is_committed: bool,
     ) -> Result<(), MirrorError> {
-        let (offsets, offset) = (self.next..self.end, batch.offsets.start);
+        let offsets = self.next..self.end;
+        let offset = batch.offsets.start;
         if is_committed && offset < self.end && !self.is_complete() {
             let copy = batch
                 .to_batch(None)
@@ -94,7 +95,8 @@ async fn last_batch(
     key: PartitionKey,
     mut unknown: Range<Offset>,
 ) -> Result<Option<Batch>, MirrorError> {
-    let (mut last, mut step) = (None, 1_u64);
+    let mut last = None;
+    let mut step = 1_u64;
     while !unknown.is_empty() {
         let distance = step.min(unknown.end.since(unknown.start).div_ceil(2));
         let probe = Offset::new(unknown.end.get() - distance);

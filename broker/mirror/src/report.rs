@@ -72,10 +72,8 @@ pub(crate) fn total_lag<'a>(
 ) -> Option<u64> {
     let total = partitions.try_fold(0_u64, |total, report| {
         let report = report.filter(|it| it.progress.is_copying)?;
-        let (source_end, end) = (
-            report.progress.source_end?,
-            report.leader.last_stable_offset,
-        );
+        let source_end = report.progress.source_end?;
+        let end = report.leader.last_stable_offset;
         Some(total.saturating_add(source_end.max(end).since(end)))
     });
     total.map(|total| total.min(Offset::MAX.get()))

@@ -144,7 +144,8 @@ impl MirrorState {
             let Some(topic) = image.topic_by_id(TopicId(key.topic)) else {
                 continue;
             };
-            let (name, index) = (&topic.name, key.index);
+            let name = &topic.name;
+            let index = key.index;
             match state
                 .progress
                 .error

@@ -60,7 +60,8 @@ pub async fn describe(host: &dyn Host, name: &str) -> Result<MirrorStatus, Mirro
     let problems: BTreeSet<_> = reports.iter().flat_map(|it| it.problems.clone()).collect();
     let ignored = reports.iter().flat_map(|it| it.ignored.clone()).collect();
     let checkpoint_time_ms = reports.iter().filter_map(|it| it.checkpoint_time_ms).max();
-    let (leaders, now_ms) = (leaders(reports), host.now().wall_ms);
+    let leaders = leaders(reports);
+    let now_ms = host.now().wall_ms;
     Ok(MirrorStatus {
         mirror: mirror.clone(),
         checkpoint_time_ms: checkpoint_time_ms.max(mirror.checkpoint_time_ms),

@@ -61,10 +61,8 @@ pub async fn verify(
         source: &*source,
         mirror,
     };
-    let (key, is_compacted) = (
-        topic.id.partition(PartitionIdx(partition)),
-        topic.config.has_compacting_policy(),
-    );
+    let key = topic.id.partition(PartitionIdx(partition));
+    let is_compacted = topic.config.has_compacting_policy();
     let comparison = Comparison::new(context, &source.metadata().await?, link, key, is_compacted)?;
     comparison.run(Offset::ZERO..end).await
 }
@@ -114,10 +112,8 @@ impl<'a> Comparison<'a> {
     }
 
     async fn common_offsets(&self, requested: Range<Offset>) -> Result<Range<Offset>, MirrorError> {
-        let (copy, source) = (
-            self.offsets(Side::Copy).await?,
-            self.offsets(Side::Source).await?,
-        );
+        let copy = self.offsets(Side::Copy).await?;
+        let source = self.offsets(Side::Source).await?;
         let end = requested.end.min(copy.end).min(source.end);
         Ok(requested.start.max(copy.start).max(source.start).min(end)..end)
     }
@@ -148,7 +144,8 @@ impl<'a> Comparison<'a> {
     }
 
     async fn compare(&self, offsets: Range<Offset>) -> Result<Verification, MirrorError> {
-        let (mut table, mut first) = (KeyTable::new(0, VERIFIED_KEYS_MAX), None);
+        let mut table = KeyTable::new(0, VERIFIED_KEYS_MAX);
+        let mut first = None;
         loop {
             let result = self.pass(offsets.clone(), &mut table).await?;
             if result.difference.is_some() {
@@ -178,7 +175,8 @@ impl<'a> Comparison<'a> {
     ) -> Result<Verification, MirrorError> {
         let [mut source, mut copy] =
             [Side::Source, Side::Copy].map(|side| Reader::new(self, side, offsets.clone()));
-        let (mut theirs, mut ours) = (source.next().await?, copy.next().await?);
+        let mut theirs = source.next().await?;
+        let mut ours = copy.next().await?;
         let mut result = Verification {
             offsets,
             equal_records: 0,

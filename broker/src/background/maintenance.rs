@@ -121,7 +121,8 @@ impl Maintenance {
         &self,
         update: impl FnOnce(&mut Identity, i64) -> Result<(), MetadataError> + Send + 'static,
     ) -> anyhow::Result<()> {
-        let (identity, wall_ms) = (self.identity.clone(), self.clock.now().wall_ms);
+        let identity = self.identity.clone();
+        let wall_ms = self.clock.now().wall_ms;
         let storage = self.storage.clone();
         let update = move || storage.update_identity(|| update(&mut identity.lock(), wall_ms));
         Ok(tokio::task::spawn_blocking(update).await??)

@@ -136,7 +136,8 @@ impl Recovery {
         credentials: Option<&Path>,
         offsets: OffsetChoice,
     ) -> anyhow::Result<()> {
-        let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
+        let options = StoreOptions::default();
+        let metrics = StoreMetrics::default();
         let store = store::open(url, credentials, &self.dir, &options, &metrics)?;
         let Survivor { image, digests, .. } = &self.survivor;
         let cluster = image.cluster().context("the cluster is not formed")?.id;
@@ -153,7 +154,8 @@ impl Recovery {
 
     /// Computes the effects of the recovery without changing anything.
     pub fn plan(&self) -> Plan {
-        let (planned, last) = (&self.planned, self.survivor.last);
+        let planned = &self.planned;
+        let last = self.survivor.last;
         let image = &planned.image;
         let others = image.brokers().filter(|broker| broker.id != self.own_id);
         let brokers_given_up: Vec<u32> = others.map(|broker| broker.id.0).collect();
@@ -213,7 +215,8 @@ impl Recovery {
 }
 
 fn follow_up_commands(image: &Image) -> (Vec<String>, Vec<String>) {
-    let (mut writes, mut replicas) = (Vec::new(), Vec::new());
+    let mut writes = Vec::new();
+    let mut replicas = Vec::new();
     for topic in image.topics().filter(|it| it.replication_factor > 1) {
         let edit = format!("headwater topic edit {}", topic.name);
         let mut grow = format!("{edit} --replication-factor {}", topic.replication_factor);

@@ -237,7 +237,8 @@ async fn open_store(
             dir.display()
         );
     }
-    let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
+    let options = StoreOptions::default();
+    let metrics = StoreMetrics::default();
     let store = store::open(from, credentials_dir, data_dir, &options, &metrics)?;
     store.list("", None, 1).await.map_err(|error| {
         let url = store::redacted(from);
@@ -277,7 +278,8 @@ impl Restore {
         } else {
             self.hold_and_scan(depth).await?
         };
-        let (directory, mut plan) = (protected.directory, protected.plan);
+        let directory = protected.directory;
+        let mut plan = protected.plan;
         // A manifest or page may have become unreadable since the adoption check. In that case the
         // objects are not adopted, and an operator must decide what to do.
         let adopted = adopt && plan.scan.first_unreadable().is_none();

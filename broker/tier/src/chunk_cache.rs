@@ -181,7 +181,8 @@ impl State {
             .range((object, 0)..=(object, position))
             .next_back();
         let (&key, entry) = last.filter(|(_, entry)| position < entry.chunk.range.end)?;
-        let (chunk, is_finished) = (entry.chunk.clone(), entry.is_finished);
+        let chunk = entry.chunk.clone();
+        let is_finished = entry.is_finished;
         self.insert(key, chunk.clone(), is_finished);
         Some(chunk)
     }

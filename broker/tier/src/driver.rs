@@ -299,7 +299,8 @@ impl Driver {
         let Some(recovery_point_ms) = self.parts.settings.recovery_point_ms else {
             return;
         };
-        let (is_leader, now_ms) = (self.parts.host.is_quorum_leader(), self.parts.now_ms());
+        let is_leader = self.parts.host.is_quorum_leader();
+        let now_ms = self.parts.now_ms();
         let since_ms = self.snapshots.track_pending(image, is_leader, now_ms);
         let due_ms = now_ms.saturating_sub(recovery_point_ms);
         self.parts.state.set_overdue_backups(since_ms, due_ms);

@@ -340,7 +340,9 @@ impl ObjectReader<'_> {
         bytes_min: usize,
         bytes_wanted: usize,
     ) -> Result<Bytes, TierError> {
-        let (entry, mut at, mut pieces) = (&self.entry, position, Vec::new());
+        let entry = &self.entry;
+        let mut at = position;
+        let mut pieces = Vec::new();
         let chunk_bytes = CHUNK_BYTES_MAX.min(bytes_wanted as u64);
         while at < entry.segment_bytes.min(position + bytes_min as u64) {
             let end = match &self.footer {

@@ -126,7 +126,8 @@ impl Tier {
             .await?
             .unwrap_or(0)
             .saturating_add(1);
-        let (object, bytes) = (format!("{prefix}{number:020}"), lineage.encode());
+        let object = format!("{prefix}{number:020}");
+        let bytes = lineage.encode();
         self.put(&object, bytes.clone()).await?;
         self.verify_by_read_back(&object, &bytes).await
     }

@@ -262,7 +262,8 @@ mod tests {
     #[test]
     fn a_month_of_backups_stays_small_and_has_one_near_every_age() {
         const MINUTE_MS: u64 = 60_000;
-        let (mut times, mut now_ms) = (Vec::new(), 1_700_000_000_000);
+        let mut times = Vec::new();
+        let mut now_ms = 1_700_000_000_000;
         for _ in 0..30 * 24 * 60 {
             now_ms += MINUTE_MS;
             let surplus = surplus(&times, now_ms);

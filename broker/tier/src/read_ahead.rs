@@ -123,7 +123,9 @@ impl Tier {
     ) -> Result<(), TierError> {
         let key = position.key;
         let manifest = self.manifest(key, position.manifest).await?;
-        let (mut at, mut planned, mut loads) = (position.offsets.start, 0, Vec::new());
+        let mut at = position.offsets.start;
+        let mut planned = 0;
+        let mut loads = Vec::new();
         while at < position.offsets.end.min(manifest.end) && loads.len() < objects_max {
             let entry = self.entry_at(&manifest, at).await?;
             // Without this wait, the footers of further objects are fetched concurrently.
@@ -137,7 +139,8 @@ impl Tier {
             }
             let range = start..start + bytes.saturating_sub(planned);
             loads.push(self.read_object_ahead(key, entry, range, now_ms));
-            (at, planned) = (entry.end, planned + rest);
+            at = entry.end;
+            planned += rest;
         }
         join_all(loads).await.into_iter().collect()
     }
@@ -152,7 +155,8 @@ impl Tier {
     ) -> Result<(), TierError> {
         let footer = self.footer(key, &entry).await?;
         let chunk_bytes = CHUNK_BYTES.min(range.end - range.start);
-        let (mut at, mut loads) = (range.start, Vec::new());
+        let mut at = range.start;
+        let mut loads = Vec::new();
         while at < entry.segment_bytes.min(range.end) {
             if let Some(chunk) = self.chunks.get(entry.upload_id, at) {
                 at = chunk.range.end;

@@ -29,7 +29,8 @@ impl Tier {
     /// Deletes the objects that `sweep` selects. Returns the number of listed transfer objects.
     pub async fn sweep_transfers(&self, sweep: &Sweep) -> Result<usize, StoreError> {
         let prefix = keys::transfer_prefix(self.cluster(), sweep.scope());
-        let (mut after, mut listed_count) = (None::<String>, 0);
+        let mut after = None::<String>;
+        let mut listed_count = 0;
         loop {
             let mut page = self
                 .store()

@@ -197,7 +197,8 @@ impl Tier {
     }
 
     async fn verify_trailer(&self, key: PartitionKey, entry: &Entry) -> Result<(), TierError> {
-        let (object, end) = (entry.object_key(key), entry.object_bytes());
+        let object = entry.object_key(key);
+        let end = entry.object_bytes();
         if self.store().read(&object, end - TRAILER_BYTES..end).await? == trailer_of(entry) {
             return Ok(());
         }

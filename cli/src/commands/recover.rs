@@ -69,7 +69,8 @@ struct PlanView(Plan);
 impl Printable for PlanView {
     fn table(&self) -> String {
         let plan = &self.0;
-        let (term, index) = (plan.term, plan.index);
+        let term = plan.term;
+        let index = plan.index;
         let later = if plan.is_tier_read {
             "later changes come from the tier"
         } else {

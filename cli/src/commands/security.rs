@@ -83,7 +83,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     let (admin, _) = session.admin("manage security").await?;
     let (action, kind, note) = match command {
         Command::Status(args) => {
-            let (status, options) = (status(&admin).await?, admin.security_options().await);
+            let status = status(&admin).await?;
+            let options = admin.security_options().await;
             let options =
                 options.map_err(|error| Failure::from_client("read the issuers", &error))?;
             return print(args.output, &StatusView::new(status, options));
@@ -164,11 +165,9 @@ async fn warn_of_anonymous_denials(admin: &Admin, session: &Session) -> Outcome 
 }
 
 async fn add_issuer(admin: &Admin, args: IssuerArgs, session: &Session) -> Outcome {
-    let (name, mut mapping, mut options) = (
-        args.name.clone(),
-        ClaimMapping::default(),
-        SecurityOptions::default(),
-    );
+    let name = args.name.clone();
+    let mut mapping = ClaimMapping::default();
+    let mut options = SecurityOptions::default();
     mapping.extra_audiences = args.audience[1..].to_vec();
     mapping.audience_claim = args.audience_claim.clone().unwrap_or_default();
     mapping.name_claim = args.name_claim.clone().unwrap_or_default();

@@ -30,7 +30,8 @@ impl RecordFilter {
             Some(json) => condition(json.as_bytes()),
             None => bytes.is_some_and(condition),
         };
-        let (key, value) = (record.key.as_deref(), record.value.as_deref());
+        let key = record.key.as_deref();
+        let value = record.value.as_deref();
         self.key
             .as_ref()
             .is_none_or(|wanted| test(key, &|it| it == wanted.as_bytes()))

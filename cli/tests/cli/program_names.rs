@@ -30,7 +30,8 @@ fn the_name_selects_the_program() {
         ("headwater-operator", "headwater-operator"),
         ("kubectl-headwater", "kubectl-headwater"),
     ] {
-        let (number, commit) = (env!("CARGO_PKG_VERSION"), env!("BUILD_COMMIT"));
+        let number = env!("CARGO_PKG_VERSION");
+        let commit = env!("BUILD_COMMIT");
         let version = format!("{program} {number} (commit {commit})\n");
         assert_eq!(run_as(name, &["--version"]), (Some(0), version));
     }

@@ -235,7 +235,8 @@ async fn a_deposed_leader_reports_no_stale_end() {
         .into_inner()
         .offsets
         .remove(0);
-    let (bootstrap, query) = (format!("127.0.0.1:{kafka}"), format!("t:{partition}:-1"));
+    let bootstrap = format!("127.0.0.1:{kafka}");
+    let query = format!("t:{partition}:-1");
     let kcat = Command::new("kcat")
         .args(["-b", &bootstrap, "-Q", "-t", &query])
         .output()

@@ -139,7 +139,8 @@ impl TransactionalProducer {
         })
         .await?;
         if self.version == Version::V2 {
-            (self.identity.epoch, self.identity.base_sequence) = (response.producer_epoch, 0);
+            self.identity.epoch = response.producer_epoch;
+            self.identity.base_sequence = 0;
         }
         Ok(())
     }

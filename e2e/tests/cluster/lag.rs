@@ -17,10 +17,8 @@ fn produce_flights(broker: &Broker, topic: &str) {
 }
 
 fn series(broker: &Broker, name: &str) -> Vec<f64> {
-    let (text, prefix) = (
-        broker.http_get("/metrics").unwrap(),
-        format!("headwater_group_lag_{name}{{"),
-    );
+    let text = broker.http_get("/metrics").unwrap();
+    let prefix = format!("headwater_group_lag_{name}{{");
     let lines = text.lines().filter(|it| it.starts_with(&prefix));
     lines
         .map(|it| it.rsplit(' ').next().unwrap().parse().unwrap())

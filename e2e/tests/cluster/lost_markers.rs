@@ -116,7 +116,8 @@ async fn read_committed(client: &Client) -> Result<Vec<String>, Error> {
 pub(crate) fn damage(replica: &Path, mut is_selected: impl FnMut(&BatchHeader) -> bool) {
     let path = replica.join(format!("{:020}.log", 0));
     let intact = fs::read(&path).unwrap();
-    let (mut bytes, mut end) = (intact.clone(), 0);
+    let mut bytes = intact.clone();
+    let mut end = 0;
     for header in headers(&intact) {
         end += header.size_bytes;
         bytes[end - 2] ^= u8::from(is_selected(&header));

@@ -34,10 +34,8 @@ fn preparation() -> [String; 3] {
 
 /// Makes `clicks` the busiest topic, and lets the group `catching-up` work off its lag.
 async fn keep_busy(client: Client) {
-    let (admin, mut ticks) = (
-        client.admin(),
-        tokio::time::interval(Duration::from_secs(1)),
-    );
+    let admin = client.admin();
+    let mut ticks = tokio::time::interval(Duration::from_secs(1));
     let producer = client.producer(ProducerConfig::new()).unwrap();
     loop {
         ticks.tick().await;

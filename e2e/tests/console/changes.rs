@@ -13,7 +13,8 @@ async fn edit_form(site: &Site, fields: &str) -> String {
 #[tokio::test]
 async fn a_resource_blocks_changes_until_it_is_deleted() {
     let (brokers, _secret) = start_cluster([options(&[])]);
-    let (broker, site) = (&brokers[0], Site::of(&brokers[0]));
+    let broker = &brokers[0];
+    let site = Site::of(&brokers[0]);
     broker.run("topic create orders");
     broker.run("group reset billing --topic orders --to begin --yes");
     let edit = edit_form(&site, "retention_ms=1h").await;

@@ -9,7 +9,8 @@ use crate::site::{Site, options};
 #[tokio::test]
 async fn the_largest_topic_comes_first_although_its_name_is_on_the_second_page() {
     let broker = Broker::start_with(options(&[]));
-    let (site, admin) = (Site::of(&broker), broker.client().await.admin());
+    let site = Site::of(&broker);
+    let admin = broker.client().await.admin();
     let names: Vec<_> = (0..102).map(|index| format!("t{index:03}")).collect();
     for created in join_all(
         names

@@ -20,7 +20,8 @@ impl BusyQueue {
         let broker = Broker::start_with(options(&[]));
         broker.run("topic create emails --partitions 1");
         broker.run("queue create emails --lock-duration 10m");
-        let (site, client) = (Site::of(&broker), broker.client().await);
+        let site = Site::of(&broker);
+        let client = broker.client().await;
         for number in 0..10 {
             site.post("/produce?topic=emails", &format!("value=email-{number}"))
                 .await;

@@ -50,7 +50,8 @@ async fn run(jobs: usize, worker_count: usize, rounds: usize) {
         "queue create {GROUP} --topic {TOPIC} --lock-duration 5s --delivery-limit {DELIVERY_LIMIT} \
          --backoff 100ms --max-unfinished 10000"
     ));
-    let (admin, teams) = (cluster.client.admin(), worker_count / TEAM_SIZE);
+    let admin = cluster.client.admin();
+    let teams = worker_count / TEAM_SIZE;
     let queue = async || {
         admin
             .get_queue(GROUP)

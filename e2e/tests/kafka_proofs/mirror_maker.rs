@@ -48,8 +48,10 @@ const SETTINGS: [&str; 20] = [
 #[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
 fn a_consumer_continues_on_headwater_where_it_stopped_on_kafka() {
     crate::require_installed();
-    let (apache, mut headwater) = (Apache::start(), Headwater::start(&[]));
-    let (old, new) = (&apache.bootstrap, &headwater.bootstrap.clone());
+    let apache = Apache::start();
+    let mut headwater = Headwater::start(&[]);
+    let old = &apache.bootstrap;
+    let new = &headwater.bootstrap.clone();
     let consume = |bootstrap| {
         kcat(
             bootstrap,
@@ -80,10 +82,8 @@ fn topics_arrive_with_their_records_and_settings() {
     crate::require_installed();
     let apache = ApacheKafka::start(3, QUICK_JVM, "");
     let headwater = ThreeBrokers::start(&["topics.auto_create=true"]);
-    let (old, new) = (
-        &format!("127.0.0.1:{}", apache.ports()[0]),
-        &headwater.bootstrap,
-    );
+    let old = &format!("127.0.0.1:{}", apache.ports()[0]);
+    let new = &headwater.bootstrap;
     let topics = SETTINGS.map(|setting| format!("orders-{}", setting.split('=').next().unwrap()));
     let definitions = topics
         .iter()

@@ -59,7 +59,8 @@ pub(crate) fn prepare(fixture: &mut Fixture, client: &mut Client, coordinator: i
 fn configure(fixture: &mut Fixture, client: &mut Client, state: State) {
     let group = text(fixture, "$group");
     // Kafka requires this prefix.
-    let (topic, target) = (format!("jobs-{group}"), format!("dlq.{group}"));
+    let topic = format!("jobs-{group}");
+    let target = format!("dlq.{group}");
     fixture.bind("$topic_id", client.create_topic(&topic, &[]));
     fixture.bind("$topic", json!(topic));
     fixture.bind("$dead_letters", json!(target));

@@ -287,7 +287,8 @@ async fn converted_resources_and_commands_grant_what_strimzi_did() {
     kube.await_ready::<User>(NAMESPACE, "converted-shop").await;
     let secret: Secret = kube.get(NAMESPACE, "converted-shop-headwater").await;
     assert_eq!(secret.data.unwrap()["password"].0, b"kept");
-    let (shop, audit) = ("headwater/converted-shop", "cert:audit");
+    let shop = "headwater/converted-shop";
+    let audit = "cert:audit";
     for (principal, request, expected) in [
         (shop, "read --topic converted-prices", "yes"),
         (shop, "create --topic converted-more", "yes"),

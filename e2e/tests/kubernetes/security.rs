@@ -383,7 +383,8 @@ async fn a_running_cluster_starts_to_require_logins_and_keeps_its_records() {
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_user_verifies_an_external_certificate_of_another_ca() {
     let kube = Kubernetes::start_shared().await;
-    let (address, directory) = (node_address(30655), tempfile::tempdir().unwrap());
+    let address = node_address(30655);
+    let directory = tempfile::tempdir().unwrap();
     let script = format!(
         "'{}' tls generate --dir . {}
          kubectl create secret generic corporate-tls -n {NAMESPACE} --from-file=ca.crt,tls.crt,tls.key",

@@ -78,7 +78,8 @@ async fn cluster_id(broker: &Broker) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_restore_takes_the_successor_ignores_a_drill_and_lists_a_fork() {
-    let (_guard, site) = (lock_shared().await, Site(tempfile::tempdir().unwrap()));
+    let _guard = lock_shared().await;
+    let site = Site(tempfile::tempdir().unwrap());
     site.start("first").await.kill();
     site.restore("second", &[]).await.kill();
     site.restore("third", &[]).await.kill();

@@ -108,7 +108,8 @@ async fn exhaustive_a_deletion_of_records_meets_the_recovery_point() {
 
     let scratch = tempfile::tempdir().unwrap();
     let data_dir = scratch.path().join("restored");
-    let (from, to) = (tier.path().display(), data_dir.display());
+    let from = tier.path().display();
+    let to = data_dir.display();
     broker.run(&format!("restore --from fs://{from} --data-dir {to}"));
     let restored = Broker::start_with(BrokerOptions {
         data_dir: Some(data_dir),

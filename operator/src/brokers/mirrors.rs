@@ -68,7 +68,8 @@ impl MirrorService for GrpcBrokers {
         change: MirrorChange,
     ) -> ResponseFuture<()> {
         self.call(endpoint, async move |connection| {
-            let (mut client, topics) = (client(connection), Vec::new());
+            let mut client = client(connection);
+            let topics = Vec::new();
             match change {
                 MirrorChange::Create(config) => {
                     let request = v1::CreateMirrorRequest {
@@ -105,7 +106,8 @@ impl MirrorService for GrpcBrokers {
         endpoint: &BrokerEndpoint,
         request: v1::PromoteMirrorRequest,
     ) -> ResponseFuture<v1::PromoteMirrorResponse> {
-        let (connection, address) = (self.connection(endpoint), endpoint.address.clone());
+        let connection = self.connection(endpoint);
+        let address = endpoint.address.clone();
         let timeout = if request.accept_loss {
             FORCED_PROMOTION_TIMEOUT
         } else {

@@ -199,10 +199,8 @@ fn has_own_source(actual: &v1::Mirror) -> bool {
 
 fn config(mirror: &Mirror) -> Result<v1::MirrorConfig, Readiness> {
     let spec = mirror.spec.clone();
-    let (topics, groups) = (
-        spec.topics.unwrap_or_default(),
-        spec.groups.unwrap_or_default(),
-    );
+    let topics = spec.topics.unwrap_or_default();
+    let groups = spec.groups.unwrap_or_default();
     let rate = spec
         .bytes_per_second
         .map(|ConfigText(text)| match parse_size(&text) {

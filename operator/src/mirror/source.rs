@@ -26,7 +26,8 @@ pub(super) async fn render(context: &Context, mirror: &Mirror) -> Result<Files, 
         context.client.clone(),
         &mirror.namespace().unwrap_or_default(),
     );
-    let (name, source) = (mirror.name_any(), &mirror.spec.source);
+    let name = mirror.name_any();
+    let source = &mirror.spec.source;
     let protocol = match (&source.sasl, &source.tls) {
         (None, None) => "PLAINTEXT",
         (None, Some(_)) => "SSL",

@@ -61,7 +61,8 @@ fn describe_deletion(
     before: &v1::TopicConfig,
     after: &v1::TopicConfig,
 ) -> Option<String> {
-    let (current, default) = (before.get(setting)?, after.get(setting)?);
+    let current = before.get(setting)?;
+    let default = after.get(setting)?;
     let mut kept = *after;
     kept.set(setting, current).ok()?;
     let retention = RetentionSettings::from(*after);

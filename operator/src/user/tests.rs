@@ -218,7 +218,8 @@ async fn a_service_account_has_no_password() {
 
 #[test]
 fn a_user_also_trusts_the_ca_of_the_external_address() {
-    let (mut cluster, endpoint) = (cluster(json!({})), endpoint(true));
+    let mut cluster = cluster(json!({}));
+    let endpoint = endpoint(true);
     cluster.status.get_or_insert_default().external_ca = Some("external\n".to_owned());
     let valid = validate::ValidUser {
         cluster: &cluster,

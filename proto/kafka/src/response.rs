@@ -53,7 +53,8 @@ impl Response {
         let mut reader = Reader::with_limit(frame, list_bytes_max);
         reader.set_version(header.version, header.api.is_flexible(header.version));
         let wire: &mut dyn Wire = &mut reader;
-        let (expected, mut actual) = (header.correlation_id, 0);
+        let expected = header.correlation_id;
+        let mut actual = 0;
         wire.field("correlation_id", &mut actual)?;
         if actual != expected {
             return Err(ResponseError::CorrelationId { expected, actual });

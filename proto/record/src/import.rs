@@ -46,8 +46,10 @@ impl SourceBatch {
         let Some(mut prefix) = rest.get(..BatchHeader::PREFIX_BYTES) else {
             return Ok(None);
         };
-        let (base_offset, length) = (prefix.get_i64(), prefix.get_i32());
-        let (leader_epoch, magic) = (prefix.get_i32(), prefix.get_u8());
+        let base_offset = prefix.get_i64();
+        let length = prefix.get_i32();
+        let leader_epoch = prefix.get_i32();
+        let magic = prefix.get_u8();
         if magic != MAGIC {
             return Err(RecordError::Magic { got: magic });
         }
@@ -65,7 +67,8 @@ impl SourceBatch {
         if stored != computed {
             return Err(RecordError::Crc { stored, computed });
         }
-        let (attributes, last_offset_delta) = (fields.get_u16(), fields.get_i32());
+        let attributes = fields.get_u16();
+        let last_offset_delta = fields.get_i32();
         let mut fields = &bytes[PRODUCER.start..];
         let producer = ProducerIdentity {
             id: fields.get_i64(),

@@ -148,7 +148,8 @@ struct TaskWaker<F> {
 impl<F: Send> ArcWake for TaskWaker<F> {
     fn wake_by_ref(this: &Arc<TaskWaker<F>>) {
         if !this.is_scheduled.swap(true, Ordering::Relaxed) {
-            let (number, on_wake) = (this.number, this.on_wake);
+            let number = this.number;
+            let on_wake = this.on_wake;
             this.runtime
                 .after(0, move |simulation| on_wake(simulation, number));
         }

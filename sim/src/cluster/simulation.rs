@@ -197,7 +197,8 @@ impl Simulation {
     /// Requires that no broker runs.
     pub(super) fn discard_clients_and_messages(&mut self) {
         self.queue = Agenda::new();
-        (self.network, self.streams) = (Network::default(), Streams::default());
+        self.network = Network::default();
+        self.streams = Streams::default();
         self.scenario.messages = MessageFaults::default();
         // Their indexes identify their batches.
         self.producers

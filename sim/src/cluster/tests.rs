@@ -17,10 +17,8 @@ fn clusters_keep_their_promises() {
 
 #[test]
 fn a_seed_gives_the_same_trace_to_the_byte() {
-    let (first, second) = (
-        run(Profile::Tier, 1_000, None, true),
-        run(Profile::Tier, 1_000, None, true),
-    );
+    let first = run(Profile::Tier, 1_000, None, true);
+    let second = run(Profile::Tier, 1_000, None, true);
     assert!(first.trace.lines() > 100);
     assert!(first.trace.text() == second.trace.text());
 }

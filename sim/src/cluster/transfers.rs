@@ -95,10 +95,8 @@ impl Simulation {
             .get(&offer.object)
             .ok_or("not found")?;
         let stored = object.slice(offer.bytes.clone());
-        let (mut bytes, position) = (
-            stored.to_vec(),
-            self.rng.below(stored.len() as u64) as usize,
-        );
+        let mut bytes = stored.to_vec();
+        let position = self.rng.below(stored.len() as u64) as usize;
         if self.injects_transfer_fault(TransferFault::BitFlipped) {
             bytes[position] ^= 1 << self.rng.below(8);
         } else if self.injects_transfer_fault(TransferFault::Shortened) {

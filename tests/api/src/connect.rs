@@ -30,7 +30,8 @@ pub async fn exchange(
         .collect();
     // With version 1.0 the response has no chunks, and ends with the connection.
     let head = format!("POST /headwater.v1.{method} HTTP/1.0\r\n{headers}\r\n");
-    let (mut stream, mut response) = (TcpStream::connect(address).await.unwrap(), Vec::new());
+    let mut stream = TcpStream::connect(address).await.unwrap();
+    let mut response = Vec::new();
     stream
         .write_all(&[head.as_bytes(), body].concat())
         .await

@@ -57,7 +57,8 @@ pub async fn wait_for_leader(harness: &Harness) {
         return;
     };
     WAIT.until("the other broker leads all partitions", async || {
-        let (image, facade) = (harness.broker.image(), leader.broker.facade());
+        let image = harness.broker.image();
+        let facade = leader.broker.facade();
         let mut partitions = image.all_partitions();
         facade.image().revision() == image.revision()
             && partitions.all(|(key, partition)| {

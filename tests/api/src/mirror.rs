@@ -219,7 +219,8 @@ impl Harness {
         topic: &str,
         partition: i32,
     ) -> Result<Vec<v1::Record>, String> {
-        let (mut records, mut position) = (Vec::new(), earliest());
+        let mut records = Vec::new();
+        let mut position = earliest();
         loop {
             let partitions = [message!(FetchPartition {
                 topic,

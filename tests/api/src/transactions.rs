@@ -135,7 +135,8 @@ impl Till {
 impl Harness {
     /// Reads a partition of `t` up to the end that the isolation allows.
     pub async fn read_with(&mut self, partition: i32, isolation: v1::Isolation) -> Vec<String> {
-        let (mut values, mut position) = (Vec::new(), earliest());
+        let mut values = Vec::new();
+        let mut position = earliest();
         loop {
             let partitions = [message!(FetchPartition {
                 topic: "t",

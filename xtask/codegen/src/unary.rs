@@ -20,7 +20,8 @@ pub(crate) fn share_calls(mut code: String) -> Result<String> {
         code.replace_range(start..call + CLIENT_CALL.len(), &body);
     }
     while let Some(call) = code.find(SERVER_CALL) {
-        let (first, last) = ("#[allow(non_camel_case_types)]", "Box::pin(fut)");
+        let first = "#[allow(non_camel_case_types)]";
+        let last = "Box::pin(fut)";
         let start = code[..call].rfind(first);
         let end = code[call..].find(last).map(|at| call + at + last.len());
         let (start, end) = start.zip(end).context("a server method has changed")?;

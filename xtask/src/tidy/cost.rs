@@ -74,9 +74,12 @@ fn tier(rate: f64) -> f64 {
 /// Returns the monthly price of the traffic, the disks, the bucket and the instances.
 fn bill(setup: Setup, rate: f64, vcpus: f64) -> [f64; 4] {
     let remote_share = FOLLOWERS / BROKERS;
-    let (mut crossings, mut disk_hours, mut bucket) = (0.0, RETENTION_HOURS, 0.0);
+    let mut crossings = 0.0;
+    let mut disk_hours = RETENTION_HOURS;
+    let mut bucket = 0.0;
     if setup >= Setup::Tier {
-        (disk_hours, bucket) = (6.0, tier(rate));
+        disk_hours = 6.0;
+        bucket = tier(rate);
     }
     if setup < Setup::NearestReplica {
         crossings += GROUPS * remote_share;

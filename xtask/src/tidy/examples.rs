@@ -34,7 +34,8 @@ fn the_first_snippet_of_each_language_is_from_its_example() {
         (guide, "rust", RUST),
         ("docs/guides/queues.md", "rust", "client/examples/worker.rs"),
     ] {
-        let (text, start) = (read(page), format!("{language}\n"));
+        let text = read(page);
+        let start = format!("{language}\n");
         let snippet = text.split("```").find_map(|it| it.strip_prefix(&start));
         let snippet = lines(snippet.unwrap()).join("\n");
         let is_quoted = lines(&read(example)).join("\n").contains(&snippet);
@@ -49,11 +50,10 @@ fn each_sdk_shows_its_short_worker() {
         ("go", "go", "worker/main.go"),
         ("typescript", "ts", "worker.mts"),
     ] {
-        let (page, example) = (
-            format!("sdk/{sdk}/README.md"),
-            format!("examples/sdk/{sdk}/{file}"),
-        );
-        let (text, start) = (read(&page), format!("{language}\n"));
+        let page = format!("sdk/{sdk}/README.md");
+        let example = format!("examples/sdk/{sdk}/{file}");
+        let text = read(&page);
+        let start = format!("{language}\n");
         let snippet = text.rsplit("```").find_map(|it| it.strip_prefix(&start));
         let snippet = lines(snippet.unwrap()).join("\n");
         let is_quoted = lines(&read(&example)).join("\n").contains(&snippet);

@@ -180,7 +180,9 @@ impl<'a> Item<'a> {
 
 /// Relies on rustfmt, which starts each item and each attribute on a new line.
 fn public_items(source: &str) -> Vec<Item<'_>> {
-    let (mut items, mut start, mut is_non_exhaustive) = (Vec::new(), 0, false);
+    let mut items = Vec::new();
+    let mut start = 0;
+    let mut is_non_exhaustive = false;
     for line in source.split_inclusive('\n') {
         let code = line.trim();
         if code.starts_with("pub ") {

@@ -92,10 +92,8 @@ impl Bucket {
             (_, Some(object)) => {
                 let (first, last) = header("range")?.strip_prefix("bytes=")?.split_once('-')?;
                 let total = size(object);
-                let (start, end) = (
-                    first.parse().ok()?,
-                    total.min(last.parse::<usize>().ok()? + 1),
-                );
+                let start = first.parse().ok()?;
+                let end = total.min(last.parse::<usize>().ok()? + 1);
                 if start >= end {
                     return error(416, "InvalidRange");
                 }
@@ -110,7 +108,8 @@ impl Bucket {
 
     fn list(&self, query: &HashMap<String, String>) -> String {
         let parameter = |name: &str| query.get(name).cloned().unwrap_or_default();
-        let (prefix, after) = (parameter("prefix"), parameter("start-after"));
+        let prefix = parameter("prefix");
+        let after = parameter("start-after");
         let objects = self
             .objects
             .range(prefix.clone()..)
@@ -132,7 +131,8 @@ impl Bucket {
 }
 
 fn slice(pieces: &[Bytes], start: usize, end: usize) -> Pieces {
-    let (mut sliced, mut at) = (Vec::new(), 0);
+    let mut sliced = Vec::new();
+    let mut at = 0;
     for piece in pieces {
         if start < at + piece.len() && at < end {
             sliced.push(piece.slice(start.saturating_sub(at)..piece.len().min(end - at)));

@@ -91,7 +91,8 @@ fn run(bench: &mut Bench, rounds: &mut Rounds) {
                     Producer::Sdk => return racks.produce(count),
                     Producer::Java { settings } => settings,
                 };
-                let (topic, port) = (Racks::TOPIC, racks.headwater.kafka_port(0, false)?);
+                let topic = Racks::TOPIC;
+                let port = racks.headwater.kafka_port(0, false)?;
                 let arguments = format!(
                     "topic {topic} record-bytes {RECORD_BYTES} records {count} \
                      rate {RECORDS_PER_SECOND} {settings}"

@@ -139,10 +139,8 @@ fn warm_up(java: &mut JavaClient, bench: &Bench) {
 
 fn at_full_speed(bench: &mut Bench, rounds: &mut Rounds) {
     rounds.disable_memory_touching();
-    let (mut java, bytes) = (
-        JavaClient::for_clusters(bench.tools()),
-        bench.scaled_count(2 << 30),
-    );
+    let mut java = JavaClient::for_clusters(bench.tools());
+    let bytes = bench.scaled_count(2 << 30);
     warm_up(&mut java, bench);
     while rounds.start_next_run() {
         measure_floor(rounds);
@@ -157,10 +155,8 @@ fn at_full_speed(bench: &mut Bench, rounds: &mut Rounds) {
 
 fn strained(bench: &mut Bench, rounds: &mut Rounds) {
     rounds.disable_memory_touching();
-    let (mut java, bytes) = (
-        JavaClient::for_clusters(bench.tools()),
-        bench.scaled_count(5 << 28),
-    );
+    let mut java = JavaClient::for_clusters(bench.tools());
+    let bytes = bench.scaled_count(5 << 28);
     warm_up(&mut java, bench);
     measure_floor(rounds);
     for (subject, partitions) in TOPICS {

@@ -99,7 +99,8 @@ struct Source {
 
 impl Source {
     fn start(bench: &Bench, partitions: u64, round_trip: Option<Duration>) -> Result<Source> {
-        let (port, relay_port) = (free_port(), free_port());
+        let port = free_port();
+        let relay_port = free_port();
         let kafka = Kafka::start_behind_relay(bench.tools(), port, relay_port)?;
         move_to_load_cpu(kafka.pids()[0])?;
         let link = round_trip.map(|it| SlowLink::start(relay_port, port, it));
@@ -130,7 +131,8 @@ struct Copier {
 impl Copier {
     fn start(bench: &mut Bench, source: &mut Source, subject: &str) -> Result<Copier> {
         log_progress(format_args!("warming up {subject}"));
-        let (topic, directory) = (bench.next_topic(), tempfile::tempdir()?);
+        let topic = bench.next_topic();
+        let directory = tempfile::tempdir()?;
         source
             .kafka
             .create(&topic, source.partitions, DurabilityClass::Unsynced)?;
@@ -181,10 +183,12 @@ impl Copier {
         let mut pids = self.headwater.pids();
         pids.extend(self.mirror_maker.as_ref().map(Process::pid));
 
-        let (before, started) = (usage(&pids)?, Instant::now());
+        let before = usage(&pids)?;
+        let started = Instant::now();
         source.kafka.load("commit-backlog", &self.topic, &[])?;
         self.wait_until_copied(&admin, source.partitions).await?;
-        let (seconds, after) = (started.elapsed().as_secs_f64(), usage(&pids)?);
+        let seconds = started.elapsed().as_secs_f64();
+        let after = usage(&pids)?;
 
         let mib = (records * RECORD_BYTES) as f64 / f64::from(1 << 20);
         let cpu_us = (after.cpu_seconds - before.cpu_seconds) * 1e6;

@@ -211,7 +211,8 @@ impl Kafka {
         directories: &[&Path],
         mut relay: impl FnMut(u16) -> Result<String>,
     ) -> Result<Kafka> {
-        let (mut nodes, mut voters) = (Vec::new(), Vec::new());
+        let mut nodes = Vec::new();
+        let mut voters = Vec::new();
         for (directory, id) in directories.iter().zip(1..) {
             let node = Node {
                 is_pinned: false,
@@ -222,7 +223,8 @@ impl Kafka {
             nodes.push(node);
         }
         for node in &mut nodes {
-            let (direct, port) = (format!("PLAINTEXT://127.0.0.1:{}", node.port), free_port());
+            let direct = format!("PLAINTEXT://127.0.0.1:{}", node.port);
+            let port = free_port();
             node.overrides = format!(
                 "listeners={direct},RELAYED://127.0.0.1:{port},CONTROLLER://127.0.0.1:{}\n\
                  advertised.listeners={direct},RELAYED://{}\n\

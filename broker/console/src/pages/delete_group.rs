@@ -11,7 +11,8 @@ use crate::format::{counted, quote};
 use crate::layout::{Page, qualified};
 
 fn deletable_group(call: &Call) -> Result<GroupKey, BrokerError> {
-    let (broker, key) = (call.broker(), super::group::key(call)?);
+    let broker = call.broker();
+    let key = super::group::key(call)?;
     broker.authorize(&call.principal, Action::Delete, Resource::Group(&key))?;
     if let Some(resource) = broker.managed_resources().groups.get(key.as_str()) {
         let message =
@@ -27,7 +28,8 @@ pub(crate) async fn show(call: &Call) -> Reply {
     if group.summary.kind == GroupKind::Queue {
         return redirect(&queue_link(key.as_str()));
     }
-    let (name, has_members) = (key.as_str(), !group.members.is_empty());
+    let name = key.as_str();
+    let has_members = !group.members.is_empty();
     let body = html! {
         h1 { "Delete " a href=(group_link(name)) { (qualified(name)) } }
         @if has_members { p .notice .critical role="alert" { "The group has " (counted(group.members.len(), "member")) ". Stop its consumers first." } }

@@ -23,7 +23,8 @@ const UNITS: Units = Units {
 };
 
 fn editable_topic(call: &Call) -> Result<Topic, BrokerError> {
-    let (broker, image) = (call.broker(), call.broker().image());
+    let broker = call.broker();
+    let image = call.broker().image();
     // The form shows the settings.
     broker.topic(
         &image,
@@ -168,7 +169,8 @@ fn retention(call: &Call, topic: &Topic) -> RetentionSettings {
 }
 
 async fn preview(call: &Call, before: &Topic, after: &Topic) -> Result<Markup, BrokerError> {
-    let (old, new) = (retention(call, before), retention(call, after));
+    let old = retention(call, before);
+    let new = retention(call, after);
     let deletion = match delete_effect(&old, &new, UNITS) {
         Some(effect) => Some((deleted_records(call, before, &old, &new).await?, effect)),
         None => None,

@@ -47,7 +47,8 @@ pub(super) fn state(group: &GroupSummary) -> Markup {
 }
 
 pub(crate) async fn show(call: &Call) -> Reply {
-    let (filter, sort) = (call.get("filter").trim(), Sort::parse(call, &COLUMNS)?);
+    let filter = call.get("filter").trim();
+    let sort = Sort::parse(call, &COLUMNS)?;
     let (after, max) = if sort.is_default() {
         (GroupKey::parse(call.get("after")).ok(), PAGE_ROWS + 1)
     } else {

@@ -118,7 +118,8 @@ fn partitions(view: &QueueView) -> Markup {
 }
 
 fn settings(view: &QueueView) -> Markup {
-    let (settings, time) = (&view.settings, |ms: u32| format_time(ms.into()));
+    let settings = &view.settings;
+    let time = |ms: u32| format_time(ms.into());
     let backoff = match settings.backoff_ms {
         0 => "none".to_owned(),
         ms if ms >= settings.backoff_ms_max => time(ms),

@@ -17,7 +17,8 @@ const COLUMNS: [Column; 4] = [
 ];
 
 pub(crate) async fn show(call: &Call) -> Reply {
-    let (filter, sort) = (call.get("filter").trim(), Sort::parse(call, &COLUMNS)?);
+    let filter = call.get("filter").trim();
+    let sort = Sort::parse(call, &COLUMNS)?;
     let mut listing = call
         .broker()
         .list_reachable_groups(&call.principal, filter, None, SORTED_MAX)

@@ -24,7 +24,9 @@ async fn redrive(
     is_dry_run: bool,
 ) -> Result<Redriven, BrokerError> {
     let started = Instant::now();
-    let (mut redriven, mut skipped, mut page_token) = (0, 0, String::new());
+    let mut redriven = 0;
+    let mut skipped = 0;
+    let mut page_token = String::new();
     loop {
         let request = RedriveRequest {
             records_max: usize::try_from(records_max - redriven).unwrap_or(usize::MAX),
@@ -84,7 +86,8 @@ pub(crate) async fn show(call: &Call) -> Reply {
 
 /// Appends at most the previewed number of records, and then previews any others.
 pub(crate) async fn apply(call: &Call) -> Reply {
-    let (key, records_max) = (key(call)?, call.required_number("records")?);
+    let key = key(call)?;
+    let records_max = call.required_number("records")?;
     if records_max == 0 {
         return Err(BrokerError::invalid(
             "records",
@@ -97,7 +100,8 @@ pub(crate) async fn apply(call: &Call) -> Reply {
     } else {
         "/redrive"
     };
-    let (redriven, skipped) = (result.redriven.to_string(), result.skipped.to_string());
+    let redriven = result.redriven.to_string();
+    let skipped = result.skipped.to_string();
     redirect(&call.link(
         path,
         &["queue"],

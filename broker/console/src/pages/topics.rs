@@ -135,7 +135,8 @@ impl Row<'_> {
     }
 
     fn markup(&self, call: &Call) -> Markup {
-        let (topic, name) = (self.topic, self.topic.name.as_str());
+        let topic = self.topic;
+        let name = self.topic.name.as_str();
         let may_read = call.may(Action::Read, Resource::Topic(&topic.name));
         let worst = self
             .lags
@@ -190,12 +191,14 @@ async fn measure<'a>(call: &Call, topics: Vec<&'a Topic>) -> Vec<Row<'a>> {
 }
 
 pub(crate) async fn show(call: &Call) -> Reply {
-    let (image, filter) = (call.broker().image(), call.get("filter").trim());
+    let image = call.broker().image();
+    let filter = call.get("filter").trim();
     let is_listed = |it: &&Topic| {
         it.name.as_str().contains(filter) && call.may(Action::Describe, Resource::Topic(&it.name))
     };
     let mut topics: Vec<&Topic> = image.topics().filter(is_listed).collect();
-    let (sort, total) = (Sort::parse(call, &COLUMNS)?, count(topics.len()));
+    let sort = Sort::parse(call, &COLUMNS)?;
+    let total = count(topics.len());
     let (pager, rows) = if sort.is_default() {
         let pager = sort.page(&mut topics, |it| it.name.as_str())?;
         (pager, measure(call, topics).await)

@@ -144,7 +144,8 @@ impl Field {
                 .map_or_else(|_| json!(step), |index| json!(index));
             format!("select(has({step})?)[{step}] | ")
         });
-        let (operator, value) = (self.operator, json!(self.value));
+        let operator = self.operator;
+        let value = json!(self.value);
         let test = match &self.number {
             Some((_, number)) if self.is_ordered() => format!("(tonumber?) {operator} {number}"),
             None if self.is_ordered() => format!("strings {operator} {value}"),

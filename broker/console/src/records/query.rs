@@ -105,7 +105,8 @@ impl Query {
 
 /// Returns the selected partition too, because the list writes a position as `partition:offset`.
 fn parse_start(call: &Call) -> Result<(Option<i32>, Option<Position>), BrokerError> {
-    let (mut partition, text) = (call.number("partition")?, call.get("at").trim());
+    let mut partition = call.number("partition")?;
+    let text = call.get("at").trim();
     let invalid = |problem| BrokerError::invalid("at", format!("{text:?} {problem}"));
     let (index, offset) = match text.split_once(':').map(|(index, it)| (index.parse(), it)) {
         // 12:05 is a time of day.

@@ -57,10 +57,8 @@ pub(super) type ReaderPermit = (Reservation, Vec<ConnectionPermit>);
 
 impl Call {
     pub(super) async fn admit_search(&self) -> Result<ReaderPermit, BrokerError> {
-        let (connection, tenant) = (
-            self.broker().count_connection(&self.principal)?,
-            self.tenant(),
-        );
+        let connection = self.broker().count_connection(&self.principal)?;
+        let tenant = self.tenant();
         let permit = tokio::time::timeout(
             SEARCH_TIMEOUT,
             self.console.permits.searches.take(&tenant, 1),

@@ -61,7 +61,8 @@ struct Tail {
 }
 
 pub(crate) async fn stream(call: &Call) -> Reply {
-    let (query, permit) = (Query::parse(call)?, call.admit_tail()?);
+    let query = Query::parse(call)?;
+    let permit = call.admit_tail()?;
     let tail = Tail {
         call: call.clone(),
         positions: query.cursor.clone().unwrap_or_default(),

@@ -126,7 +126,8 @@ impl<O: From<LogOutput>> Outbox<O> {
 
     /// Asserts that each held output waits for a record that is written and not yet committed.
     pub(crate) fn check_invariants(&self) {
-        let (high_watermark, end) = (self.high_watermark, self.end_offset);
+        let high_watermark = self.high_watermark;
+        let end = self.end_offset;
         let bounds = [self.held.first_key_value(), self.held.last_key_value()];
         for (&offset, _) in bounds.into_iter().flatten() {
             assert!(

@@ -41,7 +41,8 @@ impl GroupCoordinator<'_> {
     /// Records the topics that have become unused, and removes those that have been for the retention
     /// period. Does nothing until the group's check is due.
     pub(super) fn check_abandoned_topics(&mut self, key: &GroupKey) {
-        let (now, retention_ms) = (self.context.now, self.config.abandoned_retention_ms);
+        let now = self.context.now;
+        let retention_ms = self.config.abandoned_retention_ms;
         let group = self.state.groups.get_mut(key);
         let Some(group) = group.filter(|it| it.topic_check_ms <= now.monotonic_ms) else {
             return;
@@ -85,7 +86,8 @@ impl GroupCoordinator<'_> {
     /// Returns the topics that are subscribed to or assigned, or have a pending offset. `None` if
     /// they are unknown, or if the group is empty and so expires as a whole.
     fn used_topics(&self, key: &GroupKey) -> Option<BTreeSet<TopicId>> {
-        let (group, topology) = (self.state.groups.get(key)?, &self.state.topology);
+        let group = self.state.groups.get(key)?;
+        let topology = &self.state.topology;
         let subscribed = match self.state.classic.get(key) {
             Some(classic) if group.generation.as_ref()?.has_known_subscriptions() => {
                 classic.subscribed_topics()

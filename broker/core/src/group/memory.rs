@@ -59,10 +59,8 @@ impl GroupCoordinator<'_> {
                 .saturating_mul(eighths)
                 .saturating_add(excess_bytes)
         };
-        let (capacity, total) = (
-            self.config.state_bytes_max,
-            self.state.bytes() + self.memory.context.other_bytes,
-        );
+        let capacity = self.config.state_bytes_max;
+        let total = self.state.bytes() + self.memory.context.other_bytes;
         if total < threshold(capacity) || self.memory.context.is_restoring {
             return Ok(());
         }

@@ -58,7 +58,8 @@ impl GroupCoordinator<'_> {
         commit: CommitMirrored,
     ) -> Result<Response, Rejection> {
         let serial = NonZeroU64::new(commit.serial.0).unwrap_or(LOWEST_SERIAL);
-        let (mut results, mut writes) = (Vec::new(), Vec::new());
+        let mut results = Vec::new();
+        let mut writes = Vec::new();
         for offset in commit.offsets {
             let result = self.result_without_write(key, serial, &offset);
             if result.is_none() {

@@ -253,7 +253,8 @@ impl GroupCoordinator<'_> {
         requires_stable: bool,
     ) -> Response {
         self.rebalance_if_topology_changed(key);
-        let (group, pending) = (self.state.groups.get(key), &self.state.pending);
+        let group = self.state.groups.get(key);
+        let pending = &self.state.pending;
         let requires_stable =
             planted::substitute(Bug::PendingOffsetsIgnored, requires_stable, false);
         let partitions = partitions.unwrap_or_else(|| {

@@ -467,7 +467,8 @@ impl Group {
                 topic.abandoned_since_ms = None;
                 for (partition, offset) in offsets {
                     let bytes = topic.set(partition, offset, None);
-                    (added, freed) = (added + bytes.0, freed + bytes.1);
+                    added += bytes.0;
+                    freed += bytes.1;
                 }
                 (added, freed)
             }

@@ -75,7 +75,8 @@ impl Coordinator {
             self.groups.restart_sessions(now_ms);
         }
         self.context = *context;
-        let (log_end, log_bytes) = (self.outbox.end(), self.outbox.log_bytes());
+        let log_end = self.outbox.end();
+        let log_bytes = self.outbox.log_bytes();
         for input in inputs {
             self.apply(input);
         }
@@ -216,7 +217,8 @@ impl Coordinator {
         if self.context.storage_full {
             return;
         }
-        let (groups, transactions) = (&mut self.groups, &self.transactions);
+        let groups = &mut self.groups;
+        let transactions = &self.transactions;
         let state_bytes =
             groups.stored_bytes() + transactions.bytes() + transactions.receipt_bytes();
         let wall_ms = self.context.now.wall_ms;

@@ -28,11 +28,9 @@ impl GroupMemory {
 
     /// Returns each tenant with its used bytes, and the limit for its new groups.
     pub fn group_usage(&self) -> Vec<(String, usize, usize)> {
-        let (tenants, groups, ids) = (
-            self.tenants.get(),
-            self.groups.lock(),
-            self.transactional_ids.lock(),
-        );
+        let tenants = self.tenants.get();
+        let groups = self.groups.lock();
+        let ids = self.transactional_ids.lock();
         let usage = |tenant: &str| {
             let own = groups.bytes_of(&tenants, tenant);
             let limit = tenant_limit(self.limit_bytes, groups.total() - own);
@@ -47,7 +45,8 @@ impl GroupMemory {
 
     /// Like [`GroupMemory::group_usage`], for the transactional ids of this many coordinators.
     pub fn transaction_usage(&self, coordinators: usize) -> Vec<(String, usize, usize)> {
-        let (tenants, ids) = (self.tenants.get(), self.transactional_ids.lock());
+        let tenants = self.tenants.get();
+        let ids = self.transactional_ids.lock();
         let capacity = self.limit_bytes / MEMORY_DIVISOR * 2 * coordinators;
         let usage = |tenant: &str| {
             let own = ids.bytes_of(&tenants, tenant);

@@ -74,7 +74,8 @@ impl TopicDefaults {
         let partitions = (self.partition_count != other.partition_count)
             .then(|| format!("{PARTITIONS_KEY}={}", self.partition_count));
         let settings = TOPIC_SETTINGS.iter().filter_map(|setting| {
-            let (key, value) = (setting.key?, self.config.get(setting)?);
+            let key = setting.key?;
+            let value = self.config.get(setting)?;
             (other.config.get(setting) != Some(value))
                 .then(|| format!("{key}={}", setting.form.format(value)))
         });

@@ -28,7 +28,8 @@ impl LogCopy {
     pub fn of(view: &LogView, commit_mark: Offset) -> LogCopy {
         let epoch_before =
             |end: Offset| view.epoch_entry_at(Offset::new(end.get().checked_sub(1)?));
-        let (last, committed) = (epoch_before(view.end()), commit_mark.min(view.end()));
+        let last = epoch_before(view.end());
+        let committed = commit_mark.min(view.end());
         LogCopy {
             end: LogEnd {
                 leader_epoch: last.map(|(epoch, _)| epoch).or(view.last_epoch()),

@@ -25,7 +25,8 @@ impl Quorum {
     }
 
     pub(super) fn check_invariants(&self, before: Watermarks) {
-        let (after, last) = (self.watermarks(), self.log.last());
+        let after = self.watermarks();
+        let last = self.log.last();
         assert!(
             before.term <= after.term
                 && before.snapshot_index <= after.snapshot_index

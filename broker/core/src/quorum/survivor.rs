@@ -39,7 +39,8 @@ impl Survivor {
     pub fn open(disk: Arc<dyn Disk>) -> Result<Survivor, MetadataError> {
         let (log, image) = Log::open(disk.clone())?;
         let (mut image, mut diverged_at) = (Arc::new(image), None);
-        let (start, mut digests) = (log.start().index, BTreeMap::new());
+        let start = log.start().index;
+        let mut digests = BTreeMap::new();
         for (index, entry) in (start + 1..).zip(log.entries_after(start)) {
             let revision = image.revision();
             if entry.apply(&mut image)?.is_err() {

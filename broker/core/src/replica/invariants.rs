@@ -33,7 +33,8 @@ impl Replica {
     }
 
     pub(super) fn check_invariants(&self, before: Watermarks) {
-        let (after, state) = (self.watermarks(), &self.published);
+        let after = self.watermarks();
+        let state = &self.published;
         assert!(
             [state.log_start, state.local_start, state.end].is_sorted()
                 && [state.last_stable_offset, state.high_watermark, state.end].is_sorted()

@@ -149,7 +149,8 @@ impl LocalLog {
     /// Handles a replicated batch. If it is a marker that may replace a lost one, the tier may have
     /// another outcome, so a follower drops its copies of the tiered batches, as its leader has.
     pub(super) fn prefer_tiered_outcome(&mut self, batch: &Batch, loss_epoch: LeaderEpoch) {
-        let (header, tier_end) = (batch.header(), self.tier_range.end);
+        let header = batch.header();
+        let tier_end = self.tier_range.end;
         if let Some(first) = batch.marker().and_then(|marker| marker.first_offset)
             && first < tier_end
             && self.may_replace_lost_marker(first, header.base_offset, loss_epoch)

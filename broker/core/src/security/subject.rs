@@ -14,7 +14,9 @@ fn attributes(name: &PrincipalName) -> Vec<String> {
         None if name.as_str().contains('=') => name.as_str(),
         _ => return Vec::new(),
     };
-    let (mut parts, mut part, mut characters) = (Vec::new(), String::new(), subject.chars());
+    let mut parts = Vec::new();
+    let mut part = String::new();
+    let mut characters = subject.chars();
     while let Some(character) = characters.next() {
         match character {
             '\\' => part.extend(characters.next()),

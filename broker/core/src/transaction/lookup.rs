@@ -7,7 +7,8 @@ use crate::names::TransactionalId;
 /// Decides how a broker with this image reaches the coordinator of a transactional id.
 pub fn look_up(image: &Image, id: &TransactionalId) -> Result<Route, Rejected> {
     if !image.may_raise_implicitly(TRANSACTIONS_LEVEL) {
-        let (needed, current) = (TRANSACTIONS_LEVEL, image.feature_level());
+        let needed = TRANSACTIONS_LEVEL;
+        let current = image.feature_level();
         return Err(Rejected::FeatureLevelTooLow { needed, current });
     }
     Ok(Route {

@@ -215,10 +215,8 @@ fn a_successor_sends_the_markers_again_until_they_are_committed() {
         call,
         result,
     }))]);
-    let (ending, next) = (
-        harness.submit(end(producer, Commit, V1)),
-        harness.submit(add_partitions(producer, true, orders(0))),
-    );
+    let ending = harness.submit(end(producer, Commit, V1));
+    let next = harness.submit(add_partitions(producer, true, orders(0)));
     harness.advance(MARKERS_WAIT_MS);
     assert_eq!(
         harness.result(ending),
@@ -350,7 +348,8 @@ fn pending_offsets_apply_only_with_the_commit_and_late_ones_are_rejected() {
     let mut harness = harness();
     let mut producer = harness.producer(init(None));
     for (outcome, position) in [(Commit, 5), (Abort, 9)] {
-        let (transaction, before) = (harness.add_offsets(producer), harness.progress(true));
+        let transaction = harness.add_offsets(producer);
+        let before = harness.progress(true);
         harness.stage(&transaction, None, position).unwrap();
         harness.restart();
         assert_eq!(

@@ -112,7 +112,8 @@ impl ConsumeOptions {
 
     /// Builds the response that the member receives once it has joined.
     pub(super) fn response(&self, broker: &Broker) -> v1::ConsumeOpened {
-        let (image, topics) = (broker.image(), self.join.subscription.topics().iter());
+        let image = broker.image();
+        let topics = self.join.subscription.topics().iter();
         let missing = topics.filter(|name| image.topic(name).is_none());
         let session_timeout_ms = self.join.session_timeout_ms;
         v1::ConsumeOpened {

@@ -31,7 +31,8 @@ pub(super) async fn respond(
         principal.tenant(),
         request.acknowledgements.len() * ENTRY_BYTES,
     );
-    let (mut valid, mut failures) = (Vec::new(), Vec::new());
+    let mut valid = Vec::new();
+    let mut failures = Vec::new();
     let mut fail = |index, error: BrokerError| {
         broker.observe_error(&error);
         failures.push(v1::AcknowledgementFailure {

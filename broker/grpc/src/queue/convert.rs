@@ -79,7 +79,8 @@ pub(super) fn with_field_name(mut error: BrokerError) -> BrokerError {
 
 /// `start` is the reset policy as it was written.
 pub(super) fn queue_to_wire(view: QueueView, start: &str) -> v1::Queue {
-    let (summary, settings) = (&view.group.summary, &view.settings);
+    let summary = &view.group.summary;
+    let settings = &view.settings;
     let isolation = if settings.reads_committed {
         v1::Isolation::Committed
     } else {
@@ -114,7 +115,8 @@ pub(super) fn queue_to_wire(view: QueueView, start: &str) -> v1::Queue {
 }
 
 fn partition_to_wire(view: PartitionView) -> Option<v1::QueuePartition> {
-    let (status, lag) = (view.queue?, view.lag.as_ref().ok());
+    let status = view.queue?;
+    let lag = view.lag.as_ref().ok();
     Some(v1::QueuePartition {
         topic: view.topic.to_string(),
         partition: view.partition as i32,

@@ -67,7 +67,8 @@ fn split(entry: &str) -> (&str, &str) {
 
 /// Collects UTF-16, because two `\u` escapes can form one character.
 fn unescape(text: &str) -> Option<String> {
-    let (mut units, mut chars) = (Vec::new(), text.chars());
+    let mut units = Vec::new();
+    let mut chars = text.chars();
     while let Some(mut next) = chars.next() {
         if next == '\\' {
             next = match chars.next()? {

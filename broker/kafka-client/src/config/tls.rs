@@ -66,7 +66,8 @@ impl Keys {
                 return pem.map(Some).map_err(|it| it.to_string());
             }
         }
-        let (store, file) = (self.java_store, self.file);
+        let store = self.java_store;
+        let file = self.file;
         let key = format!("{store}.location");
         let Some(path) = properties.get(&key) else {
             return Ok(None);

@@ -25,7 +25,8 @@ pub(super) async fn list(pool: &Pool) -> Result<Vec<SourceAcl>, SourceError> {
         return Ok(Vec::new());
     }
     check_code(ApiKey::DescribeAcls, response.error_code)?;
-    let (mut acls, budget) = (Vec::new(), Budget::default());
+    let mut acls = Vec::new();
+    let budget = Budget::default();
     for resource in response.resources {
         for acl in resource.acls {
             acls.push(SourceAcl {

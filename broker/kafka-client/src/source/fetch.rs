@@ -67,7 +67,8 @@ async fn try_fetch(
     leader: NodeId,
     request: &FetchRequest,
 ) -> Result<Option<FetchResponse>, SourceError> {
-    let (target, encoded) = (Target::Fetch(leader), to_wire(request));
+    let target = Target::Fetch(leader);
+    let encoded = to_wire(request);
     // An aborted transaction adds 17 bytes to a batch of at least 68.
     let bytes_max = (encoded.max_bytes.unsigned_abs() as usize / 4 * 5).max(BATCH_BYTES_MAX);
     let (mut connection, was_idle) = pool.acquire(target).await?;

@@ -39,7 +39,8 @@ pub(super) async fn list(pool: &Pool) -> Result<BTreeMap<String, GroupKind>, Sou
     let nodes = pool.brokers().await?.into_keys();
     let calls: Vec<_> = nodes.map(|it| list_at(pool, Target::Broker(it))).collect();
     let mut calls = stream::iter(calls).buffer_unordered(PARALLEL_BROKERS_MAX);
-    let (mut groups, budget) = (BTreeMap::new(), Budget::default());
+    let mut groups = BTreeMap::new();
+    let budget = Budget::default();
     while let Some(listed) = calls.next().await {
         for group in listed? {
             let kind = match &*group.protocol_type {

@@ -46,7 +46,8 @@ impl Inspector<'_> {
     }
 
     pub async fn broker_settings(self, node: NodeId) -> Result<Vec<SourceSetting>, SourceError> {
-        let (target, names) = (Target::Broker(node), [node.to_string()]);
+        let target = Target::Broker(node);
+        let names = [node.to_string()];
         describe_configs(self.pool, target, BROKER_RESOURCE, &names)
             .await?
             .remove(0)

@@ -133,7 +133,8 @@ pub(super) async fn describe_configs(
     resource_type: i8,
     names: &[String],
 ) -> Result<Vec<Result<Vec<SourceSetting>, SourceError>>, SourceError> {
-    let (mut results, budget) = (Vec::new(), Budget::default());
+    let mut results = Vec::new();
+    let budget = Budget::default();
     for names in names.chunks(NAMES_PER_REQUEST) {
         let resource = |name: &String| DescribeConfigsResource {
             resource_type,

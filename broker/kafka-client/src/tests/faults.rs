@@ -143,8 +143,10 @@ async fn a_stalled_call_delays_no_other_and_its_cancellation_discards_the_connec
 
 #[tokio::test]
 async fn a_silent_bootstrap_server_does_not_hide_the_next() {
-    let ((cluster, source), silent) = (Cluster::start().await, listen().await);
-    let (silent, port) = (silent.local_addr().unwrap(), cluster.ports[0]);
+    let (cluster, source) = Cluster::start().await;
+    let silent = listen().await;
+    let silent = silent.local_addr().unwrap();
+    let port = cluster.ports[0];
     cluster.configure(&format!("bootstrap.servers={silent},127.0.0.1:{port}"));
     let start = Instant::now();
     source.metadata().await.unwrap();
@@ -185,7 +187,8 @@ async fn exhaustive_silent_and_trickling_brokers_time_out() {
             it.raw = Some(it.frame()[..9 * it.node].into());
         }
     });
-    let ((other, trickled), listener) = (Cluster::start().await, listen().await);
+    let (other, trickled) = Cluster::start().await;
+    let listener = listen().await;
     other.configure(&format!(
         "bootstrap.servers={}",
         listener.local_addr().unwrap()

@@ -67,7 +67,8 @@ async fn a_connection_is_replaced_before_its_session_ends() {
 #[tokio::test]
 async fn certificates_work_in_every_spelling() {
     let (cluster, source) = Cluster::start().await;
-    let (now, day) = (SystemTime::now(), Duration::from_secs(86_400));
+    let now = SystemTime::now();
+    let day = Duration::from_secs(86_400);
     let (authority, ca) = Authority::generate(now).unwrap();
     let server = authority.issue(&["127.0.0.1".into()], now, day).unwrap();
     let client = authority.issue_client("mirror", now, day).unwrap();

@@ -13,7 +13,8 @@ pub(super) fn group_configs(
     caller: &Caller,
     name: &str,
 ) -> Result<Vec<DescribeConfigsResourceResult>, BrokerError> {
-    let (broker, group) = (&caller.broker, caller.non_empty_group(name)?);
+    let broker = &caller.broker;
+    let group = caller.non_empty_group(name)?;
     broker.authorize(
         &caller.principal,
         Action::DescribeConfigs,

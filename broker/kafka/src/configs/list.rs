@@ -17,7 +17,8 @@ pub(crate) fn list(
     version: i16,
     request: &ListConfigResourcesRequest,
 ) -> ListConfigResourcesResponse {
-    let (broker, types) = (&caller.broker, &request.resource_types);
+    let broker = &caller.broker;
+    let types = &request.resource_types;
     let mut response = ListConfigResourcesResponse::default();
     if let Err(error) = broker.authorize(
         &caller.principal,
@@ -44,7 +45,8 @@ pub(crate) fn list(
 
 /// As in Kafka, a group is listed only if it overrides a setting.
 fn visible_names(caller: &Caller, resource_type: i8) -> Vec<String> {
-    let (broker, principal) = (&caller.broker, &caller.principal);
+    let broker = &caller.broker;
+    let principal = &caller.principal;
     let image = broker.image();
     let is_visible = |resource| {
         broker.may_describe(principal, resource)

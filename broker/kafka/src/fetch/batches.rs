@@ -15,7 +15,8 @@ pub(super) fn translate(stored: Bytes, read_end: Offset) -> Translated {
     if !headers(&stored).any(|it| it.is_control()) {
         return Translated::Batches(stored);
     }
-    let (mut sent, mut last_filler) = (BytesMut::with_capacity(stored.len()), None);
+    let mut sent = BytesMut::with_capacity(stored.len());
+    let mut last_filler = None;
     let mut rest = &stored[..];
     for header in headers(&stored) {
         let batch;

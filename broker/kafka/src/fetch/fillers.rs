@@ -91,7 +91,8 @@ impl FillerRuns {
         starts: &[Option<ReadStart>],
         fetched: &mut [FetchedPartition],
     ) -> bool {
-        let (mut has_moved, mut has_response) = (false, false);
+        let mut has_moved = false;
+        let mut has_response = false;
         for (start, fetched) in starts.iter().zip(fetched) {
             if let Some(start) = start {
                 has_moved |= self.translate_partition(*start, fetched);
@@ -222,7 +223,8 @@ mod tests {
 
     #[test]
     fn a_run_delays_no_other_partition_and_resumes_only_for_the_same_offset() {
-        let (mut runs, starts) = (FillerRuns::default(), [start(0, 5), start(1, 0)].map(Some));
+        let mut runs = FillerRuns::default();
+        let starts = [start(0, 5), start(1, 0)].map(Some);
         for end in [10, 20] {
             assert!(!runs.translate(&starts, &mut [filler(end - 10..end), record(BOUNDS)]));
             assert_eq!(runs.resume(start(0, 5)), end.cast_signed());
@@ -232,11 +234,13 @@ mod tests {
 
     #[test]
     fn a_run_is_read_again_after_an_election_or_at_another_isolation_level() {
-        let (mut elected, mut uncommitted) = (BOUNDS, BOUNDS);
+        let mut elected = BOUNDS;
+        let mut uncommitted = BOUNDS;
         elected.leader_epoch = LeaderEpoch(2);
         uncommitted.isolation = Isolation::Uncommitted;
         for bounds in [elected, uncommitted] {
-            let (mut runs, starts) = (FillerRuns::default(), [Some(start(0, 5))]);
+            let mut runs = FillerRuns::default();
+            let starts = [Some(start(0, 5))];
             assert!(runs.translate(&starts, &mut [filler(0..10)]));
             let mut fetched = [record(bounds)];
             assert!(runs.translate(&starts, &mut fetched));

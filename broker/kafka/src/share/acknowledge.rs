@@ -83,10 +83,8 @@ async fn try_acknowledge(
 }
 
 fn acknowledgements(request: &ShareAcknowledgeRequest) -> Acknowledgements {
-    let (mut parser, mut parsed) = (
-        RangeParser::new(request.is_renew_ack),
-        Acknowledgements::new(),
-    );
+    let mut parser = RangeParser::new(request.is_renew_ack);
+    let mut parsed = Acknowledgements::new();
     for topic in &request.topics {
         for partition in &topic.partitions {
             let batches = partition.acknowledgement_batches.iter();
@@ -107,9 +105,12 @@ pub(super) async fn apply(
     consumer: &Consumer,
     requested: Acknowledgements,
 ) -> Vec<(PartitionId, Failure)> {
-    let (broker, image) = (&caller.broker, caller.broker.image());
-    let (mut results, mut empty, mut sent, mut entries) =
-        (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let broker = &caller.broker;
+    let image = caller.broker.image();
+    let mut results = Vec::new();
+    let mut empty = Vec::new();
+    let mut sent = Vec::new();
+    let mut entries = Vec::new();
     for (id, ranges) in requested {
         match (readable_key(caller, &image, id), ranges) {
             (Err(failure), _) => results.push((id, failure)),

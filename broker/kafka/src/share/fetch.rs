@@ -51,10 +51,8 @@ async fn try_fetch(caller: &Caller, request: ShareFetchRequest) -> Result<HeldRe
         request.member_id.as_deref(),
     )?;
     validate(&request)?;
-    let (mut slot, epoch) = (
-        caller.share_session.lock().await,
-        request.share_session_epoch,
-    );
+    let mut slot = caller.share_session.lock().await;
+    let epoch = request.share_session_epoch;
     let session = match epoch {
         INITIAL_EPOCH => ShareSession::open(caller, &mut slot, consumer),
         _ => ShareSession::resume(&mut slot, &consumer, epoch)?,
@@ -107,10 +105,8 @@ fn has_acknowledgements(request: &ShareFetchRequest) -> bool {
 }
 
 fn acknowledgements(request: &ShareFetchRequest) -> Acknowledgements {
-    let (mut parser, mut parsed) = (
-        RangeParser::new(request.is_renew_ack),
-        Acknowledgements::new(),
-    );
+    let mut parser = RangeParser::new(request.is_renew_ack);
+    let mut parsed = Acknowledgements::new();
     if !has_acknowledgements(request) {
         return parsed;
     }
@@ -133,7 +129,8 @@ async fn acquire(caller: &Caller, session: &ShareSession, request: &ShareFetchRe
     if request.is_renew_ack || request.share_session_epoch == FINAL_EPOCH {
         return results;
     }
-    let (image, mut keys) = (caller.broker.image(), Vec::new());
+    let image = caller.broker.image();
+    let mut keys = Vec::new();
     for &id in &session.partitions {
         match readable_key(caller, &image, id) {
             Ok(key) => keys.push(key),
@@ -220,7 +217,8 @@ impl Results {
     }
 
     fn into_response(self, caller: &Caller, lock_duration_ms: u32) -> HeldResponse {
-        let (image, mut leaders) = (caller.broker.image(), LeaderHints::default());
+        let image = caller.broker.image();
+        let mut leaders = LeaderHints::default();
         let partitions = self
             .partitions
             .into_iter()

@@ -94,10 +94,8 @@ async fn try_heartbeat(
 }
 
 fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), Failure> {
-    let (epoch, topics) = (
-        MemberEpoch(request.member_epoch),
-        request.subscribed_topic_names.as_ref(),
-    );
+    let epoch = MemberEpoch(request.member_epoch);
+    let topics = request.subscribed_topic_names.as_ref();
     let message = if request
         .rack_id
         .as_ref()
@@ -115,7 +113,8 @@ fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), Failure> {
 }
 
 fn visible_assignment(caller: &Caller, partitions: &[PartitionKey]) -> Assignment {
-    let (image, mut topics) = (caller.broker.image(), by_topic_id(partitions));
+    let image = caller.broker.image();
+    let mut topics = by_topic_id(partitions);
     // A remote coordinator may know a newer topic, and sends an assignment only once.
     topics.retain(|id, _| {
         names::any_topic_by_id(&image, *id).is_err()
@@ -167,7 +166,8 @@ async fn describe_group(
             "the group is not a share group",
         ));
     }
-    let (image, MemberEpoch(epoch)) = (caller.broker.image(), group.summary.epoch.into());
+    let image = caller.broker.image();
+    let MemberEpoch(epoch) = group.summary.epoch.into();
     let members = group
         .members
         .into_iter()

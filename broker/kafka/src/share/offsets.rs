@@ -151,7 +151,9 @@ async fn alter_topics(
     let to_failure = |error| group_failure(caller, &error);
     let group = authorized_group(caller, Action::Read, &request.group_id)?;
     check_count(request.topics.iter().map(|it| it.partitions.len()).sum())?;
-    let (image, mut topics, mut offsets) = (caller.broker.image(), Vec::new(), Vec::new());
+    let image = caller.broker.image();
+    let mut topics = Vec::new();
+    let mut offsets = Vec::new();
     let mut by_name: BTreeMap<Str, Vec<_>> = BTreeMap::new();
     for topic in request.topics {
         by_name
@@ -242,7 +244,8 @@ async fn delete_topics(
             "the group has members; stop them first",
         ));
     }
-    let (image, mut topics) = (caller.broker.image(), Vec::new());
+    let image = caller.broker.image();
+    let mut topics = Vec::new();
     for requested in distinct(request.topics, |it| it.topic_name.clone()) {
         let mut deleted = DeletedTopic {
             topic_name: requested.topic_name,

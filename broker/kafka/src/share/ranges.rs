@@ -52,7 +52,8 @@ impl RangeParser {
                 _ => return Err(BatchError::TypeCount),
             };
             for &kind in types {
-                let (end, outcome) = (start.plus(offsets_per_type), self.outcome(kind)?);
+                let end = start.plus(offsets_per_type);
+                let outcome = self.outcome(kind)?;
                 match ranges.last_mut() {
                     Some(it) if (it.offsets.end, it.outcome) == (start, outcome) => {
                         it.offsets.end = end
@@ -103,7 +104,8 @@ mod tests {
 
     #[test]
     fn the_limit_of_ranges_covers_all_partitions_of_a_request() {
-        let (mut parser, types) = (RangeParser::new(false), [1, 2].repeat(RANGES_MAX / 2));
+        let mut parser = RangeParser::new(false);
+        let types = [1, 2].repeat(RANGES_MAX / 2);
         let mut count = |batch| parser.parse([batch].into_iter()).map(|it| it.len());
         assert_eq!(count((1, RANGES_MAX as i64, &types[..])), Ok(RANGES_MAX));
         assert_eq!(count((0, 0, &types[..1])), Err(BatchError::TooMany));

@@ -103,7 +103,8 @@ impl ShareSession {
                 self.partitions.remove(&(topic.topic_id, index));
             }
         }
-        let (count, budget) = (self.partitions.len(), &caller.broker.memory().responses);
+        let count = self.partitions.len();
+        let budget = &caller.broker.memory().responses;
         let message = if count > REQUEST_PARTITIONS_MAX {
             format!(
                 "a share session has at most {REQUEST_PARTITIONS_MAX} partitions; subscribe to fewer topics"

@@ -400,7 +400,8 @@ impl Work {
         filtered_end: Offset,
     ) -> Result<(Position, PassStep), PassError> {
         let mut output = self.take_output(input.offsets.start)?;
-        let (next, start) = (input.readable_start, output.size_bytes());
+        let next = input.readable_start;
+        let start = output.size_bytes();
         let end = size_bytes.min(start + self.request.step_bytes.max(1) as u64);
         output.push_damage(&self.view.read_unverified(next, start..end)?, next);
         let written_bytes = output.write(&*self.env.disk, self.request.free_bytes_min)?;

@@ -121,7 +121,8 @@ impl<'a> Recovery<'a> {
         // Compaction reads only synced records, and syncs its output, but the mark may lag.
         let compacted = segment_files.iter().filter_map(|file| file.name.compacted);
         mark = compacted.map(|name| name.end).fold(mark, Offset::max);
-        let (mut durable, mut needs_sync) = (StartOffsets::default(), false);
+        let mut durable = StartOffsets::default();
+        let mut needs_sync = false;
         let starts = match opener.read_start()? {
             StartFile::Valid(starts) => {
                 // The `start` file may have been renamed into place without a directory sync. Sync
@@ -238,7 +239,8 @@ impl<'a> Recovery<'a> {
 
     /// Accepts a segment without scanning it if its index matches its length. Otherwise scans it.
     fn load_sealed_segment(&mut self, at: usize) -> Result<(), LogError> {
-        let (key, env) = (self.opener.key, &self.opener.env);
+        let key = self.opener.key;
+        let env = &self.opener.env;
         let Some(&SegmentFile { name, len }) = self.segment_files.get(at) else {
             return Ok(());
         };
@@ -322,7 +324,8 @@ impl<'a> Recovery<'a> {
         let mut scanner = BatchScanner::new(reader, context, 0, base);
         let mut index = SegmentIndex::new(opener.config.index_interval_bytes);
         let (outcome, size_bytes) = loop {
-            let (position, offset) = (scanner.position, scanner.offset);
+            let position = scanner.position;
+            let offset = scanner.offset;
             match scanner.step()? {
                 Step::Batch(_, batch) => {
                     let header = batch.header();

@@ -98,7 +98,8 @@ impl LogView {
         offset: Offset,
         positions: Range<u64>,
     ) -> Result<Bytes, LogError> {
-        let (view, len) = (&*self.0, (positions.end - positions.start) as usize);
+        let view = &*self.0;
+        let len = (positions.end - positions.start) as usize;
         let read = view.segment_view_for(offset).and_then(|it| {
             let bytes = it.reader(&it.file()?, len).get(positions.start, len)?;
             if bytes.len() < len {

@@ -69,10 +69,8 @@ fn offsets(log: &[Batch]) -> Vec<u64> {
 fn pass(log: &mut Vec<Batch>, progress: &mut Progress, limits: &CompactionLimits) -> PassResult {
     let mut keys = KeyMap::new(progress.first_dirty_offset, limits, 7);
     log.iter().for_each(|batch| keys.add(batch));
-    let (mut filter, mut merger) = (
-        Filter::new(keys, progress.tombstone_removal_offset),
-        FillerMerger::default(),
-    );
+    let mut filter = Filter::new(keys, progress.tombstone_removal_offset);
+    let mut merger = FillerMerger::default();
     let count = records(log).len() as u64;
     for batch in std::mem::take(log) {
         log.extend(merger.push(filter.apply(&batch).unwrap_or(batch)));
@@ -166,7 +164,8 @@ fn the_last_record_stays_although_its_batch_ends_with_a_gap() {
     let Ok(Retained::Some(batch)) = decoded.retain(|record| record.offset < at(2)) else {
         panic!("two records remain");
     };
-    let (mut log, mut progress) = (vec![batch], Progress::default());
+    let mut log = vec![batch];
+    let mut progress = Progress::default();
     pass(&mut log, &mut progress, &SMALL);
     let removal_offset = progress.local_tombstone_removal_offset(time(10), 10);
     progress.raise_tombstone_removal_offset(removal_offset);
@@ -324,7 +323,8 @@ fn a_pass_is_due_at_the_dirty_ratio_the_maximum_lag_a_full_map_or_an_old_tombsto
     progress.is_unfinished = true;
     assert!(is_due(&progress, 99, 1, Some(1)));
     assert!(!is_due(&progress, 99, 0, Some(1)));
-    (progress.first_tombstone, progress.tombstone_removal_offset) = (Some(at(3)), at(4));
+    progress.first_tombstone = Some(at(3));
+    progress.tombstone_removal_offset = at(4);
     assert!(is_due(&progress, 99, 0, Some(1)));
 
     let is_past = [Some(90), Some(91), None].map(|ms| config.is_past_min_lag(ms, time(100)));

@@ -494,10 +494,8 @@ fn an_evicted_producer_waits_until_it_would_have_expired() {
     let fixture = Fixture::new();
     let mut log = fixture.open(with_memory_for(4_000));
     (0..100).for_each(|id| append(&mut log, &producer_batch(id, 0, 0, 1), NOW));
-    let (mut other, scarce) = (
-        Fixture::new().open(with_memory_for(4_000)),
-        with_memory_for(100),
-    );
+    let mut other = Fixture::new().open(with_memory_for(4_000));
+    let scarce = with_memory_for(100);
     (0..200).for_each(|id| append(&mut other, &producer_batch(id, 0, 0, 1), NOW));
     other.set_config(scarce.clone());
     log.set_config(scarce);
@@ -520,7 +518,8 @@ fn neither_batches_nor_partitions_of_another_tenant_evict_an_admitted_producer()
             ..with_memory_for(0)
         })
     };
-    let (mut bank, mut shop) = (open("bank"), open("shop"));
+    let mut bank = open("bank");
+    let mut shop = open("shop");
     (0..830).for_each(|id| append(&mut bank, &producer_batch(id, 0, 0, 1), NOW));
     for sequence in 0..14 {
         (0..660).for_each(|id| append(&mut shop, &producer_batch(id, 0, sequence, 1), NOW));
@@ -555,7 +554,8 @@ fn new_partitions_of_a_full_tenant_leave_space_for_another() {
             ..with_memory_for(0)
         })
     };
-    let (mut bank, mut shop) = (open("bank"), open("shop"));
+    let mut bank = open("bank");
+    let mut shop = open("shop");
     (0..1_600).for_each(|id| append(&mut shop, &producer_batch(id, 0, 0, 1), NOW));
     let _partitions = ["shop"; 50].map(open);
     (0..100).for_each(|id| append(&mut bank, &producer_batch(id, 0, 0, 1), NOW));

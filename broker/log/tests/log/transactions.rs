@@ -106,7 +106,8 @@ impl Writer {
 }
 
 fn read_committed(log: &Log) -> Result<Vec<u64>, LogError> {
-    let (view, end) = (log.view(), log.last_stable_offset(log.end()));
+    let view = log.view();
+    let end = log.last_stable_offset(log.end());
     let (mut offsets, mut from) = (Vec::new(), view.local_start());
     while from < end {
         let slice = view.hide_aborted(view.read(from, end, 700)?)?;

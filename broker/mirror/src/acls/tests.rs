@@ -152,7 +152,8 @@ fn an_omission_names_the_acl_on_one_line() {
 
 #[test]
 fn an_omitted_deny_acl_costs_the_allow_acls_that_it_could_overrule() {
-    let (a, b) = ("a: allow read on group *", "b: allow read on group *");
+    let a = "a: allow read on group *";
+    let b = "b: allow read on group *";
     let topic = "b: allow read on topic t";
     for (deny, expected) in [
         ("deny User:a group default/g*", &[topic, b][..]),

@@ -30,7 +30,8 @@ impl Adoptions {
         context: Context<'_>,
         state: &SharedState,
     ) -> Result<Notes, MirrorError> {
-        let (host, mut notes) = (context.host, Notes::default());
+        let host = context.host;
+        let mut notes = Notes::default();
         let image = host.image();
         let metadata = context.source.metadata().await?;
         let candidates = unlinked(context, &image, &metadata);
@@ -81,7 +82,8 @@ async fn adopt(
     candidate: &Unlinked<'_>,
     topic: &Topic,
 ) -> Result<(), MirrorError> {
-    let (host, id) = (context.host, topic.id);
+    let host = context.host;
+    let id = topic.id;
     if let Some(link) = topic.unpromoted_link() {
         return Err(MirrorError::Mismatch(format!(
             "mirror {} copies a topic of this name; exclude it from one mirror",
@@ -144,7 +146,8 @@ async fn link(
     let config = copied_config(&topic.config, settings.unwrap_or(Ok(Vec::new())))?;
     let mut link = candidate.link(context);
     for (key, report) in &reports {
-        let (start, end) = (report.leader.log_start, report.leader.log_end);
+        let start = report.leader.log_start;
+        let end = report.leader.log_end;
         if end == Offset::ZERO {
             continue;
         }

@@ -45,7 +45,8 @@ impl Checkpoints {
             source,
             mirror,
         } = context;
-        let (image, started) = (host.image(), host.now());
+        let image = host.image();
+        let started = host.now();
         let linked = image.linked_topics(&mirror.name);
         let mut topics: Vec<_> = linked
             .filter(|it| links::mirroring(it.0, mirror).is_some())
@@ -102,7 +103,8 @@ impl Checkpoints {
             .iter()
             .copied()
             .partition(|it| it.1.phase.is_checkpointed());
-        let (mut included, new) = (BTreeSet::from_iter(links::ids(&known)), links::ids(&new));
+        let mut included = BTreeSet::from_iter(links::ids(&known));
+        let new = links::ids(&new);
         let earlier = std::mem::take(&mut self.first_ends);
         if new.is_empty() {
             return included;
@@ -139,7 +141,8 @@ async fn wait_for_records(
     let started_ms = host.now().monotonic_ms;
     loop {
         let leaders = leaders(host.reports(&mirror.name, topics).await);
-        let (image, now_ms) = (host.image(), host.now().monotonic_ms);
+        let image = host.image();
+        let now_ms = host.now().monotonic_ms;
         let link = |id: TopicId| links::mirroring(image.topic_by_id(id)?, mirror);
         if topics.iter().any(|id| link(*id).is_none()) {
             return Ok(false);

@@ -66,7 +66,8 @@ pub(crate) fn unlinked<'a>(
 
 /// Creates new topics and partitions, and fails the topics that were recreated.
 pub(super) async fn discover(context: Context<'_>) -> Result<Notes, MirrorError> {
-    let (image, mut notes) = (context.host.image(), Notes::default());
+    let image = context.host.image();
+    let mut notes = Notes::default();
     let metadata = context.source.metadata().await?;
     let linked: Vec<_> = image.linked_topics(&context.mirror.name).collect();
     for (topic, link) in linked {
@@ -140,7 +141,8 @@ pub(crate) async fn copy_settings(
     context: Context<'_>,
     topics: &[Linked<'_>],
 ) -> Result<Notes, MirrorError> {
-    let (mut notes, mut changed) = (Notes::default(), Vec::new());
+    let mut notes = Notes::default();
+    let mut changed = Vec::new();
     for topics in topics.chunks(NAMES_PER_REQUEST_MAX) {
         let names: Vec<_> = topics.iter().map(|it| it.1.source_name.clone()).collect();
         for ((topic, link), settings) in topics

@@ -152,7 +152,8 @@ fn nothing_is_filled_beyond_the_last_whole_and_stable_batch() {
         );
     }
     let mut fetched = response(&[batch(0..2, 1, 0), batch(2..4, 1, TRANSACTIONAL)], &[]);
-    (fetched.last_stable_offset, fetched.high_watermark) = (Offset::new(2), Offset::new(2));
+    fetched.last_stable_offset = Offset::new(2);
+    fetched.high_watermark = Offset::new(2);
     assert_eq!(layout(&fetched, 0), "0..2");
 }
 
@@ -173,7 +174,9 @@ fn the_copy_stops_before_a_malformed_batch() {
         bytes[position] = value;
         bytes
     };
-    let (old_format, oversized, overlapping) = (edited(16, 1), edited(8, 2), edited(7, 1));
+    let old_format = edited(16, 1);
+    let oversized = edited(8, 2);
+    let overlapping = edited(7, 1);
     for bad in [
         old_format,
         oversized,

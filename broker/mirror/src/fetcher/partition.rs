@@ -143,7 +143,8 @@ impl PartitionCopy {
     }
 
     pub(super) async fn start(&mut self, host: &dyn Host, log: LeaderState) {
-        (self.leader_epoch, self.end) = (log.leader_epoch, log.log_end);
+        self.leader_epoch = log.leader_epoch;
+        self.end = log.log_end;
         let start = planted::substitute(Bug::MirrorSkipsOverlap, log.log_start, log.log_end);
         match Overlap::start(host, self.key, start..log.log_end).await {
             Ok(overlap) => self.phase = Phase::Checking(overlap),
@@ -291,7 +292,8 @@ impl PartitionCopy {
             return self.stop();
         }
         if !converted.batches.is_empty() {
-            (self.end, self.served_at_ms) = (converted.end, now.monotonic_ms);
+            self.end = converted.end;
+            self.served_at_ms = now.monotonic_ms;
             self.appends
                 .push_back(host.append(self.key, converted.batches, memory.clone()));
         }

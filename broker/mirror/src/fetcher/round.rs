@@ -69,7 +69,8 @@ impl Round {
             .collect();
         let fetched = partitions.iter().flatten().flatten();
         self.fetched_bytes = fetched.map(|it| it.batches.len() as u64).sum();
-        let (mut copies, now) = (std::mem::take(&mut self.copies), host.now());
+        let mut copies = std::mem::take(&mut self.copies);
+        let now = host.now();
         let convert = move || {
             let receive = |(copy, result): (&mut PartitionCopy, _)| match result {
                 Some(Ok(fetched)) => copy.receive(now, connection, &fetched),

@@ -152,7 +152,8 @@ impl<'a> Checks<'a> {
         .await?;
         let describe = |(topic, link): &Linked<'_>| {
             of_topic(&starts, topic.id).find_map(|(key, start)| {
-                let (name, index) = (&link.source_name, key.index);
+                let name = &link.source_name;
+                let index = key.index;
                 let local = leaders.get(key)?.leader.log_start;
                 (local != *start).then(|| format!("partition {name}/{index} starts at {local} here, and at {start} at the source"))
             })

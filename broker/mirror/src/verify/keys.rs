@@ -79,7 +79,8 @@ mod tests {
     #[test]
     fn passes_over_a_small_table_find_each_missed_tombstone_once() {
         for deleted in 0..20 {
-            let (mut start, mut differences) = (Some(0), Vec::new());
+            let mut start = Some(0);
+            let mut differences = Vec::new();
             while let Some(mut table) = start.map(|start| KeyTable::new(start, 3)) {
                 for key in 0..20 {
                     table.insert(Side::Source, digest(key, key, Some("value")));

@@ -53,7 +53,9 @@ impl<'a> Reader<'a> {
             let (records, next) = self.read().await?;
             let now_ms = host.now().monotonic_ms;
             if next > self.unread.start {
-                (self.records, self.unread.start, deadline_ms) = (records, next, None);
+                self.records = records;
+                self.unread.start = next;
+                deadline_ms = None;
             } else if now_ms < *deadline_ms.get_or_insert(now_ms + READ_WAIT_MS_MAX) {
                 host.sleep(POLL_INTERVAL_MS).await;
             } else {
@@ -79,7 +81,8 @@ impl<'a> Reader<'a> {
             leader,
             ..
         } = self.comparison;
-        let (unread, offset) = (self.unread.clone(), self.unread.start);
+        let unread = self.unread.clone();
+        let offset = self.unread.start;
         let malformed = move |source| MirrorError::Batch { offset, source };
         if self.side == Side::Copy {
             let read = context.host.read(*key, offset, READ_BYTES_MAX).await?;
@@ -114,7 +117,8 @@ fn committed_batches(fetched: Fetched) -> Result<(Vec<Batch>, Offset), RecordErr
         .iter()
         .map(|it| (it.producer_id, it.first_offset))
         .collect();
-    let (mut committed, mut next) = (Vec::new(), Offset::ZERO);
+    let mut committed = Vec::new();
+    let mut next = Offset::ZERO;
     let mut markers: BTreeMap<i64, Offset> = BTreeMap::new();
     for batch in source_batches(fetched.batches, BATCH_BYTES_MAX) {
         let batch = batch?;

@@ -34,11 +34,13 @@ impl Broker {
 
     async fn local_append_time(&self, (key, mut offset): LogPosition) -> Option<i64> {
         let published = self.registry.get(key)?.published()?;
-        let (view, may_have_gaps) = (&published.view, self.may_have_gaps(key));
+        let view = &published.view;
+        let may_have_gaps = self.may_have_gaps(key);
         if offset < view.local_start() {
             let store = self.tier.as_ref()?;
             let _permit = store.read_permits.acquire().await;
-            let (tier, number) = (&store.tier, self.image().partition(key)?.tier?.number);
+            let tier = &store.tier;
+            let number = self.image().partition(key)?.tier?.number;
             if may_have_gaps {
                 offset = tier.skip_to_records(key, number, offset).await.ok()?;
             }

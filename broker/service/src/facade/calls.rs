@@ -31,7 +31,8 @@ impl Broker {
         stopped: BoxFuture<'static, ()>,
     ) -> BoxFuture<'static, ()> {
         Box::pin(async move {
-            let (mut calls, principal) = (JoinSet::new(), Principal::local());
+            let mut calls = JoinSet::new();
+            let principal = Principal::local();
             tokio::pin!(stopped);
             loop {
                 tokio::select! {
@@ -137,7 +138,8 @@ impl Broker {
         let Some(handle) = self.registry.get(key) else {
             return Err(TransactionError::Unavailable);
         };
-        let (append, (sender, outcome)) = (Append::marker(&decision, previous), oneshot::channel());
+        let append = Append::marker(&decision, previous);
+        let (sender, outcome) = oneshot::channel();
         self.storage.charge(append.batch.bytes().len());
         handle.append(append, ReplyTo::new(ReplyRoute::Call(sender), None));
         let Ok(Ok(Outcome::Marked {

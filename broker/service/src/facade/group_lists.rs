@@ -41,7 +41,8 @@ impl Broker {
         after: Option<&GroupKey>,
         max: usize,
     ) -> GroupListing {
-        let (image, mut listing) = (self.image(), GroupListing::default());
+        let image = self.image();
+        let mut listing = GroupListing::default();
         let may_see_any = image
             .security()
             .may_describe_any(&principal.identity(), ResourceKind::Group);
@@ -49,7 +50,8 @@ impl Broker {
             return listing;
         }
         let list = |partition| async move {
-            let (mut groups, mut after) = (Vec::new(), after.cloned());
+            let mut groups = Vec::new();
+            let mut after = after.cloned();
             loop {
                 let query = CoordinatorRequest::List {
                     namespace: None,
@@ -108,7 +110,9 @@ impl Broker {
             .filter(|it| it.feature_level_max < RECOVERY_LEVEL)
         {
             for lag in by_broker.get_mut(&old.id).into_iter().flatten() {
-                (lag.unknown_records, lag.age_ms, lag.unknown_ages) = (1, 0, 1);
+                lag.unknown_records = 1;
+                lag.age_ms = 0;
+                lag.unknown_ages = 1;
             }
         }
         by_broker.insert(self.id(), local);

@@ -248,7 +248,8 @@ impl Broker {
                  topics remain, {} objects so far",
                 hold.holder, status.garbage_objects
             );
-            let (cluster, holder) = (cluster.to_string(), hold.holder.to_string());
+            let cluster = cluster.to_string();
+            let holder = hold.holder.to_string();
             let held = tier_finding(Reason::TierHeld, message)
                 .with_arguments(self.tier_arguments("--from"))
                 .with_arguments(["--cluster", &cluster, "--holder", &holder]);
@@ -286,7 +287,8 @@ impl Broker {
         // Other failures are transient, or are reported as TIER_UNAVAILABLE or TIER_BACKLOG.
         for (key, cause) in &status.blocked {
             let has_in_sync_follower = image.partition(*key).is_some_and(|it| it.isr.len() > 1);
-            let (topic, index) = (topic_name(key), key.index);
+            let topic = topic_name(key);
+            let index = key.index;
             let remedy = match cause.damage {
                 None => continue,
                 Some(Damage::Object) => format!(

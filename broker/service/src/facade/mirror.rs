@@ -269,7 +269,8 @@ impl Broker {
         command: Command,
         description: &str,
     ) -> Result<(), BrokerError> {
-        let (image, level) = (self.image(), command.feature_level());
+        let image = self.image();
+        let level = command.feature_level();
         if image.feature_level() < level {
             // A command that fails or has no effect must not rule out a downgrade.
             let mut raised = preview(&image, &Command::RaiseFeatureLevel { level })?;

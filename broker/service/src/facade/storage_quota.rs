@@ -48,13 +48,12 @@ impl Broker {
     }
 
     fn measure_storage(&self) -> Sample {
-        let (image, mut sample) = (self.image(), Sample::default());
+        let image = self.image();
+        let mut sample = Sample::default();
         for (namespace, quota) in image.security().namespace_quotas(QuotaKind::StorageBytes) {
             let topics = || image.topics_of(namespace, self.default_namespace());
-            let (bytes, quota) = (
-                topics().map(|it| self.local_bytes(it)).sum(),
-                quota as usize,
-            );
+            let bytes = topics().map(|it| self.local_bytes(it)).sum();
+            let quota = quota as usize;
             if bytes >= quota {
                 sample.full_topics.extend(topics().map(|it| (it.id, quota)));
             }

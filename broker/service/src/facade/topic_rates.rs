@@ -32,7 +32,8 @@ pub(super) struct TopicGrowth(Mutex<VecDeque<Interval>>);
 
 impl TopicGrowth {
     pub(super) fn rates(&self) -> BTreeMap<TopicId, f64> {
-        let (intervals, mut rates) = (self.0.lock(), BTreeMap::new());
+        let intervals = self.0.lock();
+        let mut rates = BTreeMap::new();
         let elapsed_ms = intervals.iter().map(|it| it.elapsed_ms).sum::<u64>().max(1);
         for (topic, count) in intervals.iter().flat_map(|it| &it.offsets) {
             *rates.entry(*topic).or_default() += *count as f64 * 1_000.0 / elapsed_ms as f64;
@@ -76,7 +77,9 @@ impl Broker {
 
     /// Records the growth since `before`, and returns the start of the next interval.
     pub(super) fn sample_growth(&self, before: &HighWatermarks) -> HighWatermarks {
-        let (now, image, mut offsets) = (self.high_watermarks(), self.image(), BTreeMap::new());
+        let now = self.high_watermarks();
+        let image = self.image();
+        let mut offsets = BTreeMap::new();
         for (key, end) in &now.offsets {
             let id = TopicId(key.topic);
             let is_new = image

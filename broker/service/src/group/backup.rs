@@ -48,7 +48,8 @@ pub fn run_backups(coordinators: Arc<Groups>, parts: Arc<MonitorParts>) -> BoxFu
                 continue;
             }
             let log_ends = remote.all_log_ends(&*parts.replicas).await;
-            let (image, now) = (parts.metadata.image(), parts.clock.now());
+            let image = parts.metadata.image();
+            let now = parts.clock.now();
             // Without a lease, another broker may already be the coordinator.
             if tier.state.has_lost_ownership() || !parts.session.has_lease(now.monotonic_ms) {
                 continue;

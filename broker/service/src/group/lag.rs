@@ -84,8 +84,10 @@ pub fn run_monitor(
         let mut windows = Windows::default();
         let mut samples = interval(GROUP_SAMPLE_INTERVAL);
         samples.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (mut logs, mut trends) = (Logs::default(), Trends::default());
-        let (mut group_findings, mut queues) = (Vec::new(), QueueFindings::default());
+        let mut logs = Logs::default();
+        let mut trends = Trends::default();
+        let mut group_findings = Vec::new();
+        let mut queues = QueueFindings::default();
         tokio::pin!(stopped);
         loop {
             tokio::select! {
@@ -97,7 +99,8 @@ pub fn run_monitor(
                 () = logs.refresh(&parts, &groups) => {}
                 () = &mut stopped => return,
             }
-            let (sampler_parts, now_ms) = (parts.clone(), parts.clock.now().monotonic_ms);
+            let sampler_parts = parts.clone();
+            let now_ms = parts.clock.now().monotonic_ms;
             // The groups can have a million offsets.
             let sampled = tokio::task::spawn_blocking(move || {
                 let findings =
@@ -121,7 +124,8 @@ async fn list_positions(coordinators: &Groups, parts: &MonitorParts) -> Vec<Posi
     let convert =
         |it: GroupDescription| (!is_redrive_progress(&it.summary)).then(|| Positions::from(it));
     let listed = list_local_groups(coordinators, parts, convert).await;
-    let (image, mut groups) = (parts.metadata.image(), Vec::new());
+    let image = parts.metadata.image();
+    let mut groups = Vec::new();
     for listed in listed.into_values() {
         for group in listed {
             let Some(mut group) = group else { continue };
@@ -143,7 +147,8 @@ pub(super) async fn list_local_groups<T>(
     parts: &MonitorParts,
     convert: fn(GroupDescription) -> T,
 ) -> BTreeMap<u32, Vec<T>> {
-    let (image, own_id) = (parts.metadata.image(), parts.metadata.own_id());
+    let image = parts.metadata.image();
+    let own_id = parts.metadata.own_id();
     let lists = (0..GROUPS_TOPIC_PARTITIONS)
         .map(PartitionIdx)
         .filter(|&partition| coordinator_of(&image, partition) == Some(own_id))
@@ -162,7 +167,8 @@ pub async fn list_groups<T>(
     partition: PartitionIdx,
     convert: fn(GroupDescription) -> T,
 ) -> Option<Vec<T>> {
-    let (mut groups, mut after) = (Vec::new(), None);
+    let mut groups = Vec::new();
+    let mut after = None;
     loop {
         let input = move |ticket| Input::List {
             is_brief: false,
@@ -195,7 +201,8 @@ fn sample_groups(
 ) {
     let image = parts.metadata.image();
     let now_ms = parts.clock.now().wall_ms;
-    let (mut samples, mut lags) = (BTreeMap::new(), BTreeMap::new());
+    let mut samples = BTreeMap::new();
+    let mut lags = BTreeMap::new();
     for group in groups {
         let Positions { key, assigned, .. } = group;
         let totals = match &group.queue {
@@ -230,7 +237,8 @@ fn sample_groups(
             };
             Some((partition, progress))
         });
-        let (epoch, partitions) = (group.epoch, partitions.collect());
+        let epoch = group.epoch;
+        let partitions = partitions.collect();
         samples.insert(key.clone(), GroupSample { epoch, partitions });
     }
     (samples, lags)

@@ -37,7 +37,8 @@ mod tests {
 
     #[test]
     fn each_burst_is_followed_by_one_barrier_per_interval() {
-        let (mut barriers, mut now) = (SharedBarriers::default(), Instant::now());
+        let mut barriers = SharedBarriers::default();
+        let mut now = Instant::now();
         for _ in 0..2 {
             for _ in 0..SHARED_BARRIER_BURST {
                 assert_eq!(barriers.throttled_until(now), None);
@@ -55,7 +56,8 @@ mod tests {
 
     #[test]
     fn a_barrier_confirms_only_earlier_requests() {
-        let (mut barriers, earlier) = (SharedBarriers::default(), Instant::now());
+        let mut barriers = SharedBarriers::default();
+        let earlier = Instant::now();
         assert!(!barriers.has_one_since(earlier));
         let started_at = earlier + SHARED_BARRIER_INTERVAL;
         barriers.record(started_at);

@@ -186,7 +186,8 @@ impl RemoteBrokers<'_> {
             let mut client = client.max_decoding_message_size(REPORT_BYTES_MAX);
             client.describe_log_dir(request).await
         };
-        let (others, request) = (self.other_brokers(), v1::DescribeLogDirRequest {});
+        let others = self.other_brokers();
+        let request = v1::DescribeLogDirRequest {};
         let responses = self.fan_out(others, REPORT_TIMEOUT, request, call).await;
         let mut dirs = vec![(self.metadata.own_id(), Some(local))];
         for (id, response) in responses.succeeded {
@@ -237,7 +238,8 @@ impl RemoteBrokers<'_> {
             client.list_log_ends(request).await
         };
         let mut ends = local.log_ends();
-        let (others, request) = (self.other_brokers(), v1::ListLogEndsRequest {});
+        let others = self.other_brokers();
+        let request = v1::ListLogEndsRequest {};
         for (broker, response) in self
             .fan_out(others, REPORT_TIMEOUT, request, call)
             .await
@@ -301,7 +303,8 @@ impl RemoteBrokers<'_> {
                 .list_topic_rates(request)
                 .await
         };
-        let (others, request) = (self.other_brokers(), v1::ListTopicRatesRequest {});
+        let others = self.other_brokers();
+        let request = v1::ListTopicRatesRequest {};
         let responses = self
             .fan_out(others, LIST_REPORT_TIMEOUT, request, call)
             .await;

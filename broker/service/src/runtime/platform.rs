@@ -31,7 +31,8 @@ impl ResidentMemory {
         let length = self.0.read_at(&mut buffer, 0).ok()?;
         let fields = str::from_utf8(&buffer[..length]).ok()?.split(' ');
         let mut pages = fields.map_while(|it| it.parse::<u64>().ok());
-        let (resident, shared) = (pages.nth(1)?, pages.next()?);
+        let resident = pages.nth(1)?;
+        let shared = pages.next()?;
         Some(resident.saturating_sub(shared) * rustix::param::page_size() as u64)
     }
 }

@@ -99,7 +99,8 @@ impl Tls {
     }
 
     pub fn offer(self: &Arc<Tls>, listener: Listener) -> TlsOffer {
-        let (tls, reporter) = (self.clone(), self.clone());
+        let tls = self.clone();
+        let reporter = self.clone();
         TlsOffer {
             acceptor: Arc::new(move || {
                 let acceptors = &tls.loaded.load().acceptors;

@@ -31,7 +31,8 @@ impl Hedger {
         F: Future<Output = Result<T, E>>,
     {
         let delay = DELAY_MIN.max(self.lock().latency * LATENCY_FACTOR);
-        let (started, mut first) = (Instant::now(), pin!(send()));
+        let started = Instant::now();
+        let mut first = pin!(send());
         let response = match timeout(delay, &mut first).await {
             Ok(result) => result?,
             Err(_) if self.take_credits() => select_ok([first, pin!(send())]).await?.0,
@@ -67,7 +68,8 @@ mod tests {
 
     /// The first request gets its response only after the second has failed.
     async fn late_read(hedger: &Hedger, second: Result<u32, ()>) -> Result<u32, ()> {
-        let (is_first, failed) = (Cell::new(true), Notify::new());
+        let is_first = Cell::new(true);
+        let failed = Notify::new();
         let send = || async {
             if is_first.replace(false) {
                 return failed.notified().map(|()| Ok(1)).await;

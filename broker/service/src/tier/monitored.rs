@@ -174,12 +174,14 @@ impl MonitoredWriter {
 impl ObjectWriter for MonitoredWriter {
     async fn write(&mut self, bytes: Bytes) -> Result<(), StoreError> {
         self.sent_bytes += bytes.len();
-        let (kind, write) = (self.request_kind(), self.writer.write(bytes));
+        let kind = self.request_kind();
+        let write = self.writer.write(bytes);
         self.monitor.call(kind, &self.key, write).await
     }
 
     async fn close(self: Box<Self>) -> Result<Option<u32>, StoreError> {
-        let (kind, close) = (self.request_kind(), self.writer.close());
+        let kind = self.request_kind();
+        let close = self.writer.close();
         self.monitor.request(kind, &self.key, close).await
     }
 

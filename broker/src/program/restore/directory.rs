@@ -156,7 +156,8 @@ impl UnfinishedRestore {
         let until = self
             .until_ms
             .map(|ms| format!(" --until {}", format_timestamp(ms)));
-        let (dir, until) = (dir.display(), until.unwrap_or_default());
+        let dir = dir.display();
+        let until = until.unwrap_or_default();
         format!(
             "headwater restore --from '{from}' --data-dir '{dir}' --cluster {cluster}{adopt}{drill}{until}"
         )

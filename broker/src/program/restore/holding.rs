@@ -18,7 +18,8 @@ const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(60);
 /// Raises `TIER_HOLDING` for each hold until it is released. Returns once none is left, because
 /// only a restore places holds.
 pub(crate) async fn report_holds(tier: Arc<BrokerTier>, findings: Findings) {
-    let (mut held, mut interval) = (None, CHECK_INTERVAL_MIN);
+    let mut held = None;
+    let mut interval = CHECK_INTERVAL_MIN;
     loop {
         match held_clusters(&tier.tier, held.clone()).await {
             Ok(clusters) => {

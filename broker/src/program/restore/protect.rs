@@ -107,7 +107,8 @@ impl Restore {
     /// Fails if another cluster holds the objects: the adopter would delete objects that the holder
     /// references.
     async fn check_no_other_holds(&self) -> anyhow::Result<()> {
-        let (old, new_cluster_id) = (self.old_tier.cluster(), self.new_tier.cluster().to_string());
+        let old = self.old_tier.cluster();
+        let new_cluster_id = self.new_tier.cluster().to_string();
         let holds = self.old_tier.holds(old).await;
         let holds = holds.with_context(|| format!("listing the holds on cluster {old}"))?;
         let others: Vec<String> = holds

@@ -50,7 +50,8 @@ impl Restorer {
                 ..RestoreState::default()
             }));
         }
-        let (state, own_settings) = (self.state.clone(), settings.clone());
+        let state = self.state.clone();
+        let own_settings = settings.clone();
         let restoring = move || {
             let options = options(request, &own_settings, disk, state)?;
             Handle::current().block_on(restore::restore(options))

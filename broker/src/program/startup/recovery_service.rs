@@ -38,7 +38,8 @@ impl RecoveryServer {
         &self,
         work: impl FnOnce(&Path) -> anyhow::Result<T> + Send + 'static,
     ) -> Result<T, Status> {
-        let (settings, files) = (self.settings.clone(), self.files.clone());
+        let settings = self.settings.clone();
+        let files = self.files.clone();
         let locked = tokio::task::spawn_blocking(move || {
             let _guard = files.lock();
             work(&settings.data_dir)

@@ -30,13 +30,15 @@ pub(super) async fn commit_restored_offsets(
     registry: &Registry,
     disk: &dyn Disk,
 ) -> anyhow::Result<()> {
-    let (image, file) = (broker.image(), RestoredOffsets::FILE);
+    let image = broker.image();
+    let file = RestoredOffsets::FILE;
     let restored = RestoredOffsets::read(disk, &image);
     let Some(mut restored) = restored.with_context(|| format!("reading {file}"))? else {
         return Ok(());
     };
     let logs = wait_for_logs(&image, registry).await;
-    let (mut stored, deadline) = (Vec::new(), Instant::now() + LOAD_TIMEOUT);
+    let mut stored = Vec::new();
+    let deadline = Instant::now() + LOAD_TIMEOUT;
     let coordinator_count = image.groups_topic().map_or(0, |_| GROUPS_TOPIC_PARTITIONS);
     for partition in (0..coordinator_count).map(PartitionIdx) {
         loop {
@@ -85,7 +87,8 @@ async fn wait_for_logs(
     image: &Image,
     registry: &Registry,
 ) -> BTreeMap<PartitionKey, Range<Offset>> {
-    let (mut logs, deadline) = (BTreeMap::new(), Instant::now() + LOAD_TIMEOUT);
+    let mut logs = BTreeMap::new();
+    let deadline = Instant::now() + LOAD_TIMEOUT;
     for topic in image.topics() {
         for (key, partition) in topic.keyed_partitions() {
             let Some(handle) = registry.get(key) else {
@@ -102,7 +105,8 @@ async fn wait_for_logs(
                 sleep(RETRY_INTERVAL).await;
             }
             if let Some(state) = handle.published() {
-                let (start, end) = (state.view.log_start(), state.view.end());
+                let start = state.view.log_start();
+                let end = state.view.end();
                 logs.insert(
                     key,
                     partition

@@ -63,7 +63,8 @@ impl LogsOpen {
             .map(|peers| Arc::new(Forwarding::new(peers, self.data.image_source())));
         let transfers = self.start_transfers(&memory);
         self.start_peer_tasks(&memory, transfers.clone())?;
-        let (metadata, clock) = (self.data.metadata.clone(), self.data.clock.clone());
+        let metadata = self.data.metadata.clone();
+        let clock = self.data.clock.clone();
         self.base
             .process
             .spawn_until_stop(cleanup::end_pause_when_due(metadata, clock));
@@ -376,7 +377,8 @@ impl LogsOpen {
             metrics.connections.clone(),
             metrics.connections_rejected.clone(),
         );
-        let (open, metadata) = (broker.connections().clone(), data.metadata.clone());
+        let open = broker.connections().clone();
+        let metadata = data.metadata.clone();
         let is_required = move || metadata.image().security().is_login_required();
         let maintenance = security::maintain(
             broker.clone(),

@@ -77,7 +77,8 @@ impl Process {
 pub(super) async fn http_get(address: SocketAddr, path: &str, login: &Login) -> String {
     let header = login.header().map(|it| format!("authorization: {it}\r\n"));
     let request = format!("GET {path} HTTP/1.0\r\n{}\r\n", header.unwrap_or_default());
-    let (mut stream, mut response) = (tcp(address).await, String::new());
+    let mut stream = tcp(address).await;
+    let mut response = String::new();
     stream.write_all(request.as_bytes()).await.unwrap();
     stream.read_to_string(&mut response).await.unwrap();
     response

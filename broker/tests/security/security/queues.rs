@@ -20,10 +20,8 @@ async fn start(settings: v1::QueueSettings) -> (TestCluster, QueueServiceClient<
         .await
         .unwrap();
     cluster.change([allow(BOB, Action::All, Group, "q")]).await;
-    let (queues, bob) = (
-        QueueServiceClient::new(cluster.grpc(0).await),
-        cluster.token("bob"),
-    );
+    let queues = QueueServiceClient::new(cluster.grpc(0).await);
+    let bob = cluster.token("bob");
     (cluster, queues, bob)
 }
 
@@ -34,7 +32,8 @@ async fn grant_as_needed(
     mut call: impl AsyncFnMut() -> String,
 ) {
     for &(action, topic) in needs {
-        let (revision, error) = (cluster.brokers[0].broker.image().revision(), call().await);
+        let revision = cluster.brokers[0].broker.image().revision();
+        let error = call().await;
         // Kafka clients are not told the name.
         let error = error.replace(&format!("topic default/{topic}"), "this topic");
         assert!(
@@ -183,10 +182,8 @@ async fn the_end_of_a_login_ends_a_stream_but_not_its_locks() {
                 .chain([set_password("alice", "first")]),
         )
         .await;
-    let (old, new) = (
-        Login::Plain("alice", "first"),
-        Login::Plain("alice", "second"),
-    );
+    let old = Login::Plain("alice", "first");
+    let new = Login::Plain("alice", "second");
     let (_sender, requests) = receive_requests("q", 5);
     let mut stream = queues
         .receive(old.request(requests))

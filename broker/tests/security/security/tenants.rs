@@ -62,7 +62,8 @@ impl Site {
     }
 
     async fn start_with(options: BrokerOptions, settings: &[(&str, &str)]) -> Site {
-        let (files, web) = (Files::new(), format!("127.0.0.1:{}", free_port()));
+        let files = Files::new();
+        let web = format!("127.0.0.1:{}", free_port());
         let settings = [settings, &[("listen.web", &*web)]].concat();
         let ca = Pem::read(files.path("ca.crt").as_ref()).unwrap();
         let site = Site {
@@ -202,7 +203,8 @@ impl Site {
 
     /// Returns the head of the console's response, and the open connection.
     async fn web(&self, path: &str, header: &str) -> (String, TcpStream) {
-        let (mut stream, mut head) = (tcp(self.web).await, String::new());
+        let mut stream = tcp(self.web).await;
+        let mut head = String::new();
         let request = format!("GET {path} HTTP/1.1\r\nhost: localhost\r\n{header}\r\n\r\n");
         stream.write_all(request.as_bytes()).await.unwrap();
         while !head.ends_with("\r\n\r\n") {

@@ -112,10 +112,8 @@ async fn a_session_ends_with_its_token() {
 #[tokio::test]
 async fn a_service_account_needs_rules_and_a_short_token() {
     const URL: &str = "https://kubernetes.default.svc";
-    let (cluster, key) = (
-        TestCluster::authenticated(1, &[]).await,
-        SigningKey::new("api-server"),
-    );
+    let cluster = TestCluster::authenticated(1, &[]).await;
+    let key = SigningKey::new("api-server");
     let issuer = Issuer {
         keys: parse_key_set(key_set(&[&key]).as_bytes()).unwrap(),
         ..issuer("kubernetes", IssuerKind::Kubernetes, URL)

@@ -30,7 +30,8 @@ async fn a_cursor_grants_no_access() {
         .produce_records(message!(ProduceRecordsRequest { topic: "secret" }));
     let cursor = opened.await.unwrap().into_inner().cursor;
 
-    let (bob, channel) = (cluster.token("bob"), cluster.grpc(0).await);
+    let bob = cluster.token("bob");
+    let channel = cluster.grpc(0).await;
     let write = message!(ProduceRecordsRequest {
         topic: "secret",
         cursor,
@@ -83,7 +84,8 @@ async fn a_json_call_needs_a_login_and_a_rule_and_is_throttled() {
     let mut cluster = TestCluster::authenticated(1, &[]).await;
     cluster.create("t").await;
     let token = cluster.token("bob").header().unwrap();
-    let (harness, login) = (&cluster.brokers[0], [("authorization", &*token)]);
+    let harness = &cluster.brokers[0];
+    let login = [("authorization", &*token)];
     let small = r#"{"topic": "t", "records": [{}]}"#;
     for (headers, status, reason) in [
         (&[][..], 401, "LOGIN_REQUIRED"),

@@ -100,7 +100,8 @@ async fn verify_bucket(root: &Path) {
     repeated.sort_unstable();
     assert_eq!(repeated, [("default/billing", 1, 2), ("default/q", 17, 17)]);
 
-    let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
+    let options = StoreOptions::default();
+    let metrics = StoreMetrics::default();
     let store = store::open(&bucket_url(root), None, root, &options, &metrics).unwrap();
     let cache = CacheLimits {
         chunk_bytes: 1 << 20,

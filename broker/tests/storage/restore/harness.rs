@@ -98,7 +98,8 @@ impl Bucket {
     }
 
     pub(crate) fn store(&self) -> Arc<dyn Store> {
-        let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
+        let options = StoreOptions::default();
+        let metrics = StoreMetrics::default();
         store::open(&self.url(), None, Path::new("/"), &options, &metrics).unwrap()
     }
 }
@@ -149,7 +150,8 @@ async fn start_with_overrides(
     extra_settings: &[(&str, &str)],
     change: impl FnOnce(&mut Settings),
 ) -> anyhow::Result<RunningBroker> {
-    let (dir, url) = (dir.to_str().unwrap(), bucket.url());
+    let dir = dir.to_str().unwrap();
+    let url = bucket.url();
     let mut values = vec![
         ("data_dir", dir),
         ("form", if form { "true" } else { "false" }),

@@ -50,7 +50,8 @@ const WAIT: Wait = Wait::seconds(60).every_ms(100);
 async fn await_deletions_without_a_hold() {
     let bucket = Bucket::new();
     let mut control = start_filled_cluster(&bucket).await;
-    let (cluster, kept) = (control.cluster_id().await, control.topic_id("kept").await);
+    let cluster = control.cluster_id().await;
+    let kept = control.topic_id("kept").await;
     let oldest = bucket.keys(&format!("{cluster}/{kept}/0/0000")).remove(0);
     control.delete_records("kept", 0, 300).await;
     control.retain_bytes("kept", 128 << 10).await;
@@ -69,10 +70,12 @@ async fn retention_and_topic_deletion_in_the_old_cluster_spare_objects_that_the_
     let old = start_filled_cluster(&bucket).await;
     let dir = tempfile::tempdir().unwrap();
     let report = restore(restore_options(&bucket, &dir)).await.unwrap();
-    let (gone_end, kept_end) = (end_of(&report, 0), end_of(&report, 1));
+    let gone_end = end_of(&report, 0);
+    let kept_end = end_of(&report, 1);
     assert_eq!(report.topics[1].topic, "default/kept");
     assert!(gone_end > 30 && kept_end > 30);
-    let (cluster, holder) = (report.cluster_id, report.new_cluster_id);
+    let cluster = report.cluster_id;
+    let holder = report.new_cluster_id;
     let hold = format!("{cluster}/hold-{holder}");
     assert_eq!(bucket.keys(&format!("{cluster}/hold-")), [hold.as_str()]);
     assert_eq!(report.holds.len(), 1);
@@ -83,7 +86,8 @@ async fn retention_and_topic_deletion_in_the_old_cluster_spare_objects_that_the_
     // it deletes anything.
     let mut old = old.restart_with_overrides(&bucket, short_gc).await;
     let segment_prefix = |topic: &str| format!("{cluster}/{topic}/0/0000");
-    let (kept, gone) = (old.topic_id("kept").await, old.topic_id("gone").await);
+    let kept = old.topic_id("kept").await;
+    let gone = old.topic_id("gone").await;
     let before = [segment_prefix(&kept), segment_prefix(&gone)].map(|prefix| bucket.keys(&prefix));
     old.delete_records("kept", 0, 300).await;
     old.retain_bytes("kept", 128 << 10).await;

@@ -196,7 +196,8 @@ async fn a_restored_cluster_is_restored_again_with_what_both_wrote() {
     first.wait_until_tiered(&["t"]).await;
     first.stop().await;
     let dir = tempfile::tempdir().unwrap();
-    let (second_dir, third_dir) = (dir.path().join("2"), dir.path().join("3"));
+    let second_dir = dir.path().join("2");
+    let third_dir = dir.path().join("3");
     let report = restore(RestoreOptions::new(&bucket.url(), second_dir.clone()))
         .await
         .unwrap();

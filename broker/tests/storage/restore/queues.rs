@@ -14,7 +14,8 @@ use crate::Harness;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_queue_delivers_everything_from_its_start_offset_again() {
-    let (bucket, new_dir) = (Bucket::new(), empty_dir());
+    let bucket = Bucket::new();
+    let new_dir = empty_dir();
     let mut old = TestBroker::start(&bucket).await;
     old.create("t", 1).await;
     for number in 0..20 {

@@ -135,7 +135,8 @@ async fn a_missing_container_is_not_reported_as_a_missing_object() {
 #[tokio::test]
 async fn an_upload_in_blocks_survives_throttling_and_has_no_checksum() {
     let server = AzureServer::start(100).await;
-    let ((store, _credentials), bytes) = (open(&server), super::large_payload());
+    let (store, _credentials) = open(&server);
+    let bytes = super::large_payload();
     server.fail_once(503, "ServerBusy");
     server.fail_once(500, "OperationTimedOut");
     assert_eq!(super::checksum_of(&*store, "k", &bytes).await, None);

@@ -4,7 +4,8 @@ use super::google_server::GoogleServer;
 use super::*;
 
 async fn start() -> (GoogleServer, Arc<dyn Store>, TempDir) {
-    let (server, credentials) = (GoogleServer::start().await, tempfile::tempdir().unwrap());
+    let server = GoogleServer::start().await;
+    let credentials = tempfile::tempdir().unwrap();
     server.write_credentials(credentials.path());
     let options = StoreOptions {
         retry_delay_min: Duration::from_millis(1),

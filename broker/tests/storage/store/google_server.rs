@@ -182,10 +182,8 @@ impl State {
 fn download(request: &Parts, bytes: &Bytes) -> Response<Body> {
     let range = request.headers[header::RANGE].to_str().unwrap();
     let (first, last) = range["bytes=".len()..].split_once('-').unwrap();
-    let (start, end) = (
-        first.parse().unwrap(),
-        bytes.len().min(last.parse::<usize>().unwrap() + 1),
-    );
+    let start = first.parse().unwrap();
+    let end = bytes.len().min(last.parse::<usize>().unwrap() + 1);
     if start >= end {
         return text(416, "Request range not satisfiable");
     }

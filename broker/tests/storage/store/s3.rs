@@ -5,7 +5,8 @@ use super::*;
 #[tokio::test]
 async fn a_checksum_is_reported_only_if_the_store_has_the_parts_that_were_sent() {
     let harness = Harness::start().await;
-    let (store, large) = (harness.open("p"), large_payload());
+    let store = harness.open("p");
+    let large = large_payload();
     harness.server.inject(Fault::once(
         FaultKind::ErrorInBody,
         "CompleteMultipartUpload",
@@ -34,7 +35,8 @@ async fn every_object_gets_the_key_but_only_segments_the_storage_class() {
         "{}&kms_key={KEY}&storage_class=STANDARD_IA",
         server.url("p")
     );
-    let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
+    let options = StoreOptions::default();
+    let metrics = StoreMetrics::default();
     let store = store::open(
         &url,
         Some(credentials.path()),

@@ -7,10 +7,8 @@ use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_denied_deletion_is_a_finding_although_uploads_succeed() {
-    let (bucket, secret) = (
-        Bucket::start().await,
-        tempfile::NamedTempFile::new().unwrap(),
-    );
+    let bucket = Bucket::start().await;
+    let secret = tempfile::NamedTempFile::new().unwrap();
     let denied = Fault::every_operation(FaultKind::Denied, "DeleteObject");
     bucket.server.inject(denied.on_key("/transfer/"));
     std::fs::write(&secret, "0123456789abcdef".repeat(4)).unwrap();
@@ -30,8 +28,10 @@ async fn a_denied_deletion_is_a_finding_although_uploads_succeed() {
 
     let cluster = harness.broker.image().cluster().unwrap().id;
     let orphan = format!("{cluster}/transfer/{:010}-{:020}-{:020}", 2, 7, 0);
-    let (url, credentials) = (bucket.server.url("p"), bucket.credentials.path());
-    let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
+    let url = bucket.server.url("p");
+    let credentials = bucket.credentials.path();
+    let options = StoreOptions::default();
+    let metrics = StoreMetrics::default();
     let store = store::open(&url, Some(credentials), Path::new("."), &options, &metrics).unwrap();
     store.put_if_absent(&orphan, "batch".into()).await.unwrap();
 

@@ -36,13 +36,15 @@ impl Driver {
             return;
         }
         let grace_ms = self.parts.settings.gc_grace_ms;
-        let (snapshots, writing) = (&self.snapshots, &self.writes_in_flight);
+        let snapshots = &self.snapshots;
+        let writing = &self.writes_in_flight;
         let is_busy = |id| writing.contains_key(&id) || snapshots.is_writing(id);
         let deleted_topics = image.deleted_topics();
         let tiered =
             deleted_topics.filter_map(|(id, deleted_topic)| deleted_topic.tiered.then_some(id));
         if let Some(topic) = self.topic_deletions.plan(tiered, grace_ms, now_ms, is_busy) {
-            let (parts, clusters) = (self.parts.clone(), self.parts.clusters(image));
+            let parts = self.parts.clone();
+            let clusters = self.parts.clusters(image);
             self.spawn(JobClass::Small, async move {
                 Outcome::DeleteTopic(topic, parts.delete_topic_objects(clusters, topic).await)
             });
@@ -78,7 +80,8 @@ impl Driver {
     fn trim_topic_metadata(&mut self, topic: TopicId, grace_ms: u64) {
         let parts = self.parts.clone();
         self.spawn(JobClass::Small, async move {
-            let (tier, now_ms) = (&parts.tier, || parts.now_ms());
+            let tier = &parts.tier;
+            let now_ms = || parts.now_ms();
             let clock_id = parts.host.new_uuid();
             let trimmed = tier.trim_topic(topic.0, grace_ms, clock_id, &parts.fence, &now_ms);
             Outcome::TrimTopicMetadata(topic, trimmed.await)
@@ -93,7 +96,8 @@ impl DriverParts {
         clusters: Vec<Uuid>,
         topic: TopicId,
     ) -> Result<usize, TierError> {
-        let (tier, now_ms) = (&self.tier, || self.now_ms());
+        let tier = &self.tier;
+        let now_ms = || self.now_ms();
         let mut deleted = Ok(0);
         for cluster in clusters {
             let step = tier.delete_topic(cluster, topic.0, OBJECTS_PER_STEP, &self.fence, &now_ms);

@@ -176,7 +176,8 @@ mod tests {
 
     #[test]
     fn a_change_is_pending_until_a_snapshot_with_it_is_uploaded() {
-        let (mut image, mut snapshots) = (cluster(), Snapshots::default());
+        let mut image = cluster();
+        let mut snapshots = Snapshots::default();
         assert_eq!(snapshots.track_pending(&image, false, 1), None);
         assert_eq!(snapshots.track_pending(&image, true, 2), Some(2));
         let failed = snapshots.plan(&image, 0, 3).unwrap();

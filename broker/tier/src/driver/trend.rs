@@ -73,7 +73,8 @@ mod tests {
 
     /// Returns the first shortfall and its second. Segments are sealed in bursts of `sealed` bytes.
     fn first_shortfall(produced: u64, uploaded: u64, sealed: u64) -> Option<(u64, Shortfall)> {
-        let (mut trend, mut backlog) = (BacklogTrend::default(), Backlog::default());
+        let mut trend = BacklogTrend::default();
+        let mut backlog = Backlog::default();
         (0..1_000).find_map(|second| {
             trend.record_upload(uploaded.min(backlog.bytes));
             backlog.active_bytes += produced;
@@ -96,13 +97,11 @@ mod tests {
 
     #[test]
     fn a_stalled_backlog_is_found_without_producers() {
-        let (mut trend, backlog) = (
-            BacklogTrend::default(),
-            Backlog {
-                bytes: 1,
-                ..Backlog::default()
-            },
-        );
+        let mut trend = BacklogTrend::default();
+        let backlog = Backlog {
+            bytes: 1,
+            ..Backlog::default()
+        };
         let second = (0..100).find(|&second| {
             trend.record_upload(u64::from(second <= 50));
             trend.observe(backlog, second * 1_000).is_some()

@@ -80,7 +80,8 @@ mod tests {
 
     /// Returns how many uploads run at once in successive rounds on a shared link.
     fn rounds(segment_mib: u64, mib_per_second: u64, pause_ms: u64) -> [u64; 4] {
-        let (mut queue, mut now_ms) = (UploadQueue::new(), 0);
+        let mut queue = UploadQueue::new();
+        let mut now_ms = 0;
         (0..1_000).for_each(|_| queue.push(segment_mib << 20, ()));
         [(); 4].map(|()| {
             let count = std::iter::from_fn(|| queue.pop(now_ms)).count() as u64;

@@ -132,7 +132,8 @@ impl Search {
                 .filter(|candidate| !self.parameters.excluded.contains(&candidate.cluster))
         };
         let own_id = self.new_cluster.to_string();
-        let (mut newest, mut obstacle) = (Vec::new(), NoChoice::NothingRestorable);
+        let mut newest = Vec::new();
+        let mut obstacle = NoChoice::NothingRestorable;
         for candidate in included().filter(|old| !included().any(|new| new.succeeds(old))) {
             match candidate
                 .adopter
@@ -175,7 +176,8 @@ fn check_all_named(candidates: &[&Candidate]) -> Result<(), NoChoice> {
 
 /// Returns `root` and the clusters that descend from it in any number of restores.
 fn descendants<'a>(root: &'a Candidate, candidates: &[&'a Candidate]) -> BTreeSet<Uuid> {
-    let (mut found, mut pending) = (BTreeSet::from([root.cluster]), vec![root]);
+    let mut found = BTreeSet::from([root.cluster]);
+    let mut pending = vec![root];
     while let Some(parent) = pending.pop() {
         for &child in candidates {
             if child.descends_from(parent) && found.insert(child.cluster) {

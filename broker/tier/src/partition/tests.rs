@@ -422,7 +422,8 @@ fn objects_of_an_abandoned_manifest_are_kept_until_the_head_changes() {
 
 #[test]
 fn paused_cleanup_stops_retention_and_garbage_collection_but_not_uploads() {
-    let (head, log) = (Some(head(1, 0, 10)), log(0, &[(10, 20)]));
+    let head = Some(head(1, 0, 10));
+    let log = log(0, &[(10, 20)]);
     let mut fixture = Fixture::new(head);
     fixture.policy.retention.ms = Some(1);
     fixture.policy.is_cleanup_paused = true;
@@ -451,7 +452,8 @@ fn each_planted_bug_is_found() {
 #[test]
 fn a_manifest_is_not_shorter_than_one_whose_commit_has_failed() {
     let parent = Some(head(1, 0, 10));
-    let (mut fixture, log) = (Fixture::new(parent), log(0, &[(10, 20), (20, 30)]));
+    let mut fixture = Fixture::new(parent);
+    let log = log(0, &[(10, 20), (20, 30)]);
     for job in uploads(&fixture.plan(parent, &log, 0)) {
         fixture.finish(&job);
     }

@@ -81,7 +81,8 @@ impl OffsetPlanner<'_> {
         plan: &mut OffsetPlan,
     ) -> Result<(), TierError> {
         let mut newest: Option<Vec<GroupOffsets>> = None;
-        let (mut chosen, mut is_checked) = (Vec::new(), true);
+        let mut chosen = Vec::new();
+        let mut is_checked = true;
         for time_ms in self
             .tier
             .offset_backup_times(coordinator)
@@ -103,7 +104,8 @@ impl OffsetPlanner<'_> {
             let is_usable = planted::substitute(Bug::RestoreTakesNewestOffsets, is_usable, true);
             let is_final = ends.is_none() || self.choice == OffsetChoice::Newest;
             if is_usable || is_final || groups.is_empty() {
-                (chosen, is_checked) = (backup.groups, is_usable);
+                chosen = backup.groups;
+                is_checked = is_usable;
                 break;
             }
         }
@@ -202,7 +204,8 @@ impl OffsetPlanner<'_> {
                 None => committed.moved_to(Offset::ZERO),
             };
             let offset = chosen.offset.min(end).max(scan.seed.log_start);
-            let (group, topic) = (newest.key.to_string(), topic.name.to_string());
+            let group = newest.key.to_string();
+            let topic = topic.name.to_string();
             if offset < end {
                 plan.repeated_records.push(RepeatedRecords {
                     group,

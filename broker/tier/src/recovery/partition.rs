@@ -279,7 +279,8 @@ async fn rebuild_producers(
     entries: &[Entry],
 ) -> Result<Option<Vec<u8>>, TierError> {
     let key = manifest.key;
-    let (mut snapshot, mut from) = (None, manifest.end);
+    let mut snapshot = None;
+    let mut from = manifest.end;
     for entry in entries.iter().rev().take(FOOTERS_SEARCHED_MAX) {
         match old.footer(key, entry).await {
             Ok(footer) if footer.producers.is_some() && footer.end_offset == entry.end => {

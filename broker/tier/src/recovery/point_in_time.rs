@@ -31,13 +31,15 @@ impl Cut {
     fn observe(&mut self, offset: Offset, timestamp_ms: i64, until_ms: i64) {
         let earlier = until_ms.saturating_sub(PLAUSIBLE_MS)..=until_ms;
         if earlier.contains(&timestamp_ms) {
-            (self.end, self.is_uncertain) = (None, false);
+            self.end = None;
+            self.is_uncertain = false;
         } else if timestamp_ms > until_ms {
             self.end.get_or_insert(offset);
             return;
         } else if self.end.is_none() || self.newest_earlier_ms <= Some(timestamp_ms) {
             // Earlier timestamps continue to rise, so a later one in between may be a wrong clock.
-            (self.end, self.is_uncertain) = (None, true);
+            self.end = None;
+            self.is_uncertain = true;
         }
         self.newest_earlier_ms = self.newest_earlier_ms.max(Some(timestamp_ms));
     }

@@ -280,7 +280,8 @@ impl QuorumRecovery {
             let Some(manifest) = &scanned.manifest else {
                 continue;
             };
-            let (key, head) = (scanned.key, manifest.head());
+            let key = scanned.key;
+            let head = manifest.head();
             let known = self
                 .image
                 .partition(key)

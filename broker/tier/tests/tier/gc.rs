@@ -96,7 +96,9 @@ fn a_repeated_upload_is_kept_if_the_listing_omits_its_manifest() {
 
 fn assert_repeated_upload_is_kept(mut fixture: Fixture) {
     fixture.upload_and_commit(1, 1);
-    let (parent, first, repeated) = (fixture.head, fixture.upload(10), fixture.upload(10));
+    let parent = fixture.head;
+    let first = fixture.upload(10);
+    let repeated = fixture.upload(10);
     // The first commit times out, and takes effect after the retry has written its manifest.
     let head = fixture.commit(vec![first], 0);
     fixture.head = parent;
@@ -201,14 +203,13 @@ fn a_page_of_many_live_manifests_is_read_once() {
 #[test]
 fn a_listing_from_before_a_topic_does_not_end_its_deletion() {
     let mut fixture = Fixture::new();
-    let (store, prefix) = (
-        fixture.store.clone(),
-        keys::topic_prefix(CLUSTER, KEY.topic),
-    );
+    let store = fixture.store.clone();
+    let prefix = keys::topic_prefix(CLUSTER, KEY.topic);
     store.freeze_listing(prefix.clone());
     store.wait(1);
     fixture.upload_and_commit(1, 1);
-    let (watch, now_ms) = (fixture.watch(), || store.now_ms());
+    let watch = fixture.watch();
+    let now_ms = || store.now_ms();
     let step = || {
         block_on(
             fixture

@@ -24,7 +24,8 @@ impl Bucket {
     /// Takes the committed offset and the log end of each backup, oldest first. Their times are 0, 1
     /// and so on.
     fn with_backups(backups: &[(u64, u64)]) -> Bucket {
-        let (mut fixture, image) = (Fixture::new(), cluster_with_topic());
+        let mut fixture = Fixture::new();
+        let image = cluster_with_topic();
         let snapshot = Snapshot {
             revision: image.revision().0,
             image: image.encode().into(),
@@ -105,7 +106,8 @@ fn a_group_without_a_usable_backup_resumes_at_the_log_start() {
 fn a_shorter_manifest_does_not_hide_the_records_of_a_late_commit() {
     let mut bucket = Bucket::with_backups(&[(7, 20), (12, 30)]);
     let fixture = &mut bucket.fixture;
-    let (parent, upload) = (fixture.head, fixture.upload(20));
+    let parent = fixture.head;
+    let upload = fixture.upload(20);
     let object = upload.entry.object_key(KEY);
     // The first commit times out, and takes effect after the leader has written another manifest.
     fixture.commit(vec![upload], 0);
@@ -121,7 +123,9 @@ fn a_shorter_manifest_does_not_hide_the_records_of_a_late_commit() {
 #[test]
 fn a_collected_retry_does_not_hide_the_records_of_a_late_commit() {
     let mut fixture = Bucket::with_backups(&[]).fixture;
-    let (parent, first, repeated) = (fixture.head, fixture.upload(20), fixture.upload(20));
+    let parent = fixture.head;
+    let first = fixture.upload(20);
+    let repeated = fixture.upload(20);
     let object = repeated.entry.object_key(KEY);
     let head = fixture.commit(vec![first], 0);
     fixture.head = parent;
@@ -239,7 +243,8 @@ fn a_surviving_disk_counts_only_for_backups_up_to_its_revision() {
         let mut ends = bucket.ends(KEY, Some((EPOCH, 30)));
         ends.revision = Revision(ends.revision.0 + revisions_ahead);
         bucket.back_up(25, ends);
-        let (own, tier) = (&bucket.image, &bucket.fixture.tier);
+        let own = &bucket.image;
+        let tier = &bucket.fixture.tier;
         assert_eq!(offset(&recover(own, &[], tier).offsets), expected);
     }
 }

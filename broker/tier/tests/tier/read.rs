@@ -91,7 +91,8 @@ fn each_chunk_is_fetched_once_whatever_the_cache_holds() {
     for cache_bytes in [0, 2 << 20, 64 << 20] {
         let fixture = with_large_segment(cache_bytes);
         let object = fixture.object_key_at(0);
-        let (before, mut from) = (fixture.store.reads(&object), 0);
+        let before = fixture.store.reads(&object);
+        let mut from = 0;
         while from < LARGE_SEGMENT_END {
             read_ahead(&fixture, from..LARGE_SEGMENT_END, CHUNK_BYTES);
             from = fixture

@@ -31,7 +31,8 @@ pub(crate) fn register(number: u32) -> Command {
 }
 
 pub(crate) fn cluster_with_topic() -> Image {
-    let (mut image, storage) = (Image::default(), StorageId(Uuid::from_u128(1)));
+    let mut image = Image::default();
+    let storage = StorageId(Uuid::from_u128(1));
     let commands = [
         Command::FormCluster(FormCluster {
             cluster: ClusterId(CLUSTER),
@@ -82,7 +83,8 @@ pub(crate) fn update(config: TopicConfig) -> Command {
 /// Recovers from a survivor that has applied `uncommitted`, while the others continued without it.
 /// In the second result, its log is longer than theirs.
 fn recover_after(uncommitted: &Command) -> [Image; 2] {
-    let (mut own, mut committed) = (cluster_with_topic(), cluster_with_topic());
+    let mut own = cluster_with_topic();
+    let mut committed = cluster_with_topic();
     own.apply(uncommitted).unwrap();
     let mut longer = own.clone();
     longer
@@ -127,7 +129,8 @@ fn an_uncommitted_deletion_is_dropped() {
 
 #[test]
 fn a_topic_without_objects_gets_the_settings_of_a_newer_snapshot() {
-    let (own, mut newer) = (cluster_with_topic(), cluster_with_topic());
+    let own = cluster_with_topic();
+    let mut newer = cluster_with_topic();
     let forever = TopicConfig {
         retention_ms: Some(Retention::Unbounded),
         ..TopicConfig::default()

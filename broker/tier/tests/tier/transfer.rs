@@ -13,7 +13,8 @@ use crate::gc::GRACE_MS;
 fn only_a_sweep_deletes_transfer_objects_and_it_deletes_nothing_else() {
     let mut fixture = Fixture::new();
     fixture.upload_and_commit(3, 3);
-    let (tier, store) = (fixture.tier.clone(), fixture.store.clone());
+    let tier = fixture.tier.clone();
+    let store = fixture.store.clone();
     let objects = [(1, 4), (1, 5), (2, 4)].map(|(broker, epoch)| ObjectId {
         leader: Peer {
             broker: BrokerId(broker),
@@ -33,7 +34,8 @@ fn only_a_sweep_deletes_transfer_objects_and_it_deletes_nothing_else() {
     block_on(tier.store().put_if_absent(&foreign, Bytes::new())).unwrap();
 
     store.wait(GRACE_MS + 1);
-    let (job, watch) = (fixture.gc_job(&[1], &[]), fixture.watch());
+    let job = fixture.gc_job(&[1], &[]);
+    let watch = fixture.watch();
     block_on(tier.collect_garbage(&job, &watch, &move || store.now_ms())).unwrap();
     assert_eq!(
         block_on(bucket::topics(tier.store(), CLUSTER))

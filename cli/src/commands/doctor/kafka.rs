@@ -14,7 +14,8 @@ const REQUEST: &[u8] = b"\0\0\0\x0a\0\x12\0\0hwdr\xff\xff";
 /// Rewrites a failed check if the server responds to Kafka's protocol.
 pub(super) async fn explain(check: &mut Check, server: SocketAddr, timeout: Duration) {
     let probe = async {
-        let (mut stream, mut response) = (TcpStream::connect(server).await?, [0; 8]);
+        let mut stream = TcpStream::connect(server).await?;
+        let mut response = [0; 8];
         stream.write_all(REQUEST).await?;
         stream.read_exact(&mut response).await?;
         std::io::Result::Ok(response[4..] == REQUEST[8..12])

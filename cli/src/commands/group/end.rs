@@ -24,7 +24,8 @@ impl GroupEnd {
             ..plan.clone()
         };
         let offsets = resolve(client, &plan).await?.into_iter().map(|range| {
-            let (topic, partition) = (range.topic.into(), range.partition);
+            let topic = range.topic.into();
+            let partition = range.partition;
             (
                 GroupPartition { topic, partition },
                 range.end.min(range.high_watermark),

@@ -28,7 +28,8 @@ pub(super) async fn run(args: ListArgs, session: &Session) -> Outcome {
             .note("queues are not shown; `headwater queue list` lists them");
     }
     let with_lag = async |group: Group| {
-        let (name, mut partitions) = (format!("{}/{}", group.namespace, group.name), Vec::new());
+        let name = format!("{}/{}", group.namespace, group.name);
+        let mut partitions = Vec::new();
         if args.output.output != Format::Name {
             match admin.get_group(&name).await {
                 Ok(described) => partitions = described.partitions,

@@ -32,7 +32,8 @@ pub(crate) async fn read(
     sink: &mut impl Sink,
 ) -> Outcome {
     let failed = |error| super::group_failure("read as", group, &error);
-    let (topics, from) = (&plan.topics, plan.from);
+    let topics = &plan.topics;
+    let from = plan.from;
     let end = match plan.until {
         Some(_) => Some(GroupEnd::resolve(client, plan).await?),
         None => None,

@@ -94,7 +94,8 @@ impl Printable for GroupList {
             return String::new();
         }
         let rows = self.groups.iter().map(|listed| {
-            let (group, lag) = (&listed.summary, listed.total.format(format_count));
+            let group = &listed.summary;
+            let lag = listed.total.format(format_count);
             let members = group.members.to_string();
             vec![group.full_name(), group.state.to_owned(), members, lag]
         });

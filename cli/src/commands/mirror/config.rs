@@ -114,7 +114,8 @@ mod tests {
         );
 
         let edited = apply("--groups= --copy-acls=false", config.clone()).unwrap();
-        (config.include_groups, config.copy_acls) = (Vec::new(), false);
+        config.include_groups = Vec::new();
+        config.copy_acls = false;
         assert_eq!(edited, config);
     }
 

@@ -64,7 +64,8 @@ pub(crate) async fn wait_until_caught_up(
 ) -> Outcome<Mirror> {
     let mut mirror = get(admin, name).await?;
     let mut previous = Vec::new();
-    let (mut reported, mut next_report) = (Vec::new(), Instant::now());
+    let mut reported = Vec::new();
+    let mut next_report = Instant::now();
     loop {
         check_is_copying(&mirror, session)?;
         let topics = mirror.topics.iter().enumerate();
@@ -79,7 +80,8 @@ pub(crate) async fn wait_until_caught_up(
             for line in lines.iter().filter(|it| !reported.contains(*it)) {
                 session.ui.note(inline(line));
             }
-            (reported, next_report) = (lines, Instant::now() + REPORT_INTERVAL);
+            reported = lines;
+            next_report = Instant::now() + REPORT_INTERVAL;
         }
         previous = mirror.topics;
         mirror = poll(admin, name, session.timeout).await?;

@@ -23,7 +23,8 @@ impl Selection {
 
     /// Fails if a pattern matches no topic, or the mirror has none.
     pub(super) fn resolve<'a>(&self, mirror: &'a Mirror) -> Outcome<Vec<&'a MirroredTopic>> {
-        let (name, mut patterns) = (&mirror.name, self.patterns());
+        let name = &mirror.name;
+        let mut patterns = self.patterns();
         if patterns.is_empty() {
             patterns.push("*");
         }

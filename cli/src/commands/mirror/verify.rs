@@ -46,7 +46,8 @@ struct PartitionView {
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let (admin, _) = session.admin("verify a mirror").await?;
     let mirror = get(&admin, &args.selection.name).await?;
-    let (mut report, mut errors) = (Report::default(), 0);
+    let mut report = Report::default();
+    let mut errors = 0;
     let bar = session.ui.progress(None);
     for topic in args.selection.resolve(&mirror)? {
         for partition in &topic.partitions {

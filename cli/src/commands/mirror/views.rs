@@ -75,7 +75,8 @@ impl From<Vec<Mirror>> for MirrorList {
 
 impl From<Mirror> for MirrorView {
     fn from(mirror: Mirror) -> MirrorView {
-        let (lag, config) = (total_lag(&mirror), mirror.config);
+        let lag = total_lag(&mirror);
+        let config = mirror.config;
         MirrorView {
             name: mirror.name,
             config: ConfigView {

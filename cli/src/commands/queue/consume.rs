@@ -113,7 +113,8 @@ impl JobPrinter {
     async fn connect(args: Args, session: &Session) -> Outcome<JobPrinter> {
         let decoder = args.schemas.decoder(session.ui)?;
         let (client, target) = session.connect("read a queue").await?;
-        let (admin, name) = (client.admin(), target.qualify_name(&args.queue));
+        let admin = client.admin();
+        let name = target.qualify_name(&args.queue);
         let shows_topic = args.output == RecordFormat::Pretty
             && get(&admin, "read", &name).await?.topics.len() > 1;
         if args.exit {
@@ -125,7 +126,8 @@ impl JobPrinter {
             .worker(&name)
             .prefetch(args.prefetch.min(max.unwrap_or(u32::MAX)));
         let worker = builder.build().await.map_err(failed("read", &name))?;
-        let (format, null_marker) = (args.output.clone(), args.null_marker.clone());
+        let format = args.output.clone();
+        let null_marker = args.null_marker.clone();
         Ok(JobPrinter {
             renderer: Renderer::new(format, session.ui.out, shows_topic, null_marker),
             ui: session.ui,

@@ -38,7 +38,8 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let name = target.qualify_name(&args.queue);
     let redrive = async |records_max, dry_run| {
         let mut options = RedriveOptions::default();
-        (options.records_max, options.dry_run) = (records_max, dry_run);
+        options.records_max = records_max;
+        options.dry_run = dry_run;
         options.skip_failed = args.skip_failed;
         let result = admin.redrive_queue(&name, options).await;
         result.map_err(failed("redrive", &name))

@@ -175,7 +175,8 @@ impl Printable for QueueList {
 
 impl Printable for QueueView {
     fn table(&self) -> String {
-        let (queue, settings) = (&self.summary, &self.summary.settings);
+        let queue = &self.summary;
+        let settings = &self.summary.settings;
         let unfinished = format_count(settings.max_unfinished.into());
         let mut parts = vec![key_values(&[
             ("queue", queue.full_name()),
@@ -236,10 +237,8 @@ impl PartitionView {
     }
 
     fn problem(&self) -> Option<String> {
-        let (topic, error) = (
-            inline(&self.topic),
-            inline(self.dead_letter_error.as_ref()?),
-        );
+        let topic = inline(&self.topic);
+        let error = inline(self.dead_letter_error.as_ref()?);
         Some(format!(
             "! {topic}/{}: cannot write dead letters: {error}",
             self.partition

@@ -62,7 +62,8 @@ pub(super) fn source_file(data_dir: &Path) -> PathBuf {
 
 /// Creates the mirror, or resumes that of an earlier run. With `--once`, it waits for the copy.
 pub(super) async fn tour(console: &Console<'_>, servers: &str, args: &super::Args) -> Outcome {
-    let (started, session) = (Instant::now(), console.session);
+    let started = Instant::now();
+    let session = console.session;
     let admin = console.connect().await?.admin();
     let mirrors = admin
         .list_mirrors()

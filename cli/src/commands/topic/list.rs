@@ -45,7 +45,8 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
             ));
         }
     }
-    let (coverage, format) = (coverage.for_metadata(), args.list.output.output);
+    let coverage = coverage.for_metadata();
+    let format = args.list.output.output;
     if !args.sizes {
         return coverage.print(session, format, &TopicList::from(topics));
     }

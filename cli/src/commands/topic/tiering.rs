@@ -86,10 +86,8 @@ async fn count_deleted(admin: &Admin, topic: &Topic, new: RetentionSettings) -> 
         }
     };
     let uncounted = i64::from(topic.partitions) - i64::from(preview.partitions);
-    let (deleted, all) = (
-        format_count(preview.deleted_records),
-        pluralize(preview.records, "record"),
-    );
+    let deleted = format_count(preview.deleted_records);
+    let all = pluralize(preview.records, "record");
     let mut text = match (new.compaction_lag_ms, preview.deleted_records) {
         (Some(_), 0) => format!("of up to {all}, only the latest of each key will remain"),
         (Some(_), _) => {

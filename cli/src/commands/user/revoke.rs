@@ -23,7 +23,8 @@ pub(super) async fn run(
         principal
     };
     let stored = find(admin, stored_name).await?.unwrap_or_default().rules;
-    let (default_namespace, mut changes) = (default_namespace(admin).await?, Vec::new());
+    let default_namespace = default_namespace(admin).await?;
+    let mut changes = Vec::new();
     for rule in &rules {
         let removed = select(&stored, rule, &default_namespace);
         if removed.is_empty() {
@@ -47,7 +48,8 @@ pub(super) async fn run(
     session.ui.note(format!("rules of {principal} removed"));
     for rule in rules.iter().filter(|it| !it.deny) {
         // The check fails if the caller has just revoked its own permission, or for an empty prefix.
-        let (action, name) = (main_action(rule), qualified_name(rule));
+        let action = main_action(rule);
+        let name = qualified_name(rule);
         if let Ok(remaining) = admin
             .check_permission(Some(principal), action, rule.kind(), &name)
             .await
@@ -82,7 +84,8 @@ fn select<'a>(stored: &'a [Rule], revoked: &Rule, default_namespace: &str) -> Ve
         .filter(|it| target(it) == target(revoked))
         .collect();
     let has = |action: Action| rules.iter().any(|it| it.action() == action);
-    let (main, has_main) = (main_action(revoked), has(main_action(revoked)));
+    let main = main_action(revoked);
+    let has_main = has(main_action(revoked));
     let removes_view = match revoked.role() {
         Role::View => true,
         Role::Produce => !has(Action::Read),
@@ -112,7 +115,8 @@ fn qualified_name(rule: &Rule) -> String {
 }
 
 fn describe(rule: &Rule) -> String {
-    let (action, kind) = (action_name(main_action(rule)), kind_name(rule.kind()));
+    let action = action_name(main_action(rule));
+    let kind = kind_name(rule.kind());
     let star = if rule.prefix { "*" } else { "" };
     format!("{action} on {kind} {}{star}", qualified_name(rule))
         .trim_end()

@@ -27,8 +27,9 @@ pub(super) struct Dialect {
 
 impl Dialect {
     pub(super) fn detect(input: &mut Input<'_>, format: &CsvFormat) -> Result<Dialect, InputError> {
-        let (mut lines, mut sample, mut delimiter) =
-            (LineCounter::START, Vec::new(), format.delimiter);
+        let mut lines = LineCounter::START;
+        let mut sample = Vec::new();
+        let mut delimiter = format.delimiter;
         let line = loop {
             let line = lines.line;
             sample.clear();

@@ -80,7 +80,8 @@ impl CsvFormat {
             line,
         } = Dialect::detect(input, self)?;
         let mut rows = Rows::new(Cursor::new(sample).chain(input), delimiter, line);
-        let (mut decoder, mut notes) = (CellDecoder::default(), Notes::default());
+        let mut decoder = CellDecoder::default();
+        let mut notes = Notes::default();
         let mut columns = match &self.columns[..] {
             [] => None,
             names => Some(Columns::new(names, self, line)?),

@@ -94,9 +94,12 @@ async fn end_of_input() {
 async fn produce(client: &Client, topic: &str, prefix: &str, in_rack: bool) -> Result<()> {
     let config = ProducerConfig::new().refresh_interval(Duration::from_secs(1));
     let producer = client.producer(config.rack_aware(in_rack))?;
-    let (mut outstanding, mut ticks) = (FuturesUnordered::new(), interval(SEND_INTERVAL));
+    let mut outstanding = FuturesUnordered::new();
+    let mut ticks = interval(SEND_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    let (mut ended, mut number, mut result) = (end_of_input().boxed(), 0, Ok(()));
+    let mut ended = end_of_input().boxed();
+    let mut number = 0;
+    let mut result = Ok(());
     while result.is_ok() {
         tokio::select! {
             () = &mut ended => break,
@@ -122,7 +125,8 @@ async fn produce(client: &Client, topic: &str, prefix: &str, in_rack: bool) -> R
 
 async fn consume(client: &Client, group: &str, topic: &str) -> Result<()> {
     let builder = client.group(group).topic(topic).start(Position::Earliest);
-    let (mut consumer, mut ended) = (builder.build().await?, end_of_input().boxed());
+    let mut consumer = builder.build().await?;
+    let mut ended = end_of_input().boxed();
     loop {
         tokio::select! {
             () = &mut ended => return Ok(consumer.close().await?),
@@ -164,7 +168,8 @@ async fn work(client: &Client, queue: &str, processing_ms_max: u64) -> Result<()
     let builder = client
         .worker(queue)
         .processing_max(Duration::from_millis(processing_ms_max));
-    let (mut worker, mut handlers) = (builder.build().await?, JoinSet::<Result<(), Error>>::new());
+    let mut worker = builder.build().await?;
+    let mut handlers = JoinSet::<Result<(), Error>>::new();
     let ended = end_of_input().boxed().shared();
     loop {
         tokio::select! {

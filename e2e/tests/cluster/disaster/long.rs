@@ -57,7 +57,8 @@ async fn run_drill(seed: u64) {
     let disaster = [Restore, RestoreUntil, Recover, RecoverFromStale][(seed % 4) as usize];
     let mut drill = Drill::start(StdRng::seed_from_u64(seed)).await;
     drill.work(4..8).await;
-    let (at_until, until) = (drill.current.clone(), past_moment());
+    let at_until = drill.current.clone();
+    let until = past_moment();
     let mut survivor = None;
     if disaster == RecoverFromStale {
         survivor = Some(drill.site.take_survivor());

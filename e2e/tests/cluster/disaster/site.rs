@@ -108,10 +108,8 @@ impl Site {
     /// Loses all running brokers, and starts from the disk of a stopped one. Returns the plan.
     pub(super) fn recover(&mut self, mut survivor: Broker) -> Value {
         self.brokers.clear();
-        let (url, data_dir) = (
-            bucket_url(self.directory.path()),
-            survivor.data_dir().to_str().unwrap(),
-        );
+        let url = bucket_url(self.directory.path());
+        let data_dir = survivor.data_dir().to_str().unwrap();
         let plan = self.run_offline(
             &["quorum", "recover", "--tier", &url, "--data-dir", data_dir],
             &["--yes"],

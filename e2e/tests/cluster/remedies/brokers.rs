@@ -9,7 +9,8 @@ use crate::quorum::set;
 
 /// Starts a broker with an empty data directory and a new name.
 fn join(member: &Broker) -> Broker {
-    let (mut options, port) = (member.options().clone(), free_port());
+    let mut options = member.options().clone();
+    let port = free_port();
     options.join = Some(member.setting("listen.internal").to_owned());
     set(&mut options, "node_name", &format!("broker-{port}"));
     set(

@@ -44,13 +44,15 @@ fn end_of_pause(broker: &Broker) -> Timestamp {
 #[test]
 #[ignore = "needs a broker process, and is slow"]
 fn retention_and_compaction_wait_after_a_restore_until_they_are_resumed() {
-    let ((mut old, tier), scratch) = (start_with_tier(), tempfile::tempdir().unwrap());
+    let (mut old, tier) = start_with_tier();
+    let scratch = tempfile::tempdir().unwrap();
     let small = "--partitions 1 --segment-bytes 64KiB";
     old.run(&format!("topic create t {small} --local-retention 2s"));
     wait_for_file(tier.path(), "/topic-");
     wait_for_file(tier.path(), "/metadata/");
     old.stop();
-    let (data_dir, input) = (scratch.path().join("data"), scratch.path().join("input"));
+    let data_dir = scratch.path().join("data");
+    let input = scratch.path().join("input");
     old.run(&format!(
         "restore --from {} --data-dir {}",
         old.setting("tier.url"),

@@ -51,7 +51,8 @@ fn logins_that_were_made_optional_become_required_again() {
         "--role admin --all",
     );
     cluster.administer("security login optional --yes");
-    let (ca, password) = (cluster.path("tls/ca.crt"), cluster.path("admin.password"));
+    let ca = cluster.path("tls/ca.crt");
+    let password = cluster.path("admin.password");
     remedies(&cluster.brokers[0])
         .with_flags(&format!(
             "--ca-file {ca} --user admin --password-file {password}"

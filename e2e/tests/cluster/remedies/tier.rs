@@ -170,13 +170,15 @@ fn another_replica_uploads_a_segment_that_the_leader_cannot_read() {
 #[ignore = "needs a broker process, and the minute between two checks for holds"]
 fn a_hold_on_a_tier_inside_the_data_directory_is_released() {
     let mut broker = start_single(&["tier.url=fs:", "tier.commit_interval=250ms"]);
-    let (tier, restored) = (broker.data_dir().join("tier"), tempfile::tempdir().unwrap());
+    let tier = broker.data_dir().join("tier");
+    let restored = tempfile::tempdir().unwrap();
     broker.run(CREATE);
     fill(&broker);
     wait_for_offset(&broker, "tier_end_offset", 100);
     wait_for_file(&tier, "/topic-");
     broker.stop();
-    let (from, to) = (tier.display(), restored.path().display());
+    let from = tier.display();
+    let to = restored.path().display();
     broker.run(&format!("restore --from fs://{from} --data-dir {to}"));
     broker.restart();
     remedies(&broker).apply("TIER_HELD", "tier release");

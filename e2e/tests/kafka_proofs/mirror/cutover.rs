@@ -105,7 +105,8 @@ fn count_words(bootstrap: &str, directory: &Path, total: u32) {
 
 /// Runs the job until it has numbered `total` records, and returns its new savepoint.
 fn run_flink(bootstrap: &str, directory: &Path, sink: &str, savepoint: &str, total: u32) -> String {
-    let (last, directory) = (total - 1, directory.display());
+    let last = total - 1;
+    let directory = directory.display();
     let line = format!("SavepointJob {bootstrap} {sink} {last} {directory} {savepoint}");
     let savepoint =
         Job::start(&mut java_with(&["flink", "flink/*"], QUICK_JVM, &line), "").finish();

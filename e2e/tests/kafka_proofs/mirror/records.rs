@@ -52,7 +52,8 @@ fn check(mut kafka: ApacheKafka, brokers: &mut [Broker], new: &str) {
     brokers[0].run("mirror create old");
 
     for round in 1..CODECS.len() {
-        let (killed, other) = (round % brokers.len(), (round + 1) % brokers.len());
+        let killed = round % brokers.len();
+        let other = (round + 1) % brokers.len();
         let goal = (round + 1) * share;
         wait_for_flights(&brokers[other], round * share);
         let writer = write(round);

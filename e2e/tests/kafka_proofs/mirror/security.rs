@@ -24,7 +24,8 @@ fn a_user_with_the_least_permissions_copies_records_offsets_and_acls() {
     let old = &format!("127.0.0.1:{}", free_port());
     let sources = Sources::new(old);
     let cluster = AuthenticatedCluster::start([vec![sources.setting()]]);
-    let (kafka, new) = (start_source(&cluster, old), &cluster.bootstrap);
+    let kafka = start_source(&cluster, old);
+    let new = &cluster.bootstrap;
     let login = |mechanism: &str, user: &str, password: &str| {
         format!(
             "security.protocol=SASL_SSL\nsasl.mechanism={mechanism}\nsasl.username={user}\n\

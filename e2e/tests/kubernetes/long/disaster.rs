@@ -135,7 +135,8 @@ async fn the_guide_restores_a_namespace_that_is_lost_twice() {
     let password = password.path().to_str().unwrap();
     kube.with_namespace("drill", async |namespace: &str| {
         manage(&kube, namespace);
-        let (guide, manifest) = (Guide::new(namespace), manifest(&storage, namespace));
+        let guide = Guide::new(namespace);
+        let manifest = manifest(&storage, namespace);
         guide.save_manifest(&manifest);
         kube.apply(namespace, &storage.secret("tier-key"))
             .await

@@ -29,7 +29,9 @@ impl Shop {
 
     /// Replaces the cluster, expects `count` records, and adds 100.
     async fn replace(&self, restore_from: Option<&Value>, count: usize) -> ClusterStatus {
-        let (kube, guide, mut cluster) = (&self.kube, Guide::new(NAMESPACE), self.cluster.clone());
+        let kube = &self.kube;
+        let guide = Guide::new(NAMESPACE);
+        let mut cluster = self.cluster.clone();
         if let Some(restore_from) = restore_from {
             cluster["spec"]["restoreFrom"] = restore_from.clone();
         }

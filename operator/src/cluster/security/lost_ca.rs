@@ -27,7 +27,8 @@ pub(super) enum Step {
 }
 
 pub(super) fn next_step(cluster: &Cluster, observed: &ObservedState) -> Step {
-    let (name, namespace) = (cluster.name_any(), cluster.namespace().unwrap_or_default());
+    let name = cluster.name_any();
+    let namespace = cluster.namespace().unwrap_or_default();
     let is_confirmed = |key: &str, ca: &String| cluster.annotations().get(key) == Some(ca);
     let stalled = |problem: &str, key: &str, ca: &str| Readiness::Stalled {
         reason: Reason::CaMissing,

@@ -157,7 +157,8 @@ async fn next_bundle(
             (Step::Activate, _) => set_pending(api, cluster, None).await?,
             (Step::Stage, _) => {
                 set_pending(api, cluster, authorities.signing.fingerprint()).await?;
-                let (reason, message) = (Reason::Securing, "publishing a new CA".to_owned());
+                let reason = Reason::Securing;
+                let message = "publishing a new CA".to_owned();
                 return Err(Failure::Blocked(Readiness::Reconciling { reason, message }));
             }
             (Step::Publish(readiness), Some(published)) => {
@@ -189,10 +190,8 @@ async fn set_pending(
     fingerprint: Option<String>,
 ) -> kube::Result<()> {
     let data = secrets::data([(PENDING_KEY, fingerprint.unwrap_or_default())]);
-    let (name, patch) = (
-        authority_secret_name(&cluster.name_any()),
-        Patch::Merge(json!({"data": data})),
-    );
+    let name = authority_secret_name(&cluster.name_any());
+    let patch = Patch::Merge(json!({"data": data}));
     api.patch(&name, &PatchParams::default(), &patch)
         .await
         .map(drop)

@@ -116,7 +116,8 @@ fn add_tier(mut world: World) -> World {
 async fn a_cluster_with_a_tier_starts_empty_only_after_the_bucket_was_searched() {
     for backup in [None, Some(World::with_topic(1).await.quorum.image)] {
         let mut world = add_tier(World::with_cluster(1));
-        (world.backup, world.is_bucket_unreachable) = (backup, true);
+        world.backup = backup;
+        world.is_bucket_unreachable = true;
         assert_eq!(world.settle().await, "RestoreFailed");
         assert_eq!(world.members(), "");
         world.is_bucket_unreachable = false;
@@ -154,7 +155,8 @@ async fn a_field_that_the_restore_did_not_have_is_never_ready() {
     let mut new = add_tier(World::with_cluster(1));
     new.backup = Some(World::with_topic(1).await.quorum.image);
     for (field, value) in fields.as_object().unwrap() {
-        let (mut late, mut timely) = (new.clone(), new.clone());
+        let mut late = new.clone();
+        let mut timely = new.clone();
         assert_eq!(late.settle().await, "Ready");
         late.patch_spec(json!({"restoreFrom": {field: value}}));
         assert_eq!(late.settle().await, "RestoreIgnored");

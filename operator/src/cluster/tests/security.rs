@@ -270,7 +270,8 @@ fn confirm(world: &mut World) {
 #[tokio::test]
 async fn no_accident_replaces_the_ca_without_two_confirmations() {
     let mut deleted = secured(3).await;
-    let (mut swapped, mut omitted) = (deleted.clone(), deleted.clone());
+    let mut swapped = deleted.clone();
+    let mut omitted = deleted.clone();
     deleted.objects.remove(&secret_path("demo-internal-ca"));
     let (_, other) = Authority::generate(SystemTime::now()).unwrap();
     put_secret(
@@ -302,7 +303,8 @@ async fn no_accident_replaces_the_ca_without_two_confirmations() {
 #[tokio::test]
 async fn a_restored_ca_ends_the_stall() {
     let mut world = secured(1).await;
-    let (path, before) = (secret_path("demo-internal-ca"), certificate(&world));
+    let path = secret_path("demo-internal-ca");
+    let before = certificate(&world);
     let backup = world.objects.remove(&path).unwrap();
     assert_eq!(world.settle().await, "CaMissing");
     world.objects.insert(path, backup);

@@ -29,7 +29,8 @@ impl QueueService for FakeQueues {
         request: v1::DeclareQueueRequest,
     ) -> ResponseFuture<v1::Queue> {
         self.edit(|queue| {
-            (queue.namespace, queue.name) = (request.namespace, request.queue);
+            queue.namespace = request.namespace;
+            queue.name = request.queue;
             queue.settings = request.settings;
             queue.partitions.clear();
             queue.topics.retain(|it| !request.topics.contains(it));
@@ -50,7 +51,8 @@ impl FakeQueues {
 
     /// Returns the reason of the event, which is empty if nothing was declared.
     async fn apply(&self, spec: &Value) -> Result<String, Readiness> {
-        let ((context, log), group) = (fake::context(Vec::new()), group("shop", spec.clone()));
+        let (context, log) = fake::context(Vec::new());
+        let group = group("shop", spec.clone());
         converge(&context, self, &group, &target(&group)?).await?;
         Ok(log
             .events()
@@ -143,10 +145,8 @@ async fn an_invalid_spec_names_its_field_and_declares_nothing() {
         ("lockDuration", json!("999ms")),
         ("maxBackoff", json!("2d")),
     ] {
-        let (brokers, mut spec) = (
-            FakeQueues::default(),
-            json!({"queue": {"topics": ["jobs"]}}),
-        );
+        let brokers = FakeQueues::default();
+        let mut spec = json!({"queue": {"topics": ["jobs"]}});
         spec["queue"][field] = value;
         let stalled = brokers.apply(&spec).await.unwrap_err();
         assert!(
@@ -176,7 +176,8 @@ async fn a_queue_with_a_topic_of_another_namespace_gets_no_dead_letter_topic() {
 
 #[tokio::test]
 async fn only_the_first_resource_of_the_namespace_declares_a_queue() {
-    let ((context, _), (store, mut writer)) = (fake::context(Vec::new()), reflector::store());
+    let (context, _) = fake::context(Vec::new());
+    let (store, mut writer) = reflector::store();
     context.groups.get_or_init(|| store);
     let [_, first, second] =
         [("bank", "0"), ("shop", "1"), ("shop", "2")].map(|(namespace, id)| {
@@ -184,7 +185,8 @@ async fn only_the_first_resource_of_the_namespace_declares_a_queue() {
                 namespace,
                 json!({"groupName": "jobs", "queue": {"topics": ["jobs"]}}),
             );
-            (group.metadata.name, group.metadata.uid) = (Some(id.to_owned()), Some(id.to_owned()));
+            group.metadata.name = Some(id.to_owned());
+            group.metadata.uid = Some(id.to_owned());
             group.status.get_or_insert_default().group_name = Some("shop/jobs".to_owned());
             writer.apply_watcher_event(&watcher::Event::Apply(group.clone()));
             group
@@ -201,7 +203,8 @@ fn a_missing_topic_and_old_brokers_have_their_own_reasons() {
         (BrokerReason::GroupTypeMismatch.name(), Reason::Refused),
         ("", Reason::VersionTooOld),
     ] {
-        let (reason, message) = (reason.to_owned(), String::new());
+        let reason = reason.to_owned();
+        let message = String::new();
         assert_eq!(
             readiness(BrokerError::Rejected { reason, message }).reason(),
             expected

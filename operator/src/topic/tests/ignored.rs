@@ -29,7 +29,8 @@ fn a_field_that_the_cluster_ignores_is_not_ready_and_holds_back_no_other() {
         ("  tiering: false\n", "", Reason::Ready, "in sync"),
         ("", "", Reason::Ready, "in sync"),
     ] {
-        let (topic, mut observed) = (topic(spec), observed_state());
+        let topic = topic(spec);
+        let mut observed = observed_state();
         observed.cluster = ClusterLookup::Present(cluster(cluster_spec));
         assert_eq!(validate(&topic, &observed).unwrap().skipped, []);
         let message = "in sync".to_owned();

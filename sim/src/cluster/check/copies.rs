@@ -62,7 +62,8 @@ impl Simulation {
             return;
         };
         let tier_end = partition.tier.map(|head| head.end).unwrap_or_default();
-        let (view, machine) = (self.view_on(elected, key), self.machine_of(elected));
+        let view = self.view_on(elected, key);
+        let machine = self.machine_of(elected);
         let history = self.check.history(key);
         if history.is_abandoned || history.may_lose() || history.damaged_on == machine {
             return;

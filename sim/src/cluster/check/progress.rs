@@ -45,7 +45,8 @@ impl Simulation {
     /// Whether a recovery that is at `stage` has made no progress for too long.
     pub(super) fn is_stalled(&mut self, progress: &mut RecoveryProgress, stage: usize) -> bool {
         if progress.stage < Some(stage) {
-            (progress.stage, progress.advanced_ms) = (Some(stage), self.now_ms);
+            progress.stage = Some(stage);
+            progress.advanced_ms = self.now_ms;
         }
         for (key, cursor, offset) in self.cursors() {
             let end = *progress
@@ -54,7 +55,8 @@ impl Simulation {
                 .or_insert(self.check.committed_end(key));
             let highest = progress.cursors.entry((key, cursor)).or_default();
             if *highest < offset.min(end) {
-                (*highest, progress.advanced_ms) = (offset.min(end), self.now_ms);
+                *highest = offset.min(end);
+                progress.advanced_ms = self.now_ms;
             }
         }
         let count = self.objects_older_than(progress.advanced_ms);

@@ -98,7 +98,8 @@ impl Simulation {
             return Err("the producer with a cursor waits".to_owned());
         }
         for consumer in &self.consumers {
-            let (key, end) = (consumer.key, self.check.history(consumer.key).end);
+            let key = consumer.key;
+            let end = self.check.history(consumer.key).end;
             if consumer.position < end && self.check.image.partition(key).is_some() {
                 return Err(format!(
                     "a consumer of {key:?} is at {}, not {end}",
@@ -120,7 +121,8 @@ impl Simulation {
         if history.is_abandoned {
             return Err(format!("{key:?} needs an operator"));
         }
-        let (end, is_internal) = (history.end, history.is_internal);
+        let end = history.end;
+        let is_internal = history.is_internal;
         let serving = self.serving(id).ok_or("a broker does not serve")?;
         let local = serving.replicas.partitions.get(&key);
         if !partition.replicas.contains(&serving.registration.broker) {

@@ -225,8 +225,8 @@ impl Simulation {
                     is_expected,
                     "{id} has lost synced data of {key:?}: {report:?}"
                 );
-                let (own_id, partition) =
-                    (self.machine(id).broker, self.check.image.partition(key));
+                let own_id = self.machine(id).broker;
+                let partition = self.check.image.partition(key);
                 let is_only_copy = partition.is_some_and(|it| it.isr == own_id.as_slice());
                 let history = self.check.history(key);
                 if is_only_copy && history.damaged_on == Some(id) {

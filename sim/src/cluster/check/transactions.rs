@@ -60,7 +60,8 @@ impl Simulation {
     pub(in crate::cluster) fn sample_committed_reads(&mut self) {
         for key in self.transactional_partitions() {
             for (id, _, state) in self.checked_replicas(key) {
-                let (start, end) = (state.view.local_start(), state.last_stable_offset);
+                let start = state.view.local_start();
+                let end = state.last_stable_offset;
                 let from = Offset::new(self.rng.within(start.get(), end.get()));
                 let offsets = from..from.plus(SAMPLE_OFFSETS_MAX).min(end);
                 self.read_disk(id, key, &state.view, offsets, Isolation::Committed);
@@ -81,7 +82,8 @@ impl Simulation {
         self.have_jobs_finished()?;
         for key in self.transactional_partitions() {
             for (id, _, state) in self.checked_replicas(key) {
-                let (last_stable_offset, end) = (state.last_stable_offset, state.high_watermark);
+                let last_stable_offset = state.last_stable_offset;
+                let end = state.high_watermark;
                 if last_stable_offset < end {
                     return Err(format!(
                         "{id} has {key:?} stable up to {last_stable_offset}, not {end}"

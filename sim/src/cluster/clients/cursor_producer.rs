@@ -51,7 +51,8 @@ impl CursorProducer {
 
     /// Gives up the request and the cursor, as after an error that is not retriable.
     fn reset(&mut self) {
-        (self.cursor, self.request) = (None, None);
+        self.cursor = None;
+        self.request = None;
     }
 }
 
@@ -110,7 +111,8 @@ impl Simulation {
 
     /// Starts a call on a random broker, unless one is in flight.
     fn send_records(&mut self, producer: &mut CursorProducer) -> Option<()> {
-        let (request, (name, cursor)) = (producer.request.as_mut()?, producer.cursor.as_ref()?);
+        let request = producer.request.as_mut()?;
+        let (name, cursor) = producer.cursor.as_ref()?;
         request.call.take_if(|call| call.timeout_ms <= self.now_ms);
         if request.call.is_some() {
             return None;
@@ -162,7 +164,8 @@ impl Simulation {
     }
 
     pub(super) fn on_records_response(&mut self, response: ProduceResponse) -> Option<()> {
-        let (producer, append) = (self.cursor_producer.as_mut()?, response.request);
+        let producer = self.cursor_producer.as_mut()?;
+        let append = response.request;
         let request = producer.request.as_mut()?;
         let mut call = request.call.take_if(|call| call.number == append.attempt)?;
         let offset = match response.result {
@@ -183,7 +186,8 @@ impl Simulation {
                 .counts
                 .count("cursor requests whose response was lost");
         } else {
-            (producer.cursor.as_mut()?.1, producer.request) = (call.next_cursor, None);
+            producer.cursor.as_mut()?.1 = call.next_cursor;
+            producer.request = None;
             self.check.counts.count("cursor requests");
             for (append, offset) in call.acknowledged.into_values() {
                 self.check

@@ -76,7 +76,8 @@ impl TableReader {
                 // In the tier, one leader's clock records a pass, and its successor's clock ages it.
                 let is_removed_in_tier = tombstone < history.tier_tombstone_removal_offset;
                 let skew_ms = if is_removed_in_tier { value.skew_ms } else { 0 };
-                let (offset, read_ms) = (value.offset, value.read_ms);
+                let offset = value.offset;
+                let read_ms = value.read_ms;
                 assert!(
                     now_ms - read_ms + skew_ms >= retention_ms,
                     "a consumer has read {offset} at {read_ms} ms, and misses its tombstone at {tombstone}"

@@ -49,7 +49,8 @@ impl Simulation {
     }
 
     fn commit_restored_offsets(&mut self) {
-        let (id, image) = (self.founder, self.check.image.clone());
+        let id = self.founder;
+        let image = self.check.image.clone();
         let disk = self.machine(id).disk.clone();
         let mut logs = BTreeMap::new();
         for (key, _) in image.topics().flat_map(Topic::keyed_partitions) {

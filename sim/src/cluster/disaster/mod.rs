@@ -99,7 +99,8 @@ impl Simulation {
             self.destroy_cluster();
             let expected = self.expect(&method, idle_offsets);
             self.rebuild(&method, expected);
-            (self.phase, self.scenario.messages) = (Phase::Faults, message_faults);
+            self.phase = Phase::Faults;
+            self.scenario.messages = message_faults;
             self.disasters.resume_ms = self.now_ms + self.rng.below(15_000);
             self.restart_tier_faults();
             self.begin_load();
@@ -164,7 +165,8 @@ impl Simulation {
 
     /// Moves each leadership to a new replica, which does not know when the records were appended.
     fn replace_leaders(&mut self) -> Option<()> {
-        let (id, image) = (self.random_accepting_machine()?, self.check.image.clone());
+        let id = self.random_accepting_machine()?;
+        let image = self.check.image.clone();
         for key in self.check.user_partitions() {
             let partition = image.partition(key)?;
             let Some(new) = image
@@ -187,7 +189,8 @@ impl Simulation {
 
     /// Stops a broker now, or at `end_ms` after it has been isolated or has kept up.
     fn choose_survivor(&mut self, end_ms: u64) -> Option<SurvivingDisk> {
-        let (machine, all) = (self.random_accepting_machine()?, self.machine_ids());
+        let machine = self.random_accepting_machine()?;
+        let all = self.machine_ids();
         match self.rng.below(3) {
             0 => {}
             1 => {
@@ -203,7 +206,8 @@ impl Simulation {
         let metadata = self
             .metadata(machine)
             .filter(|metadata| metadata.has_quorum())?;
-        let (own_id, image) = (metadata.own_id, metadata.image.clone());
+        let own_id = metadata.own_id;
+        let image = metadata.image.clone();
         let replicas = &self.serving(machine)?.replicas;
         let assigned = image
             .all_partitions()

@@ -74,7 +74,8 @@ impl Simulation {
 
     /// Checks the offsets before any client has connected.
     pub(super) fn check_restored_offsets(&mut self, expected: &Expected) {
-        let (stored, keys) = (self.stored_offsets(), self.check.user_partitions());
+        let stored = self.stored_offsets();
+        let keys = self.check.user_partitions();
         for ((group, key), offset) in stored.iter().filter(|((_, key), _)| keys.contains(key)) {
             let end = self.check.committed_end(*key);
             assert!(

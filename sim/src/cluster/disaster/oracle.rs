@@ -83,7 +83,8 @@ impl Simulation {
 
     /// A cluster with `idle_offsets` was idle for its recovery point, so it must lose nothing.
     pub(super) fn expect(&mut self, method: &Method, idle_offsets: Option<Offsets>) -> Expected {
-        let (last, is_idle) = (self.check.image.clone(), idle_offsets.is_some());
+        let last = self.check.image.clone();
+        let is_idle = idle_offsets.is_some();
         let mut known = Arc::new(
             self.bucket_snapshot()
                 .expect("the bucket has lost its snapshots"),

@@ -117,11 +117,10 @@ impl Simulation {
         self.founder = id;
         let machine = self.machine_mut(id);
         machine.heal_disk();
-        (machine.is_removed, machine.faults) = (false, MachineFaults::default());
-        let (disk, own_id) = (
-            machine.disk.clone(),
-            machine.broker.expect("the survivor has served"),
-        );
+        machine.is_removed = false;
+        machine.faults = MachineFaults::default();
+        let disk = machine.disk.clone();
+        let own_id = machine.broker.expect("the survivor has served");
         let survivor = Survivor::open(Arc::new(disk.clone()))?;
         // Its log may end with requests of the administrator that were never committed.
         let own = &survivor.image;

@@ -70,10 +70,8 @@ impl Simulation {
         else {
             return true;
         };
-        let (start, end) = (
-            state.view.log_start(),
-            history.common_end(&state.view, tier_end),
-        );
+        let start = state.view.log_start();
+        let end = history.common_end(&state.view, tier_end);
         self.note(format_args!(
             "{key:?} returns with {start}..{end} of {}, and {head:?}",
             history.end

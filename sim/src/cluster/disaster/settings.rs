@@ -32,7 +32,8 @@ impl Simulation {
         if self.rng.below(4) == 0 {
             tier.randomize(config);
         }
-        (config.durability, config.tiering) = (None, None);
+        config.durability = None;
+        config.tiering = None;
     }
 }
 

@@ -29,10 +29,8 @@ impl Simulation {
         if group.consumers.is_empty() {
             return Ok(());
         }
-        let (key, summary) = (
-            &group.key,
-            group.last_description.as_ref().map(|it| &it.summary),
-        );
+        let key = &group.key;
+        let summary = group.last_description.as_ref().map(|it| &it.summary);
         let members = || {
             group
                 .consumers

@@ -68,7 +68,8 @@ impl Simulation {
     }
 
     pub(super) fn check_group_reconfigured(&self, group: &Group) -> Result<(), String> {
-        let (key, image) = (&group.key, &self.check.image);
+        let key = &group.key;
+        let image = &self.check.image;
         let described = group
             .last_description
             .as_ref()

@@ -40,7 +40,8 @@ impl Simulation {
             let is_new = !world.topics.contains_key(&topic.id);
             let first_link = world.proposed_links.get(&topic.id).filter(|_| is_new);
             if let Some(link) = topic.link.as_deref().or(first_link) {
-                let (name, source) = (&link.source_name, &world.source);
+                let name = &link.source_name;
+                let source = &world.source;
                 // The command may have been planned before a recreation.
                 let is_current = link.source_id == source.topics[name].id
                     && topic.partitions.len() <= source.topics[name].logs.len();
@@ -100,7 +101,8 @@ impl Simulation {
         let is_compacted = world.source.topics[&facts.source_name]
             .delete_retention_ms
             .is_some();
-        let (history, mut events) = (&*self.check.history(key), Vec::new());
+        let history = &*self.check.history(key);
+        let mut events = Vec::new();
         for (&offset, batch) in history.batches.range(from..) {
             let header = batch.header();
             if !history.is_mirrored(batch) {
@@ -125,7 +127,8 @@ impl Simulation {
                 header.producer, None,
                 "the producer of the mirrored {offset} in {key:?}"
             );
-            let (offsets, records) = (offset..header.end_offset(), records_of(batch));
+            let offsets = offset..header.end_offset();
+            let records = records_of(batch);
             let mut origins = logs
                 .iter()
                 .filter(|log| is_copy(log, offsets.clone(), &records))
@@ -171,7 +174,8 @@ impl Simulation {
         let LinkState::Promoted { ends } = &update.link.state else {
             return None;
         };
-        let (image, name) = (self.check.image.clone(), &update.link.source_name);
+        let image = self.check.image.clone();
+        let name = &update.link.source_name;
         let topic = image
             .topic_by_id(update.topic)
             .filter(|it| it.revision == update.expected_revision)?;

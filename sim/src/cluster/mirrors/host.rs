@@ -200,7 +200,8 @@ impl Host for SimHost {
 
     async fn reports(&self, mirror: &str, topics: &[TopicId]) -> Vec<BrokerReport> {
         let request = |broker| {
-            let (mirror, topics) = (mirror.to_owned(), topics.to_vec());
+            let mirror = mirror.to_owned();
+            let topics = topics.to_vec();
             self.call(move |simulation, id| {
                 let target = simulation.reach_broker(id, broker)?;
                 let process = simulation.mirror_process(target)?;

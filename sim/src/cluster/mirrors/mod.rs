@@ -55,7 +55,8 @@ impl MirrorWorld {
     pub(super) fn for_seed(seed: u64, scenario: &Scenario) -> MirrorWorld {
         let mut rng = Rng::new(!seed.reverse_bits());
         let source = SourceCluster::new(scenario, Rng::new(rng.bits()));
-        let (operator, faults) = (Operator::new(scenario, &mut rng), Faults::random(&mut rng));
+        let operator = Operator::new(scenario, &mut rng);
+        let faults = Faults::random(&mut rng);
         let runtime = Runtime::new(rng, faults);
         runtime.after(0, Simulation::step_source);
         runtime.after(1_000, Simulation::inject_source_faults);

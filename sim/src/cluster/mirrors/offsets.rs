@@ -54,7 +54,8 @@ impl Simulation {
         name: &str,
         request: Request,
     ) -> Option<oneshot::Receiver<Result<Response, Rejection>>> {
-        let (image, group) = (self.accepting_image(id)?, group_key(name));
+        let image = self.accepting_image(id)?;
+        let group = group_key(name);
         let partition = group.partition(GROUPS_TOPIC_PARTITIONS);
         let Lookup::Coordinator(route) = group::look_up(&image, &group, &request) else {
             return None;

@@ -93,7 +93,8 @@ impl Simulation {
                 },
             );
         }
-        let (now_ms, world) = (self.now_ms, self.mirror_world());
+        let now_ms = self.now_ms;
+        let world = self.mirror_world();
         let operation = match runtime.within(0, 1) {
             0 if is_due => world.operator.promotion,
             _ => runtime.random(|rng| *rng.choose(&world.operator.operations)),
@@ -210,10 +211,8 @@ async fn run_promotion(host: SimHost, request: PromoteRequest) {
 async fn run_verification(host: SimHost, name: &'static str) -> Option<()> {
     let image = host.image();
     let topic = local_topic(&image, name)?;
-    let (id, index) = (
-        topic.id,
-        host.runtime.within(1, topic.partitions.len() as u64) as u32 - 1,
-    );
+    let id = topic.id;
+    let index = host.runtime.within(1, topic.partitions.len() as u64) as u32 - 1;
     let result = verify(&host, MIRROR, name, index).await.ok()?;
     host.runtime.after(0, move |simulation| {
         let Some(difference) = result.difference else {

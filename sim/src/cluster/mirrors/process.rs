@@ -104,7 +104,8 @@ impl Simulation {
     fn poll_mirror_task(&mut self, number: u64) -> Option<()> {
         let now_ms = self.now_ms;
         let task = self.mirror_world().tasks.get(&number)?;
-        let (host, stall_ms) = (task.host.clone(), task.stalled_until_ms.checked_sub(now_ms));
+        let host = task.host.clone();
+        let stall_ms = task.stalled_until_ms.checked_sub(now_ms);
         let id = host.process.machine;
         if let Some(delay_ms) = self.remaining_pause_ms(id).or(stall_ms) {
             host.runtime.after(delay_ms + 1, move |simulation| {
@@ -182,7 +183,8 @@ impl Simulation {
 
     /// Returns a running process, with its current state published.
     pub(super) fn mirror_process(&mut self, id: MachineId) -> Option<MirrorProcess> {
-        let (published, process) = (self.publish_to_mirror(id)?, self.process(id)?.id);
+        let published = self.publish_to_mirror(id)?;
+        let process = self.process(id)?.id;
         let process = self.mirror_world().processes.get(&process)?;
         *lock(&process.host.published) = published;
         Some(process.clone())
@@ -190,7 +192,8 @@ impl Simulation {
 
     fn publish_to_mirror(&self, id: MachineId) -> Option<Published> {
         let process = self.machine(id).process.as_ref()?;
-        let (metadata, serving) = (process.metadata.as_ref()?, process.serving.as_ref()?);
+        let metadata = process.metadata.as_ref()?;
+        let serving = process.serving.as_ref()?;
         Some(Published {
             now: process.clock.now(),
             own_id: metadata.own_id,
@@ -260,7 +263,8 @@ impl Simulation {
         let leader = self.metadata(id)?.image.partition(key)?.leader?;
         let leader = self.reach_broker(id, leader)?;
         let state = self.serving(leader)?.replicas.state(key)?;
-        let (view, end) = (&state.view, state.last_stable_offset);
+        let view = &state.view;
+        let end = state.last_stable_offset;
         state
             .serving_epoch
             .filter(|_| (view.log_start()..end).contains(&from))?;

@@ -23,11 +23,10 @@ impl Simulation {
         {
             return Err("an operation of the mirror has not returned".to_owned());
         }
-        let (id, image) = (
-            self.random_accepting_machine()
-                .ok_or("no broker responds")?,
-            self.check.image.clone(),
-        );
+        let id = self
+            .random_accepting_machine()
+            .ok_or("no broker responds")?;
+        let image = self.check.image.clone();
         if let Ok(mirror) = image.mirror(MIRROR) {
             if mirror.is_paused
                 || image

@@ -95,7 +95,8 @@ impl Simulation {
             return;
         };
         let serving = self.serving(id).expect("the logs are open");
-        let (registration, is_reconciled) = (serving.registration, !serving.is_reconcile_scheduled);
+        let registration = serving.registration;
+        let is_reconciled = !serving.is_reconcile_scheduled;
         match Standing::of(&image, registration) {
             Standing::Fenced if is_reconciled && !serving.maintenance.is_unfencing => {
                 serving.maintenance.is_unfencing = true;
@@ -234,7 +235,8 @@ impl Simulation {
     pub(super) fn scrub(&mut self, id: MachineId) {
         let stepped = self.with_disk(id, |process| {
             let serving = process.serving.as_mut().expect("the logs are open");
-            let (now, scrubber) = (process.clock.now(), &mut serving.maintenance.scrubber);
+            let now = process.clock.now();
+            let scrubber = &mut serving.maintenance.scrubber;
             let output = scrubber.step(now, &serving.replicas);
             (
                 output,

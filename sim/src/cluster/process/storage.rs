@@ -83,8 +83,8 @@ impl Simulation {
         self.run_shard(id, shard, |threads| {
             threads.finish_checkpoint();
             threads.shard.step();
-            (threads.needs_step, threads.is_step_scheduled) =
-                (threads.shard.deadline_ms().is_some(), false);
+            threads.needs_step = threads.shard.deadline_ms().is_some();
+            threads.is_step_scheduled = false;
         });
     }
 

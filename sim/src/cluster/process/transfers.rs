@@ -19,7 +19,8 @@ pub(in crate::cluster) enum TransferEvent {
 impl Simulation {
     pub(super) fn tick_packer(&mut self, id: MachineId) -> Option<()> {
         let process = self.process(id)?;
-        let (serving, image) = (process.serving.as_mut()?, &process.metadata.as_ref()?.image);
+        let serving = process.serving.as_mut()?;
+        let image = &process.metadata.as_ref()?.image;
         let replication = &mut serving.replication;
         let packer = replication
             .packer

@@ -247,10 +247,8 @@ impl QueueCheck {
         stamp: Stamp,
         checker: &mut Checker,
     ) {
-        let (queue, limit) = (
-            &description.summary.key,
-            u64::from(self.context.settings.unfinished_max),
-        );
+        let queue = &description.summary.key;
+        let limit = u64::from(self.context.settings.unfinished_max);
         assert_eq!(
             description.summary.kind,
             GroupKind::Queue,

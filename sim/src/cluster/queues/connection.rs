@@ -59,10 +59,8 @@ impl Simulation {
             "{broker} receives #{} for queue {}: {:?}",
             arrival.sequence, call.queue, call.request
         ));
-        let (ticket, queue) = (
-            self.new_coordinator_ticket(broker),
-            &mut self.queues.queues[call.queue],
-        );
+        let ticket = self.new_coordinator_ticket(broker);
+        let queue = &mut self.queues.queues[call.queue];
         if let Request::Queue(request) = &call.request {
             queue.check.on_request(request, arrival, &mut self.check);
         }
@@ -87,10 +85,8 @@ impl Simulation {
         let Lookup::Coordinator(route) = group::look_up(&image, &queue.key, &call.request) else {
             return false;
         };
-        let (leader, is_configured) = (
-            coordinator::coordinator_of(&image, route.partition),
-            queue.is_configured(&image),
-        );
+        let leader = coordinator::coordinator_of(&image, route.partition);
+        let is_configured = queue.is_configured(&image);
         self.prepare_route(broker, &image, route)
             && is_configured
             && leader.and_then(|it| self.machine_of(it)) == Some(broker)

@@ -33,10 +33,8 @@ impl Simulation {
             self.queues.queues[index].blocked_until_ms =
                 self.now_ms + self.rng.within(2_000, 20_000);
         }
-        let (start, end) = (
-            call.ranges[0].offsets.start,
-            call.ranges[call.ranges.len() - 1].offsets.end,
-        );
+        let start = call.ranges[0].offsets.start;
+        let end = call.ranges[call.ranges.len() - 1].offsets.end;
         let middle = Offset::new(self.rng.within(start.get(), end.get() - 1));
         let (written_end, error) = if self.now_ms < self.queues.queues[index].blocked_until_ms {
             (Offset::ZERO, Some("the topic does not exist"))
@@ -79,10 +77,8 @@ impl Simulation {
             .expect("only queues have dead letters");
         let queue = &mut self.queues.queues[index];
         queue.check.on_dead_letters_written(&result);
-        let (partition, input) = (
-            queue.coordinator_partition(),
-            Input::DeadLettersWritten(result),
-        );
+        let partition = queue.coordinator_partition();
+        let input = Input::DeadLettersWritten(result);
         self.push_to_coordinator(process.machine, partition, DriverInput::Coordinator(input));
     }
 }

@@ -60,10 +60,8 @@ impl Simulation {
     }
 
     pub(super) fn inject_worker_fault(&mut self, index: usize) {
-        let (queue, until_ms) = (
-            self.queues.workers[index].queue,
-            self.now_ms + self.rng.within(500, 15_000),
-        );
+        let queue = self.queues.workers[index].queue;
+        let until_ms = self.now_ms + self.rng.within(500, 15_000);
         if self.has_queue_fault(QueueFault::WorkerCrash, 8) {
             self.replace_worker(index);
         } else if self.has_queue_fault(QueueFault::WorkerExit, 8) {

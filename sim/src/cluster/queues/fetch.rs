@@ -32,7 +32,8 @@ impl Simulation {
     /// Takes a partition's next step, with a leader that may have been replaced.
     pub(super) fn fetch_for_worker(&mut self, index: usize, partition: PartitionKey) -> Option<()> {
         let worker = &self.queues.workers[index];
-        let (position, session) = (worker.positions.get(&partition).copied(), worker.session);
+        let position = worker.positions.get(&partition).copied();
+        let session = worker.session;
         let settings = self.queues.queues[worker.queue].settings;
         let is_waiting = worker.deadlines_ms.get(&partition) > Some(&self.now_ms);
         let leader = self.find_broker(|image| image.partition(partition)?.leader);
@@ -41,9 +42,11 @@ impl Simulation {
         }
         self.check.image.partition(partition)?;
         let state = self.accepting(leader)?.replicas.state(partition)?;
-        let (leader_epoch, view, isolation) =
-            (state.serving_epoch?, &state.view, settings.isolation);
-        let (log_start, end) = (view.log_start(), isolation.end(&state));
+        let leader_epoch = state.serving_epoch?;
+        let view = &state.view;
+        let isolation = settings.isolation;
+        let log_start = view.log_start();
+        let end = isolation.end(&state);
         match position.map(|it| it.next_step(leader_epoch, log_start)) {
             None => self.send_as_worker(index, Request::Positions(vec![partition])),
             Some(FetchStep::Start { is_log_start }) => {
@@ -155,7 +158,8 @@ impl Simulation {
         let slice = isolation
             .read(&state.view, from..end, *self.rng.choose(&[300, 4_000]))
             .ok()?;
-        let (history, mut position) = (self.check.history(partition), from);
+        let history = self.check.history(partition);
+        let mut position = from;
         if history.covers(fetch.leader_epoch) {
             for batch in decode(&slice) {
                 history.check_read(&batch, position, isolation);
@@ -167,11 +171,9 @@ impl Simulation {
 
     /// A member gets whole batches, and any other worker single records.
     fn acquire_read(&mut self, fetch: Fetch, slice: ReadSlice) -> Option<()> {
-        let (batches, offsets, token) = (
-            decode(&slice),
-            fetch.from..slice.next_offset,
-            self.next_id(),
-        );
+        let batches = decode(&slice);
+        let offsets = fetch.from..slice.next_offset;
+        let token = self.next_id();
         let worker = self
             .queues
             .workers

@@ -137,7 +137,8 @@ impl Simulation {
         for queue in 0..self.queues.queues.len() {
             self.after_queue_event(0, QueueEvent::Operate(queue));
             for _ in 0..self.rng.within(2, 4) {
-                let (worker, delay_ms) = (self.new_worker(queue), self.rng.below(3_000));
+                let worker = self.new_worker(queue);
+                let delay_ms = self.rng.below(3_000);
                 self.after_queue_event(delay_ms, QueueEvent::Work(self.queues.workers.len()));
                 self.queues.workers.push(worker);
             }
@@ -151,10 +152,8 @@ impl Simulation {
         topics.rotate_left(first as usize);
         topics.truncate(2);
         // Groups and transactions use the same few coordinators.
-        let (number, partition) = (
-            self.queues.queues.len(),
-            PartitionIdx(self.rng.below(3) as u32),
-        );
+        let number = self.queues.queues.len();
+        let partition = PartitionIdx(self.rng.below(3) as u32);
         let key = (0..u32::MAX)
             .map(|suffix| {
                 GroupKey::new("sim", &format!("queue-{number}-{suffix}"))
@@ -178,7 +177,8 @@ impl Simulation {
     fn operate_queue(&mut self, index: usize) {
         let delay_ms = self.rng.within(100, 700);
         self.after_queue_event(delay_ms, QueueEvent::Operate(index));
-        let (queue, image) = (&self.queues.queues[index], self.check.image.clone());
+        let queue = &self.queues.queues[index];
+        let image = self.check.image.clone();
         let topics = queue
             .existing_topics(&image)
             .map(|topic| topic.id)

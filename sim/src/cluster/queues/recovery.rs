@@ -19,10 +19,8 @@ impl Simulation {
         for (index, queue) in self.queues.queues.iter().enumerate() {
             let key = &queue.key;
             for partition in queue.partitions(&self.check.image) {
-                let (start, end) = (
-                    queue.check.start(partition),
-                    self.check.committed_end(partition),
-                );
+                let start = queue.check.start(partition);
+                let end = self.check.committed_end(partition);
                 if start != Some(end) {
                     return Err(format!(
                         "{partition:?} ends at {end}, but {key} starts at {start:?}"

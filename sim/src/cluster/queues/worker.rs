@@ -131,10 +131,8 @@ impl Simulation {
 
     /// Acknowledges the jobs that have ended, and sometimes renews the others.
     fn acknowledge_jobs(&mut self, index: usize) {
-        let (mut jobs, mut entries) = (
-            std::mem::take(&mut self.queues.workers[index].jobs),
-            Vec::new(),
-        );
+        let mut jobs = std::mem::take(&mut self.queues.workers[index].jobs);
+        let mut entries = Vec::new();
         let renews = self.rng.below(4) == 0;
         for ((partition, owner), jobs) in &mut jobs {
             let mut ranges: Vec<AcknowledgedRange> = Vec::new();

@@ -42,8 +42,10 @@ impl Scenario {
         }
         self.is_healthy |= seed.is_multiple_of(HEALTHY_SEED_INTERVAL);
         if self.is_healthy {
-            (self.faults, self.actions) = (Vec::new(), Vec::new());
-            (self.messages, self.clock_drift_max) = (MessageFaults::default(), 0);
+            self.faults = Vec::new();
+            self.actions = Vec::new();
+            self.messages = MessageFaults::default();
+            self.clock_drift_max = 0;
         }
         let mut faults = TransferFault::value_variants().to_vec();
         faults.retain(|_| rng.below(3) > 0);

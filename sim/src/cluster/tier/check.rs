@@ -85,7 +85,8 @@ impl TierCheck {
         heads: impl Iterator<Item = (PartitionKey, Option<Head>)>,
         is_held: bool,
     ) {
-        (self.cluster, self.is_cleanup_paused) = (cluster, true);
+        self.cluster = cluster;
+        self.is_cleanup_paused = true;
         self.deleted_topics.clear();
         self.protected_until_ms.clear();
         self.held.extend(

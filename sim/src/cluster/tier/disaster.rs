@@ -35,7 +35,8 @@ impl Simulation {
         cluster: Uuid,
         command: impl AsyncFnOnce(&Tier) -> T,
     ) -> T {
-        let (store, now_ms) = (QuietStore::default(), self.store_now_ms());
+        let store = QuietStore::default();
+        let now_ms = self.store_now_ms();
         let bucket = &mut self.tier_world().bucket;
         store.wait(now_ms);
         store.swap_bucket(bucket);

@@ -47,7 +47,8 @@ impl BackupTask {
         }
         let log_ends = self.read_log_ends(&image).await?;
         let confirm_lease = self.call(|simulation, id| {
-            let (image, process) = (simulation.accepting_image(id)?, simulation.process(id)?);
+            let image = simulation.accepting_image(id)?;
+            let process = simulation.process(id)?;
             let now = process.clock.now();
             process
                 .session
@@ -145,7 +146,8 @@ fn local_ends(process: &Process) -> Option<LogEnds> {
 impl Simulation {
     /// Requires that the process's tier driver has started.
     pub(in crate::cluster) fn start_offset_backups(&mut self, id: MachineId) -> Option<()> {
-        let (process, own_id) = (self.process(id)?.id, self.metadata(id)?.own_id);
+        let process = self.process(id)?.id;
+        let own_id = self.metadata(id)?.own_id;
         let world = self.tier_world();
         let task = BackupTask {
             runtime: world.runtime.clone(),

@@ -81,7 +81,8 @@ impl Simulation {
                 offsets,
             };
             let plan = tier.plan_read_ahead(&mut [position].into_iter(), bytes_max as u64);
-            let (tier, runtime) = (tier.clone(), runtime.clone());
+            let tier = tier.clone();
+            let runtime = runtime.clone();
             self.spawn_tier_task(process, async move {
                 tier.read_ahead(plan, &|| runtime.now_ms() * SPEEDUP).await;
             });

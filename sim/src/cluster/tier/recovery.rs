@@ -67,7 +67,8 @@ impl Simulation {
         let leader = partition.leader.and_then(|it| self.machine_of(it));
         let replica = leader.and_then(|it| self.serving(it)?.replicas.replica(key));
         let view = replica.ok_or("a partition has no leader")?.tier_view();
-        let (head, start) = (partition.tier, view.log_start);
+        let head = partition.tier;
+        let start = view.log_start;
         let uploaded_end = head.map_or(start, |head| head.end.max(start));
         let sealed_end = view.sealed.last().map_or(start, |it| it.end_offset);
         if is_tiered && uploaded_end < sealed_end {
@@ -88,10 +89,8 @@ impl Simulation {
             return;
         };
         world.check_deleted_topics();
-        let (damages, adopts) = (
-            world.runtime.within(0, 3) == 0,
-            world.runtime.within(0, 3) == 0,
-        );
+        let damages = world.runtime.within(0, 3) == 0;
+        let adopts = world.runtime.within(0, 3) == 0;
         let partitions = world.check.partitions.iter();
         let tiered: Vec<_> = partitions
             .filter_map(|(key, it)| Some((*key, it.head?, it.entries.clone())))
@@ -113,7 +112,8 @@ impl Simulation {
 
     /// Checks that a verification reports a damaged object, and that no read returns wrong records.
     fn damage_object(&mut self, key: PartitionKey, head: Head, entry: Entry) {
-        let (world, object) = (self.tier_world(), entry.object_key(key));
+        let world = self.tier_world();
+        let object = entry.object_key(key);
         let runtime = &world.runtime;
         let bytes = &world
             .bucket
@@ -129,7 +129,8 @@ impl Simulation {
         world.check.damaged.insert(object.clone(), bytes.clone());
         world.bucket.damage(&object, damaged);
         let tier = Arc::new(world.open("an operator".to_owned(), world.check.cluster));
-        let (from, isolation) = (entry.start.max(head.start), self.random_isolation());
+        let from = entry.start.max(head.start);
+        let isolation = self.random_isolation();
         let request = ReadRequest {
             key,
             head,
@@ -148,8 +149,10 @@ impl Simulation {
 
     /// Checks that every broker stops writing after another cluster has placed its fence.
     fn adopt_tier(&mut self) {
-        let (now_ms, world) = (self.store_now_ms(), self.tier_world());
-        let (cluster, adopter) = (world.check.cluster, world.runtime.random(|rng| rng.uuid()));
+        let now_ms = self.store_now_ms();
+        let world = self.tier_world();
+        let cluster = world.check.cluster;
+        let adopter = world.runtime.random(|rng| rng.uuid());
         let tier = world.open("another cluster".to_owned(), adopter);
         world.runtime.record_fault(TierFault::Adoption);
         world.check.fenced_from_ms = Some(now_ms + 2 * FENCE_AGE_MS_MAX);

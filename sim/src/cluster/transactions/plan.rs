@@ -160,7 +160,8 @@ impl Simulation {
 
     /// Mostly avoids read-only topics, or hardly any transaction would commit.
     fn output_partitions(&mut self) -> Vec<PartitionKey> {
-        let (all, topics) = (self.check.user_partitions(), self.check.image.topics());
+        let all = self.check.user_partitions();
+        let topics = self.check.image.topics();
         let writable = topics
             .filter(|it| !it.is_read_only)
             .flat_map(Topic::keyed_partitions);
@@ -173,7 +174,8 @@ impl Simulation {
     }
 
     fn create_batches(&mut self, index: usize, producer: Producer) -> Vec<ProduceRequest> {
-        let (keys, transaction) = (self.output_partitions(), self.transaction_ref(index));
+        let keys = self.output_partitions();
+        let transaction = self.transaction_ref(index);
         let instance = &mut self.transactions.instances[index];
         let count = self.rng.within(1, 3);
         let create = |_| {

@@ -185,10 +185,8 @@ impl Simulation {
                 self.submit_to_coordinator(id, partition, requester, input);
             }
             Target::Marker(key, decision, previous) => {
-                let (serving, append) = (
-                    self.serving(id).expect("the broker serves"),
-                    Append::marker(&decision, previous),
-                );
+                let serving = self.serving(id).expect("the broker serves");
+                let append = Append::marker(&decision, previous);
                 serving.storage.charge(append.batch.bytes().len());
                 let reply = Reply::Marker(key, Box::new(requester));
                 serving.replicas.shard(key).append(key, append, reply);

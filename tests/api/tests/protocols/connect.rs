@@ -103,10 +103,8 @@ async fn a_cursor_and_a_large_request_pass_through_json(mut harness: Harness) {
 
 async fn protobuf_bodies_need_no_framing(mut harness: Harness) {
     let topic = harness.create("orders", 1).await;
-    let (address, headers) = (
-        harness.broker.client_address(),
-        [("content-type", "application/proto")],
-    );
+    let address = harness.broker.client_address();
+    let headers = [("content-type", "application/proto")];
     let (status, body) = exchange(address, LIST_TOPICS, &headers, &[]).await;
     assert_eq!(status, 200);
     assert_eq!(

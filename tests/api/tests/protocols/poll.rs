@@ -158,7 +158,8 @@ async fn a_lost_first_response_does_not_move_the_latest_start(mut harness: Harne
 
 async fn a_waiting_poll_ends_with_a_record_or_a_new_assignment(mut harness: Harness) {
     harness.create("orders", 2).await;
-    let (mut first, mut second) = (Member::new("one"), Member::new("two"));
+    let mut first = Member::new("one");
+    let mut second = Member::new("two");
     first.0.max_wait_ms = Some(60_000);
     first.poll(&harness).await;
     let mut producer = harness.producer.clone();
@@ -182,7 +183,8 @@ async fn a_waiting_poll_ends_with_a_record_or_a_new_assignment(mut harness: Harn
 async fn a_member_that_stops_polling_is_replaced_and_warned(mut harness: Harness) {
     harness.create("orders", 1).await;
     harness.produce("orders", 0, &["a"]).await;
-    let (mut slow, mut other) = (Member::new("slow"), Member::new("other"));
+    let mut slow = Member::new("slow");
+    let mut other = Member::new("other");
     slow.0.processing_timeout_ms = 1_000;
     assert_eq!(slow.values(&harness).await, ["a"]);
     let mut read = async || Some(other.values(&harness).await).filter(|it| !it.is_empty());

@@ -35,7 +35,8 @@ fn printed_values_can_be_typed_back() {
             serde_json::from_str(&sh.out("headwater topic describe t -o json")).unwrap();
         described["topic"]["effective_config"].clone()
     };
-    let (before, described) = (config(), sh.out("headwater topic describe t"));
+    let before = config();
+    let described = sh.out("headwater topic describe t");
     let rows = described.split("\n\n").nth(1).unwrap().lines().skip(1);
     let flags = Vec::from_iter(rows.map(|row| {
         let (name, value) = row.rsplit_once(' ').unwrap().0.split_once(' ').unwrap();

@@ -170,7 +170,8 @@ fn a_read_only_topic_rejects_writes_until_it_is_changed_back() {
 
 #[test]
 fn the_quickstart_mirrors_a_cluster_and_resumes_on_a_second_run() {
-    let (source, dir) = (Broker::start(), tempfile::tempdir().unwrap());
+    let source = Broker::start();
+    let dir = tempfile::tempdir().unwrap();
     let once = |address: &str| {
         run_to_completion(
             quickstart(dir.path(), "127.0.0.1:0").args(["--once", "--mirror", address]),

@@ -6,11 +6,10 @@ use headwater_test_support::cli::run;
 #[test]
 fn adopt_needs_confirmation_and_cluster_must_be_a_uuid() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (tier, data) = (dir.path().join("tier"), dir.path().join("new"));
-    let (from, data_dir) = (
-        format!("fs://{}", tier.display()),
-        data.display().to_string(),
-    );
+    let tier = dir.path().join("tier");
+    let data = dir.path().join("new");
+    let from = format!("fs://{}", tier.display());
+    let data_dir = data.display().to_string();
     let restore = ["restore", "--from", &from, "--data-dir", &data_dir];
     run(&[&restore[..], &["--adopt"]].concat())
         .exits(2)
@@ -34,12 +33,11 @@ fn adopt_needs_confirmation_and_cluster_must_be_a_uuid() {
 fn release_needs_confirmation_and_an_existing_hold() {
     let dir = tempfile::tempdir().expect("a directory");
     let from = format!("fs://{}", dir.path().display());
-    let (old, new) = (
-        "00000000-0000-0000-0000-000000000001",
-        "00000000-0000-0000-0000-000000000002",
-    );
+    let old = "00000000-0000-0000-0000-000000000001";
+    let new = "00000000-0000-0000-0000-000000000002";
     let release = |cluster| {
-        let (command, holder) = (["tier", "release", "--from"], ["--holder", new]);
+        let command = ["tier", "release", "--from"];
+        let holder = ["--holder", new];
         [&command[..], &[&from, "--cluster", cluster], &holder].concat()
     };
     run(&release(old))

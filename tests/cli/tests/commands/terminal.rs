@@ -11,7 +11,8 @@ use headwater_wait::Wait;
 /// Returns the user's end and the program's end.
 #[expect(unsafe_code, reason = "the standard library cannot open a terminal")]
 fn open_terminal() -> (File, File) {
-    let (mut user, mut program) = (0, 0);
+    let mut user = 0;
+    let mut program = 0;
     // SAFETY: the last three arguments may be null. On success, nothing else owns the descriptors.
     unsafe {
         assert_eq!(

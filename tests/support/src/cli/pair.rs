@@ -15,7 +15,8 @@ pub struct Pair {
 impl Pair {
     /// The primary has 100 records in `orders`, of which the group `billing` has read 40.
     pub fn start() -> Pair {
-        let (primary, standby) = (Broker::start(), Broker::start());
+        let primary = Broker::start();
+        let standby = Broker::start();
         let sh = Shell::new(&standby.endpoint);
         for (name, broker, other) in [
             ("primary", &primary, &standby),

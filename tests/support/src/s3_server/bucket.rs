@@ -228,7 +228,8 @@ impl State {
             quick_xml::de::from_reader(&*request.body).map_err(|_| S3Error("MalformedXML"))?;
         let id = &request.query["uploadId"];
         let uploaded = self.uploads.get(id).ok_or(S3Error("NoSuchUpload"))?;
-        let (mut bytes, mut checksums) = (BytesMut::new(), Vec::new());
+        let mut bytes = BytesMut::new();
+        let mut checksums = Vec::new();
         for (index, Part { number }) in completion.parts.iter().enumerate() {
             let part = uploaded.get(number).ok_or(S3Error("InvalidPart"))?;
             if index + 1 < completion.parts.len() && part.len() < PART_BYTES_MIN {

@@ -96,7 +96,8 @@ impl Walk<'_> {
         }
         let mut name = path.last().cloned().unwrap_or_default();
         if let ["as", alias, after @ ..] = rest {
-            (name, rest) = ((*alias).to_owned(), after);
+            name = (*alias).to_owned();
+            rest = after;
         }
         self.imports.push(Import {
             file: file.to_owned(),
@@ -110,7 +111,8 @@ impl Walk<'_> {
 
 /// Skips an item, a statement, a field or a variant.
 fn after_item<'t>(tokens: &'t [&'t str]) -> &'t [&'t str] {
-    let (mut depth, mut may_have_generics) = (0, false);
+    let mut depth = 0;
+    let mut may_have_generics = false;
     for (index, token) in tokens.iter().enumerate() {
         match (*token, depth) {
             ("fn" | "impl" | "struct" | "enum" | "type" | "trait", 0) => may_have_generics = true,

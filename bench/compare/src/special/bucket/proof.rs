@@ -13,7 +13,8 @@ use crate::progress::log_progress;
 const OUTAGE_SECONDS: u64 = 12;
 
 fn measure(transport: &str) -> Result<Sample> {
-    let (mut racks, count) = (Racks::start(transport)?, SECONDS * RECORDS_PER_SECOND);
+    let mut racks = Racks::start(transport)?;
+    let count = SECONDS * RECORDS_PER_SECOND;
     let sample = racks.measure(count, |count| racks.produce(count))?;
     let [fallbacks, shortages] = ["fallbacks", "memory_shortages"]
         .map(|it| racks.metric(&format!("headwater_transfer_{it}_total")));
@@ -33,7 +34,8 @@ fn measure(transport: &str) -> Result<Sample> {
 #[test]
 #[ignore = "needs ss, taskset and a release build"]
 fn the_bytes_between_brokers_fall_by_90_percent() -> Result<()> {
-    let (direct, bucket) = (measure("direct")?, measure("bucket")?);
+    let direct = measure("direct")?;
+    let bucket = measure("bucket")?;
     assert!(bucket[&Metric::MibPerSecond] >= 9.5);
     assert!(bucket[&Metric::PeerBytesPerByte] <= 0.1 * direct[&Metric::PeerBytesPerByte]);
     // Each broker flushes ten times per second, for two followers. The tier adds a few requests.
@@ -44,7 +46,8 @@ fn the_bytes_between_brokers_fall_by_90_percent() -> Result<()> {
 #[test]
 #[ignore = "needs taskset and a release build"]
 fn an_outage_loses_no_record_and_shrinks_no_isr() -> Result<()> {
-    let (mut racks, count) = (Racks::start("bucket")?, 45 * RECORDS_PER_SECOND);
+    let mut racks = Racks::start("bucket")?;
+    let count = 45 * RECORDS_PER_SECOND;
     let report = std::thread::scope(|threads| {
         let load = threads.spawn(|| racks.produce(count));
         interrupt_store(&racks);

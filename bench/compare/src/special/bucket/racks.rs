@@ -106,13 +106,12 @@ impl Racks {
         let transferred = || self.metric("headwater_transfer_replicated_bytes_total");
         let transferred_before = transferred();
         let pids = self.headwater.pids();
-        let (before, requests, cpu) = (
-            self.peer_bytes()?,
-            self.store.request_counts(),
-            usage(&pids)?,
-        );
+        let before = self.peer_bytes()?;
+        let requests = self.store.request_counts();
+        let cpu = usage(&pids)?;
         let report = load(count)?;
-        let (after, [puts, gets]) = (self.peer_bytes()?, self.store.request_counts());
+        let after = self.peer_bytes()?;
+        let [puts, gets] = self.store.request_counts();
         let growth =
             |(connection, bytes): (&String, &u64)| bytes - before.get(connection).unwrap_or(&0);
         let peer_bytes: u64 = after.iter().map(growth).sum();

@@ -50,7 +50,8 @@ impl TieredBroker {
 
     /// Creates a topic with `bytes` in sealed local segments. Returns its number of records.
     pub(super) fn fill(&self, topic: &str, partitions: u64, bytes: u64) -> Result<u64> {
-        let (headwater, count) = (&self.headwater, partitions.to_string());
+        let headwater = &self.headwater;
+        let count = partitions.to_string();
         headwater.command(&[
             "topic",
             "create",
@@ -89,7 +90,8 @@ impl TieredBroker {
             Metric::UploadMibPerSecond,
             tiered / started.elapsed().as_secs_f64(),
         )]);
-        let (mut peak_bytes, mut fetched_bytes) = (self.headwater.broker.peak_resident_bytes(), 0);
+        let mut peak_bytes = self.headwater.broker.peak_resident_bytes();
+        let mut fetched_bytes = 0;
         for client in [
             Metric::ColdReadMibPerSecond,
             Metric::KcatMibPerSecond,
@@ -107,7 +109,8 @@ impl TieredBroker {
             )?;
             self.store.take_sent_bytes();
             sample.insert(client, tiered / self.time_read(client, records, java)?);
-            let (broker, sent_bytes) = (&self.headwater.broker, self.store.take_sent_bytes());
+            let broker = &self.headwater.broker;
+            let sent_bytes = self.store.take_sent_bytes();
             ensure!(mib(sent_bytes) > 0.99 * tiered, "the read was not cold");
             // Clients retry this error in silence.
             let metrics = broker.http_get("/metrics").context("no metrics")?;
@@ -136,7 +139,8 @@ impl TieredBroker {
         records: u64,
         java: &mut JavaClient,
     ) -> Result<f64> {
-        let (port, started) = (self.headwater.kafka_port(0, false)?, Instant::now());
+        let port = self.headwater.kafka_port(0, false)?;
+        let started = Instant::now();
         let count = match client {
             Metric::JavaMibPerSecond | Metric::JavaLargePollMibPerSecond => {
                 let mut arguments =

@@ -66,7 +66,9 @@ fn start_headwater(
     std::fs::write(&secret_file, "5e".repeat(32))?;
     let mut brokers: Vec<Broker> = Vec::new();
     for (disk, number) in disks.iter().zip(1..) {
-        let (client, internal, kafka) = (free_port(), free_port(), free_port());
+        let client = free_port();
+        let internal = free_port();
+        let kafka = free_port();
         links.push(Link::start(internal, internal)?);
         let broker = Broker::start_with(BrokerOptions {
             data_dir: Some(disk.path().join("data")),

@@ -96,10 +96,8 @@ pub(super) fn measure(
 
     let mut sample = Sample::new();
     for load in paced {
-        let (rate, records) = (
-            load.per_second,
-            bench.scaled_count(load.per_second * load.seconds),
-        );
+        let rate = load.per_second;
+        let records = bench.scaled_count(load.per_second * load.seconds);
         // The latencies exclude the first second, in which the producer connects.
         let warm_up = bench.scaled_count(rate);
         let (report, writes) = produce(records, &format!("rate {rate} warm-up {warm_up}"))?;
@@ -108,7 +106,8 @@ pub(super) fn measure(
     }
 
     let relayed_bytes = || links.iter().map(Link::relayed_bytes).sum::<u64>();
-    let (records, before) = (bench.scaled_count(BULK_RECORDS), relayed_bytes());
+    let records = bench.scaled_count(BULK_RECORDS);
+    let before = relayed_bytes();
     let (report, writes) = produce(records, "")?;
     let copies = per_byte((relayed_bytes() - before) as f64, records);
     ensure!(

@@ -28,7 +28,8 @@ async fn accept_all(broker: &Broker, queue: &str, jobs: u64) -> Result<LoadRepor
         let builder = broker.client().await.worker(queue).prefetch(BATCH_JOBS);
         batches.push(accept_batch(builder.build().await?));
     }
-    let (mut accepted, started) = (Vec::new(), Instant::now());
+    let mut accepted = Vec::new();
+    let started = Instant::now();
     while (accepted.len() as u64) < jobs
         && let Some((worker, offsets)) = batches.try_next().await?
     {

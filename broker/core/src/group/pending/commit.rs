@@ -34,7 +34,8 @@ impl GroupCoordinator<'_> {
             member,
             offsets,
         } = commit;
-        let (pending, producer_id) = (&self.state.pending, transaction.producer_id);
+        let pending = &self.state.pending;
+        let producer_id = transaction.producer_id;
         let has_ended = pending.has_ended(producer_id, transaction.serial)
             || pending
                 .get(producer_id)

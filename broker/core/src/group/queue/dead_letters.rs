@@ -99,9 +99,11 @@ impl Partition {
             self.status.dead_letter_error = Some("the append has timed out".to_owned());
         }
         self.next_attempt_ms = now_ms + DEAD_LETTER_TIMEOUT_MS;
-        let (mut ranges, mut remaining) = (Vec::new(), DEAD_LETTERS_PER_CALL_MAX);
+        let mut ranges = Vec::new();
+        let mut remaining = DEAD_LETTERS_PER_CALL_MAX;
         for run in &mut self.runs {
-            let (start, count) = (run.offsets.start, run.len().min(remaining));
+            let start = run.offsets.start;
+            let count = run.len().min(remaining);
             let RecordState::Archiving {
                 is_rejected,
                 reason,

@@ -60,7 +60,8 @@ impl GroupCoordinator<'_> {
     }
 
     fn flush_partition(&mut self, slot: &Slot, settings: &QueueSettings) {
-        let (call, now) = (self.fire_partition_timer(slot, settings), self.context.now);
+        let call = self.fire_partition_timer(slot, settings);
+        let now = self.context.now;
         let queues = &mut self.state.queues;
         let Some(partition) = queues.partitions.get_mut(slot) else {
             return;

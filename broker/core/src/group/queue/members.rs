@@ -128,7 +128,8 @@ impl GroupCoordinator<'_> {
         key: &GroupKey,
         heartbeat: Heartbeat,
     ) -> Result<HeartbeatResponse, Rejection> {
-        let (id, settings) = (heartbeat.member.clone(), self.queue_settings(key));
+        let id = heartbeat.member.clone();
+        let settings = self.queue_settings(key);
         let mut response = HeartbeatResponse {
             epoch: heartbeat.epoch,
             interval_ms: 0,
@@ -160,10 +161,8 @@ impl GroupCoordinator<'_> {
             .known_epoch
             .replace(member.membership.epoch)
             .is_some();
-        (response.epoch, response.interval_ms) = (
-            member.membership.epoch.into(),
-            settings.heartbeat_interval_ms,
-        );
+        response.epoch = member.membership.epoch.into();
+        response.interval_ms = settings.heartbeat_interval_ms;
         response.assignment =
             (is_full || !is_known).then(|| member.membership.subscribed_partitions(&topology));
         Ok(response)
@@ -206,7 +205,8 @@ impl GroupCoordinator<'_> {
             ..current.clone()
         };
         if heartbeat.topics.is_some() && subscription != current.subscription {
-            (updated.subscription, updated.epoch) = (subscription, epoch);
+            updated.subscription = subscription;
+            updated.epoch = epoch;
         }
         Ok((updated != *current).then_some(updated))
     }

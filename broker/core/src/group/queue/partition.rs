@@ -111,7 +111,8 @@ impl Partition {
 
     /// Splits the runs at both ends of `offsets`, and returns those in between.
     pub(super) fn isolate(&mut self, offsets: Range<Offset>) -> &mut [Run] {
-        let (first, end) = (self.split_at(offsets.start), self.split_at(offsets.end));
+        let first = self.split_at(offsets.start);
+        let end = self.split_at(offsets.end);
         self.runs.get_mut(first..end).unwrap_or_default()
     }
 
@@ -140,7 +141,8 @@ impl Partition {
         if offsets.is_empty() {
             return;
         }
-        let (mut has_changed, mut removed) = (offsets.end > self.status.end, 0);
+        let mut has_changed = offsets.end > self.status.end;
+        let mut removed = 0;
         self.status.end = self.status.end.max(offsets.end);
         for run in self.isolate(offsets) {
             if matches!(
@@ -148,7 +150,8 @@ impl Partition {
                 RecordState::Available | RecordState::Delayed { .. }
             ) {
                 removed += run.len();
-                (run.state, has_changed) = (RecordState::Done, true);
+                run.state = RecordState::Done;
+                has_changed = true;
             }
         }
         self.status.removed += removed;
@@ -190,18 +193,14 @@ impl Partition {
             .runs
             .first()
             .map_or(status.end, |run| run.offsets.start);
-        (
-            status.available,
-            status.delayed,
-            status.acquired,
-            status.archiving,
-        ) = (0, 0, 0, 0);
-        (
-            self.first_available,
-            self.due_ms,
-            self.reason_bytes,
-            self.holder_bytes,
-        ) = (None, None, 0, 0);
+        status.available = 0;
+        status.delayed = 0;
+        status.acquired = 0;
+        status.archiving = 0;
+        self.first_available = None;
+        self.due_ms = None;
+        self.reason_bytes = 0;
+        self.holder_bytes = 0;
         for run in &self.runs {
             match &run.state {
                 RecordState::Available => {
@@ -226,7 +225,9 @@ impl Partition {
             }
         }
         if status.archiving == 0 {
-            (status.dead_letter_error, self.attempt, self.next_attempt_ms) = (None, None, 0);
+            status.dead_letter_error = None;
+            self.attempt = None;
+            self.next_attempt_ms = 0;
         }
     }
 }

@@ -179,7 +179,8 @@ impl GroupCoordinator<'_> {
         if !are_ascending(request.read.batches.iter(), &request.read.offsets) {
             return Err(QueueError::InvalidRanges);
         }
-        let (slot, settings) = ((key.clone(), request.partition), self.queue_settings(key));
+        let slot = (key.clone(), request.partition);
+        let settings = self.queue_settings(key);
         let unfinished_max = self.unfinished_max(key, &settings);
         let acquired = self.change_partition(&slot, &settings, |it, now_ms| {
             (
@@ -188,10 +189,8 @@ impl GroupCoordinator<'_> {
             )
         });
         let (ranges, after) = acquired.unwrap_or_default();
-        let (lock_duration_ms, next) = (
-            settings.lock_duration_ms,
-            self.position(&slot, unfinished_max),
-        );
+        let lock_duration_ms = settings.lock_duration_ms;
+        let next = self.position(&slot, unfinished_max);
         self.respond_after(
             after,
             ticket,
@@ -205,7 +204,8 @@ impl GroupCoordinator<'_> {
     }
 
     fn acknowledge(&mut self, ticket: Ticket, key: &GroupKey, entries: &[Acknowledgement]) {
-        let (settings, mut results) = (self.queue_settings(key), Vec::with_capacity(entries.len()));
+        let settings = self.queue_settings(key);
+        let mut results = Vec::with_capacity(entries.len());
         for entries in entries.chunk_by(|a, b| a.partition == b.partition) {
             let applied = entries.first().and_then(|first| {
                 self.change_partition(

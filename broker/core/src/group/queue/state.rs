@@ -62,7 +62,8 @@ impl Queues {
                 .or_default()
                 .insert(ticket, *position);
         }
-        let (group, partitions) = (group.clone(), known.iter().map(|it| it.0).collect());
+        let group = group.clone();
+        let partitions = known.iter().map(|it| it.0).collect();
         self.watches.insert(
             ticket,
             Watch {
@@ -177,7 +178,8 @@ impl GroupCoordinator<'_> {
 
     /// Returns `None` if the partition has no start offset.
     pub(super) fn load_partition(&mut self, slot: &Slot) -> Option<&mut Partition> {
-        let (queues, (key, partition)) = (&mut self.state.queues, slot);
+        let queues = &mut self.state.queues;
+        let (key, partition) = slot;
         if !queues.partitions.contains_key(slot) {
             let group = self
                 .state

@@ -80,10 +80,8 @@ impl Queue {
     }
 
     fn with_config(values: &[(&str, &str)], config: GroupConfig) -> Queue {
-        let (mut queue, mut topology) = (
-            Queue(Harness::with_config(&[], config)),
-            topology(&[("jobs", 1)]),
-        );
+        let mut queue = Queue(Harness::with_config(&[], config));
+        let mut topology = topology(&[("jobs", 1)]);
         topology
             .group_settings
             .insert(key("q"), settings(values).unwrap());

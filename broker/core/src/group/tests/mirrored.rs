@@ -33,7 +33,8 @@ fn try_mirror(
     serial: u64,
     offsets: &[MirroredOffset],
 ) -> Result<Vec<bool>, Rejection> {
-    let (serial, offsets) = (Revision(serial), offsets.to_vec());
+    let serial = Revision(serial);
+    let offsets = offsets.to_vec();
     let request = Request::CommitMirrored(CommitMirrored { serial, offsets });
     harness
         .request(GROUP, request)

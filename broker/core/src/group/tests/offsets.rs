@@ -283,7 +283,8 @@ fn offsets_expire_a_week_after_the_last_member_or_commit() {
 fn offsets_do_not_expire_while_cleanup_is_paused() {
     let mut harness = Harness::new(&[("orders", 1)]);
     commit_as_non_member(&mut harness, partition(1, 0), 71).unwrap();
-    let (resumed, mut paused) = (Image::default(), Image::default());
+    let resumed = Image::default();
+    let mut paused = Image::default();
     paused.pause_cleanup();
     for (image, is_kept) in [(&paused, true), (&resumed, false)] {
         harness.set_topology(topology(&[("orders", 1)]).updated(&resumed, image));

@@ -162,7 +162,8 @@ impl Image {
         }
         check_rack(rack)?;
         check_addresses(addresses)?;
-        let (needed, level) = (self.required_feature_level(), *feature_level_max);
+        let needed = self.required_feature_level();
+        let level = *feature_level_max;
         if level < needed {
             return Err(Rejected::BrokerTooOld { needed, level });
         }

@@ -165,7 +165,8 @@ impl Image {
         let mut seen = BTreeSet::new();
         for update in updates {
             let topic = self.user_topic(update.topic)?;
-            let (expected, actual) = (update.expected_revision, topic.revision);
+            let expected = update.expected_revision;
+            let actual = topic.revision;
             if expected != actual {
                 return Err(Rejected::RevisionMismatch { expected, actual });
             }

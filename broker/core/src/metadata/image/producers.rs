@@ -65,10 +65,8 @@ impl Image {
     /// Returns the number of producer names of each namespace, and its limit. Omits them while the
     /// names are too few to matter, because it visits them all.
     pub fn named_producer_usage(&self) -> BTreeMap<&str, (usize, usize)> {
-        let (total, mut usage) = (
-            self.named_producers.len(),
-            BTreeMap::<&str, (usize, usize)>::new(),
-        );
+        let total = self.named_producers.len();
+        let mut usage = BTreeMap::<&str, (usize, usize)>::new();
         if total < NAMED_PRODUCERS_MAX / 4 * 3 {
             return usage;
         }

@@ -91,11 +91,9 @@ impl Image {
             .brokers
             .get_mut(&survivor)
             .ok_or(Rejected::BrokerNotFound { broker: survivor })?;
-        (
-            surviving.admin_state,
-            surviving.fenced,
-            surviving.replica_count,
-        ) = (AdminState::Active, false, replica_count);
+        surviving.admin_state = AdminState::Active;
+        surviving.fenced = false;
+        surviving.replica_count = replica_count;
         let mut lost_brokers = Vec::new();
         for broker in self.brokers.values_mut().filter(|it| it.id != survivor) {
             broker.admin_state = AdminState::Leaving;

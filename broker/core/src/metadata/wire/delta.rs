@@ -145,7 +145,8 @@ fn apply_patch(image: &mut Image, patch: pb::TopicPatch) -> Result<(), WireError
         };
     }
     for (index, message) in patch.partitions {
-        let (partition, count) = (Partition::from_proto(message)?, topic.partitions.len());
+        let partition = Partition::from_proto(message)?;
+        let count = topic.partitions.len();
         match topic.partitions.get_mut(index as usize) {
             Some(existing) => {
                 if existing.replicas != partition.replicas {

@@ -167,7 +167,9 @@ impl Proto<pb::SecurityChange> for SecurityChange {
             Change::SetIssuer(issuer) => return Ok(Self::SetIssuer(Proto::from_proto(issuer)?)),
             Change::DeleteIssuer(name) => return Ok(Self::DeleteIssuer(name)),
             Change::SetIssuerKeys(issuer) => {
-                let (name, url, keys) = (issuer.name, issuer.url, Proto::from_proto(issuer.keys)?);
+                let name = issuer.name;
+                let url = issuer.url;
+                let keys = Proto::from_proto(issuer.keys)?;
                 return Ok(Self::SetIssuerKeys { name, url, keys });
             }
             Change::SetPassword(set) => PrincipalChange::SetPassword {

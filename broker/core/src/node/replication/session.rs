@@ -212,7 +212,8 @@ impl<P: LeaderPartition> FetchSession<P> {
                             .partition(partition.key)
                             .is_some_and(|it| it.offline.contains(&self.follower)) =>
                 {
-                    (partition.lacks_response, partition.sent_bounds) = (false, None);
+                    partition.lacks_response = false;
+                    partition.sent_bounds = None;
                     self.ready.push_back(token);
                     continue;
                 }

@@ -88,7 +88,9 @@ mod tests {
 
     #[test]
     fn repeated_failures_double_the_backoff_and_are_reported_until_they_end() {
-        let (mut backoffs, mut now_ms, follower) = (Backoffs::default(), 0, BrokerId(2));
+        let mut backoffs = Backoffs::default();
+        let mut now_ms = 0;
+        let follower = BrokerId(2);
         for seconds in [2, 4, 8, 16, 32, 64, 64] {
             for delay_ms in [0, 900] {
                 backoffs.fail(Step::Download(follower), String::new(), now_ms + delay_ms);

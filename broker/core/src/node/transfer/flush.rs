@@ -69,13 +69,15 @@ impl Flush {
     }
 
     fn read(&mut self, reserve: &mut impl FnMut(usize) -> bool) -> (Vec<Part>, Bytes) {
-        let (mut parts, mut object) = (Vec::new(), Vec::new());
+        let mut parts = Vec::new();
+        let mut object = Vec::new();
         let mut has_memory = true;
         while let capacity @ 1.. = self.packer.config.object_bytes.saturating_sub(object.len())
             && let Some(source) = self.sources.pop_front()
         {
             let view = &source.published.view;
-            let (mut end, mut bytes) = (view.end(), None);
+            let mut end = view.end();
+            let mut bytes = None;
             // The direct path repeats a failed read, and reports it.
             if has_memory
                 && let Ok(slice) = view.read(source.from, end, capacity)
@@ -85,7 +87,8 @@ impl Flush {
                 if has_memory {
                     let start = object.len();
                     object.extend_from_slice(&slice.bytes);
-                    (end, bytes) = (slice.next_offset, Some(start..object.len()));
+                    end = slice.next_offset;
+                    bytes = Some(start..object.len());
                 }
             }
             if end < view.end() {
@@ -130,7 +133,8 @@ impl Flush {
     }
 
     fn describe(&self, object: ObjectId, parts: &[Part], bytes: &Bytes) -> Option<Object> {
-        let (mut spans, mut saved_bytes) = (BTreeMap::new(), 0);
+        let mut spans = BTreeMap::new();
+        let mut saved_bytes = 0;
         for part in parts {
             let Some(range) = &part.bytes else { continue };
             for follower in &part.source.followers {

@@ -187,7 +187,8 @@ impl Offers {
 
     /// Takes all consecutive extents that the follower holds, so that it needs no fetch per object.
     fn take_references(&mut self, tail: &Tail, from: Offset) -> Option<Route> {
-        let (mut references, mut end) = (Vec::new(), from);
+        let mut references = Vec::new();
+        let mut end = from;
         while let Some(extent) = self.extent_at(tail, end) {
             match self.states.get_mut(&extent.range.sequence) {
                 Some(OfferState::Held { extent_count }) if *extent_count > 0 => {

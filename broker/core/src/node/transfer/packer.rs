@@ -84,7 +84,8 @@ impl Packer {
             );
         }
         state.index.expire(now_ms);
-        let (mut tails, mut sources) = (std::mem::take(&mut state.index.tails), Vec::new());
+        let mut tails = std::mem::take(&mut state.index.tails);
+        let mut sources = Vec::new();
         tails.retain(|&key, tail| {
             let Some(published) = lookup(key).filter(|it| tail.matches(it)) else {
                 return false;
@@ -92,7 +93,8 @@ impl Packer {
             let mut followers = Vec::from_iter(remote_followers(image, key, self.leader.broker));
             followers.retain(|it| state.packs_for(*it, &self.config, now_ms));
             followers.sort_unstable();
-            let (committed, end) = (published.high_watermark, published.view.end());
+            let committed = published.high_watermark;
+            let end = published.view.end();
             let from = tail.flushed_end.max(committed);
             if followers.is_empty() {
                 return !tail.extents.is_empty();

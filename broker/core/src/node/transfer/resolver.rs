@@ -75,10 +75,8 @@ impl Resolver {
 
     fn slice(&self, reference: &ObjectRange) -> Option<Bytes> {
         let (offer, held) = self.objects.get(&reference.sequence)?;
-        let (held, start) = (
-            held.as_ref()?,
-            reference.bytes.start.checked_sub(offer.bytes.start)?,
-        );
+        let held = held.as_ref()?;
+        let start = reference.bytes.start.checked_sub(offer.bytes.start)?;
         Some(held.slice_ref(held.get(start..)?.get(..reference.bytes.len())?))
     }
 }

@@ -124,11 +124,13 @@ fn a_recovered_quorum_has_one_voter_and_skips_the_terms_and_indexes_of_the_lost_
     restart_with_damaged(&mut script, 3, VOTE);
     let survivor = survivor(&script, 3);
     assert!(survivor.is_rejoining);
-    let (last, image) = (survivor.last, survivor.image.clone());
+    let last = survivor.last;
+    let image = survivor.image.clone();
     survivor.form_quorum(BrokerId(3), &image).unwrap();
 
     script.restart(3);
-    let (term, index) = (last.term + RECOVERY_GAP, last.index + RECOVERY_GAP);
+    let term = last.term + RECOVERY_GAP;
+    let index = last.index + RECOVERY_GAP;
     assert_eq!(script.last(3), Position { term, index });
     assert_eq!(script.voters(3), (vec![3], vec![]));
     assert_eq!(*script.broker(3).image, image);

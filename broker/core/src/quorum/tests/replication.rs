@@ -125,7 +125,8 @@ fn a_new_leader_rejects_proposals_until_it_has_applied_a_long_inherited_log() {
 #[test]
 fn a_response_beyond_the_leaders_log_commits_nothing() {
     let mut script = Script::stable(3);
-    let (term, last) = (script.term(1), script.write(1).index);
+    let term = script.term(1);
+    let last = script.write(1).index;
     for (match_index, is_rejected) in [(last + 1, false), (u64::MAX, false), (u64::MAX, true)] {
         for follower in [2, 3] {
             script.inject(

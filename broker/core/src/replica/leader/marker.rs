@@ -120,7 +120,8 @@ impl Leader {
         previous: Option<Receipt>,
         outputs: &mut Vec<Output>,
     ) -> Result<Outcome, Rejection> {
-        let (id, log) = (marker.producer_id, &local.log);
+        let id = marker.producer_id;
+        let log = &local.log;
         let state = log.transactions();
         let marker = Marker {
             first_offset: state

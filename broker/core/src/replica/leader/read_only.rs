@@ -24,7 +24,8 @@ impl Leader {
         if let Some(transient_error) = self.transient_error(local, context, append) {
             return Err(transient_error);
         }
-        let (expected, actual) = (append.batch.header().base_offset, local.log.end());
+        let expected = append.batch.header().base_offset;
+        let actual = local.log.end();
         if expected != actual {
             return Err(Rejection::OffsetMismatch { expected, actual });
         }
@@ -47,7 +48,8 @@ impl Leader {
         let Some(TransactionRole::Marker(previous)) = append.transaction else {
             return None;
         };
-        let (marker, state) = (append.batch.marker()?, local.log.transactions());
+        let marker = append.batch.marker()?;
+        let state = local.log.transactions();
         let last = state.last_marker(marker.producer_id);
         let is_needed = state.open(marker.producer_id).is_some()
             || last.is_some_and(|last| last.serial >= marker.serial);

@@ -297,11 +297,13 @@ fn rejoin_after_loss(starts_at_snapshot: bool, leader_start: u64) -> (Fetch, Log
         replica.lead(1, &[]);
         replica.write(3);
         replica.write(1);
-        let (ticket, before) = (Ticket(9), Some(Offset::new(start)));
+        let ticket = Ticket(9);
+        let before = Some(Offset::new(start));
         replica.run(Input::DeleteRecords { ticket, before });
         replica
     };
-    let (mut elected, mut follower) = (open(leader_start), open(3));
+    let mut elected = open(leader_start);
+    let mut follower = open(3);
     follower.write(2);
     elected.lead(2, &[]);
     let follow = Input::Follow {

@@ -304,7 +304,8 @@ fn aborted_while_away() -> (Harness, Harness) {
 
 /// A leader that has ended the transaction at offset 1, and a follower that lacks the marker.
 fn ended_while_away(outcome: TransactionOutcome) -> (Harness, Harness) {
-    let (mut leader, mut follower) = (compacted_replica(), compacted_replica());
+    let mut leader = compacted_replica();
+    let mut follower = compacted_replica();
     leader.lead_with(1, &[], &[]);
     leader.put("a", Some("committed"));
     transactions::open(&mut leader, 0, 1);
@@ -399,7 +400,8 @@ fn a_pass_from_before_a_loss_is_not_installed() {
 
 #[test]
 fn an_empty_log_that_starts_inside_a_batch_of_the_leader_is_copied_again() {
-    let (mut leader, mut follower) = (compacted_replica(), compacted_replica());
+    let mut leader = compacted_replica();
+    let mut follower = compacted_replica();
     leader.lead(2, &[]);
     leader.write(3);
     follower.replica.local.reset(at(2), at(2), &[]).unwrap();
@@ -411,7 +413,8 @@ fn an_empty_log_that_starts_inside_a_batch_of_the_leader_is_copied_again() {
 
 #[test]
 fn an_empty_log_that_was_reset_before_a_loss_is_copied_again() {
-    let (mut leader, mut follower) = (compacted_replica(), compacted_replica());
+    let mut leader = compacted_replica();
+    let mut follower = compacted_replica();
     leader.lead(2, &[]);
     leader.write(2);
     leader.write(2);

@@ -7,7 +7,8 @@ use crate::placement::{Copies, LogCopy};
 
 /// Whether `other` is elected although the operator has named `named`.
 fn is_better(other: &Harness, named: &Harness) -> bool {
-    let (key, mut copies) = (named.replica.log().key(), Copies::default());
+    let key = named.replica.log().key();
+    let mut copies = Copies::default();
     for (broker, Harness { replica, .. }) in [(1, named), (2, other)] {
         let copy = LogCopy::of(&replica.view(), replica.commit_mark());
         copies.insert(key, BrokerId(broker), copy);

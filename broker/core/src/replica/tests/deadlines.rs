@@ -7,7 +7,8 @@ const SEGMENT_MS: u64 = 3_600_000;
 
 fn open(disk: &Arc<SimDisk>, has_recovery_point: bool) -> Harness {
     let mut config = config(Durability::Fsync);
-    (config.log.segment_ms, config.has_recovery_point) = (SEGMENT_MS, has_recovery_point);
+    config.log.segment_ms = SEGMENT_MS;
+    config.has_recovery_point = has_recovery_point;
     Harness::open(disk.clone(), config)
 }
 
@@ -27,7 +28,8 @@ fn a_restart_does_not_reset_the_age_of_the_active_segment() {
 
 #[test]
 fn with_a_recovery_point_a_new_leader_rolls_at_once() {
-    let (mut leader, mut follower) = (empty_replica(), open(&Arc::new(SimDisk::new(1)), true));
+    let mut leader = empty_replica();
+    let mut follower = open(&Arc::new(SimDisk::new(1)), true);
     leader.lead(1, &[FOLLOWER]);
     leader.write(1);
     let fetch = follower.follow(1);

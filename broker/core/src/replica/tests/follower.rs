@@ -451,7 +451,8 @@ fn a_new_leader_serves_reads_once_its_initial_log_is_committed() {
 
 #[test]
 fn records_that_await_their_epoch_are_not_fetched_again() {
-    let (mut leader, mut follower) = (empty_replica(), empty_replica());
+    let mut leader = empty_replica();
+    let mut follower = empty_replica();
     leader.lead(1, &[FOLLOWER]);
     leader.write(3);
     let records = fetch_response(&leader, follower.follow(1), 1 << 20).unwrap();

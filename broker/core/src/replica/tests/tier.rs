@@ -482,7 +482,8 @@ fn an_unclean_leader_keeps_a_log_that_continues_the_tier_although_its_commit_mar
 #[test]
 fn an_unclean_leader_keeps_its_records_after_an_empty_tier_although_its_commit_mark_lags() {
     let Harness { disk, replica, .. } = replica_with_segments(tiered_config(), 4);
-    let (end, epoch) = (segment_start(1), LeaderEpoch(1));
+    let end = segment_start(1);
+    let epoch = LeaderEpoch(1);
     let mark = headwater_log::CommitMark { end, epoch };
     replica.log().write_commit_mark(mark).unwrap();
     drop(replica);

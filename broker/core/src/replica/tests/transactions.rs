@@ -262,7 +262,8 @@ fn leader_with_replayed_damage(absent: Vec<BrokerId>, has_intact_peer: bool) -> 
     let second = transactional(&mut harness, 0, 1);
     harness.append(second);
     harness.sync();
-    let (key, disk) = (harness.replica.log().key(), harness.disk.clone());
+    let key = harness.replica.log().key();
+    let disk = harness.disk.clone();
     drop(harness);
     // The first recovery raises the sync mark to the log end.
     drop(Harness::open(disk.clone(), config(Durability::Fsync)));
@@ -343,7 +344,8 @@ pub(super) fn end(
     outcome: TransactionOutcome,
     previous: Option<Receipt>,
 ) -> Option<Receipt> {
-    let (producer, serial) = (Producer { id: 7, epoch: 0 }, Serial(serial));
+    let producer = Producer { id: 7, epoch: 0 };
+    let serial = Serial(serial);
     harness.append(Append::marker(
         &Decision {
             producer,
@@ -360,7 +362,8 @@ pub(super) fn end(
 
 /// Returns the receipt of another replica that has had these transactions, with serials from 1.
 fn receipt_after(outcomes: &[TransactionOutcome]) -> Option<Receipt> {
-    let (mut harness, mut receipt) = (leader(), None);
+    let mut harness = leader();
+    let mut receipt = None;
     for (serial, outcome) in (1..).zip(outcomes) {
         open(&mut harness, serial as i32 - 1, serial);
         receipt = end(&mut harness, serial, *outcome, receipt);
@@ -399,7 +402,8 @@ fn a_lost_marker_is_replaced_at_the_next_batch_marker_or_owner_check() {
         // The receipt has only the latest commits.
         (&[Commit, Abort, Commit], Abort),
     ] {
-        let (receipt, replaced) = (receipt_after(lost), (outcome, Some(1)));
+        let receipt = receipt_after(lost);
+        let replaced = (outcome, Some(1));
         let mut harness = successor();
         let call = begin(&mut harness, 1);
         harness.step([completed(

@@ -77,7 +77,8 @@ impl Stream {
     }
 
     fn set_rack(&mut self, broker: u32, rack: &str) {
-        let (broker, rack) = (BrokerId(broker), rack.to_owned());
+        let broker = BrokerId(broker);
+        let rack = rack.to_owned();
         self.image
             .apply(&Command::SetRack { broker, rack })
             .unwrap();
@@ -113,7 +114,9 @@ impl Stream {
     }
 
     fn responses(&mut self) -> Vec<Path> {
-        let (now, throttle, mut paths) = (self.leader.now, MoveThrottle::new(1), Vec::new());
+        let now = self.leader.now;
+        let throttle = MoveThrottle::new(1);
+        let mut paths = Vec::new();
         self.notices = self.session.poll_transfers(now.monotonic_ms);
         self.resolver.on_notices(&self.notices);
         while let Some(planned) =
@@ -170,7 +173,8 @@ fn transfers_overlap_and_one_download_serves_all_partitions() {
     let mut stream = Stream::new(0);
     let first = stream.tick(100, true).unwrap();
     stream.write();
-    let (object, second) = (first.object, stream.tick(100, true).unwrap());
+    let object = first.object;
+    let second = stream.tick(100, true).unwrap();
     stream.deliver(second);
     stream.deliver(first);
     assert_eq!(stream.responses(), [Path::Bucket(2); 2]);
@@ -260,7 +264,8 @@ fn a_new_leader_epoch_packs_its_offsets_again() {
     let mut stream = Stream::new(0);
     let upload = stream.tick(100, true).unwrap();
     stream.deliver(upload);
-    (stream.leader, stream.epoch) = (leader_with(&[FOLLOWER], &[]), 3);
+    stream.leader = leader_with(&[FOLLOWER], &[]);
+    stream.epoch = 3;
     stream.leader.lead(3, &[FOLLOWER]);
     stream.write();
     stream.fetch(0);

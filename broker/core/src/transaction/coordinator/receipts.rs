@@ -83,7 +83,8 @@ mod tests {
             serial: Serial(1),
             commits: None,
         };
-        let (mut receipts, stored) = (Receipts::default(), vec![(partition(1, 0), receipt)]);
+        let mut receipts = Receipts::default();
+        let stored = vec![(partition(1, 0), receipt)];
         for producer_id in [1, 2, 3, 1] {
             receipts.set(producer_id, stored.clone());
         }

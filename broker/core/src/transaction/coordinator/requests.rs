@@ -388,14 +388,16 @@ impl TransactionCoordinator<'_> {
                 outcome: TransactionOutcome::Abort,
             });
         }
-        (state.producer.epoch, state.previous) = (EPOCH_MAX + 1, None);
+        state.producer.epoch = EPOCH_MAX + 1;
+        state.previous = None;
         self.set_state(id, state);
     }
 
     /// Makes space for a new id by forgetting idle ones of its tenant, if necessary.
     fn admit_id(&mut self, id: &TransactionalId) -> Result<(), TransactionError> {
         let idle_since_ms = self.context.now.wall_ms.saturating_sub(ID_IDLE_MS_MIN);
-        let (tenants, bytes) = (self.tenants.get(), id.as_str().len());
+        let tenants = self.tenants.get();
+        let bytes = id.as_str().len();
         let is_own =
             |it: &&TransactionalId| tenants.owner(it.as_str()) == tenants.owner(id.as_str());
         while self.check_memory(id, bytes, 1).is_err() && !self.context.wall_clock_suspect {
@@ -420,7 +422,8 @@ impl TransactionCoordinator<'_> {
         added_bytes: usize,
         halves: usize,
     ) -> Result<(), TransactionError> {
-        let (ledger, half) = (&self.state.ids.ledger, self.config.bytes_max);
+        let ledger = &self.state.ids.ledger;
+        let half = self.config.bytes_max;
         if ledger.total() + added_bytes <= half * halves {
             return Ok(());
         }

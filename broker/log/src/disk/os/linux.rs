@@ -30,7 +30,8 @@ impl Syscalls for Linux {
     fn read_nowait(&self, file: &File, buf: &mut [u8], position: u64) -> io::Result<usize> {
         let mut done = 0;
         while let Some(rest) = buf.get_mut(done..).filter(|rest| !rest.is_empty()) {
-            let (mut slices, at) = ([IoSliceMut::new(rest)], position + done as u64);
+            let mut slices = [IoSliceMut::new(rest)];
+            let at = position + done as u64;
             let read = retry_on_intr(|| {
                 rustix::io::preadv2(file, &mut slices, at, ReadWriteFlags::NOWAIT)
             });
@@ -115,7 +116,8 @@ mod tests {
     #[test]
     fn direct_read_neither_evicts_nor_fills_the_page_cache() {
         let dir = dir_on_a_device();
-        let (disk, path) = (OsDisk::open(dir.path()).unwrap(), Path::new("f"));
+        let disk = OsDisk::open(dir.path()).unwrap();
+        let path = Path::new("f");
         let file = disk.open(path, true).unwrap();
         file.write_at(&[&vec![7; MIB]], 0).unwrap();
         file.sync().unwrap();

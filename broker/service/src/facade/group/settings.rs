@@ -21,8 +21,9 @@ impl Broker {
             Action::AlterConfigs,
             Resource::Group(&alter.group),
         )?;
-        let before = self.image().group_settings(&alter.group);
-        let (before, after) = (before.queue(), before.altered(&alter)?.queue());
+        let stored = self.image().group_settings(&alter.group);
+        let before = stored.queue();
+        let after = stored.altered(&alter)?.queue();
         Box::pin(self.check_dead_letter_change(principal, &alter.group, &before, &after)).await?;
         self.store_group_settings(principal, alter, validate_only)
             .await

@@ -73,7 +73,8 @@ impl Broker {
             by_partition.entry(*partition).or_default().1 = Some(committed.clone());
         }
         let is_queue = group.summary.kind == GroupKind::Queue;
-        let (image, mut statuses) = (self.image(), Statuses::from_iter(group.queue.clone()));
+        let image = self.image();
+        let mut statuses = Statuses::from_iter(group.queue.clone());
         if is_queue {
             let call = |request| self.call_queue(key, request);
             let topics = queue_topics(call).await?;

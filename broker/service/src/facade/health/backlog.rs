@@ -23,10 +23,8 @@ impl Broker {
         let Some(shortfall) = status.shortfall else {
             return waiting;
         };
-        let (uploaded, growth) = (
-            shortfall.uploaded_bytes_per_second,
-            shortfall.growth_bytes_per_second,
-        );
+        let uploaded = shortfall.uploaded_bytes_per_second;
+        let growth = shortfall.growth_bytes_per_second;
         if growth == 0 {
             return format!("{waiting}; no upload has finished recently");
         }
@@ -41,9 +39,11 @@ impl Broker {
     /// `led_growth` is in bytes per second, over the partitions that this broker leads. Those that it
     /// follows use the same store, so they are assumed to grow alike.
     fn seconds_until_full(&self, led_growth: u64) -> u64 {
-        let (image, low_bytes) = (self.image(), self.storage.limits().low_bytes);
+        let image = self.image();
+        let low_bytes = self.storage.limits().low_bytes;
         let mut room = self.storage.space().free_bytes.saturating_sub(low_bytes) as f64;
-        let (mut replica_count, mut led_count) = (0.0_f64, 0.0_f64);
+        let mut replica_count = 0.0_f64;
+        let mut led_count = 0.0_f64;
         for handle in self.registry.handles() {
             let head = image.partition(handle.key).and_then(|it| it.tier);
             let Some((head, published)) = head.zip(handle.published()) else {
@@ -52,10 +52,8 @@ impl Broker {
             replica_count += 1.0;
             led_count += f64::from(published.leading_epoch.is_some());
             // A full disk drops the local copies of uploaded segments.
-            let (start, end) = (
-                published.view.local_start().get(),
-                published.view.end().get(),
-            );
+            let start = published.view.local_start().get();
+            let end = published.view.end().get();
             let uploaded = head.end.get().min(end).saturating_sub(start);
             room += published.size_bytes as f64 * uploaded as f64
                 / end.saturating_sub(start).max(1) as f64;

@@ -24,7 +24,8 @@ impl Broker {
                     .push(format!("{used} of {limit} {what}"));
             }
         };
-        let (image, groups) = (self.image(), &self.memory.groups);
+        let image = self.image();
+        let groups = &self.memory.groups;
         let is_local = |it: &u32| self.coordinator(PartitionIdx(*it)) == Some(self.id());
         let coordinators = (0..GROUPS_TOPIC_PARTITIONS).filter(is_local).count();
         let named = image.named_producer_usage().into_iter();

@@ -26,7 +26,8 @@ impl Broker {
     }
 
     fn bypass_findings(&self) -> Vec<Finding> {
-        let (image, own_id) = (self.image(), self.identity.broker_id);
+        let image = self.image();
+        let own_id = self.identity.broker_id;
         let Some(topic) = image
             .topics()
             .find(|it| uses_bucket(it) && it.replication_factor > 1)

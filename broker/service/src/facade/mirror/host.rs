@@ -204,7 +204,8 @@ impl Host for MirrorHost<'_> {
         from: Offset,
         bytes_max: usize,
     ) -> Result<LocalRead, MirrorError> {
-        let (image, id) = (self.0.image(), TopicId(key.topic));
+        let image = self.0.image();
+        let id = TopicId(key.topic);
         let topic = image
             .topic_by_id(id)
             .ok_or(Rejected::TopicNotFound { id })?;
@@ -255,7 +256,8 @@ impl Host for MirrorHost<'_> {
         let Ok(group) = self.0.kafka_group_key(namespace, name) else {
             return Ok(vec![false; offsets.len()]);
         };
-        let (principal, offsets) = (Principal::local(), offsets.to_vec());
+        let principal = Principal::local();
+        let offsets = offsets.to_vec();
         let request = Request::CommitMirrored(CommitMirrored { serial, offsets });
         let response = self.0.group_request(&principal, &group, request);
         let response = with_timeout("the group's coordinator", response).await??;

@@ -69,7 +69,8 @@ impl Broker {
         mut entries: Vec<Acknowledgement>,
     ) -> Result<Vec<Result<(), BrokerError>>, BrokerError> {
         self.authorize(principal, Action::Read, Resource::Group(group))?;
-        let (image, mut allowed_topic) = (self.image(), None);
+        let image = self.image();
+        let mut allowed_topic = None;
         let mut results = Vec::with_capacity(entries.len());
         entries.retain(|&Acknowledgement { partition, .. }| {
             let id = TopicId(partition.topic);

@@ -75,7 +75,8 @@ impl Broker {
         after: Option<&GroupKey>,
         max: usize,
     ) -> Result<Vec<GroupSummary>, BrokerError> {
-        let (mut queues, mut after) = (Vec::new(), after.cloned());
+        let mut queues = Vec::new();
+        let mut after = after.cloned();
         loop {
             let groups = self
                 .list_groups(principal, namespace, after.as_ref(), LIST_PAGE_SIZE_MAX)

@@ -164,7 +164,8 @@ impl Broker {
             let letters = self.build_letters(call, from, &originals, target.batch_bytes_max)?;
             let bytes = letters.iter().map(|it| batch_bytes_max(&it.record)).sum();
             let memory = self.memory.ingest.take(&target.tenant, bytes).await;
-            let (compression, bytes_max) = (target.compression, target.batch_bytes_max);
+            let compression = target.compression;
+            let bytes_max = target.batch_bytes_max;
             let (batches, mut memory) =
                 blocking_with_permit(self.shared.decode_permits.0.clone(), move || {
                     let _originals = originals;
@@ -189,9 +190,11 @@ impl Broker {
         let setting = settings.dead_letter_topic.as_deref();
         let setting = setting.ok_or_else(|| invalid_target("is no longer set".to_owned()))?;
         let topics = self.request_queue_topics(&call.group).await?;
-        let (name, image) = (self.dead_letter_topic_name(setting)?, self.image());
+        let name = self.dead_letter_topic_name(setting)?;
+        let image = self.image();
         let topic = self.check_dead_letter_topic(&image, &name, &topics)?;
-        let (first, count) = (call.partition.index as usize, topic.partitions.len());
+        let first = call.partition.index as usize;
+        let count = topic.partitions.len();
         let index = (first..first + count).find(|it| topic.partitions[it % count].leader.is_some());
         let config = self.effective_config(topic);
         Ok(Target {
@@ -254,11 +257,14 @@ impl Broker {
         originals: &Originals,
         bytes_max: usize,
     ) -> Result<Vec<Letter>, BrokerError> {
-        let (image, partition, wall_ms) = (self.image(), call.partition, self.now().wall_ms);
+        let image = self.image();
+        let partition = call.partition;
+        let wall_ms = self.now().wall_ms;
         let source = image.topic_by_id(TopicId(partition.topic));
         let source =
             source.ok_or(headwater_core::group::Rejection::UnknownPartition { partition })?;
-        let (source, mut letters) = (source.name.for_kafka(self.default_namespace()), Vec::new());
+        let source = source.name.for_kafka(self.default_namespace());
+        let mut letters = Vec::new();
         for range in &call.ranges {
             let offsets =
                 range.offsets.start.max(from).get()..range.offsets.end.min(originals.end).get();
@@ -329,17 +335,17 @@ fn encode(
     compression: Compression,
     bytes_max: usize,
 ) -> Result<Vec<(Batch, Offset)>, RecordError> {
-    let (mut batches, mut letters) = (Vec::new(), letters.iter().peekable());
+    let mut batches = Vec::new();
+    let mut letters = letters.iter().peekable();
     while let Some(first) = letters.next() {
-        let (mut records, mut bytes, mut last) = (
-            vec![&first.record],
-            batch_bytes_max(&first.record),
-            first.offset,
-        );
+        let mut records = vec![&first.record];
+        let mut bytes = batch_bytes_max(&first.record);
+        let mut last = first.offset;
         while let Some(next) =
             letters.next_if(|it| bytes + encoded_bytes_max(&it.record) <= bytes_max)
         {
-            (bytes, last) = (bytes + encoded_bytes_max(&next.record), next.offset);
+            bytes = bytes + encoded_bytes_max(&next.record);
+            last = next.offset;
             records.push(&next.record);
         }
         let mut batch = build(&records, compression)?;

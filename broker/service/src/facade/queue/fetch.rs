@@ -51,7 +51,8 @@ impl Broker {
     ) -> Result<QueueFetched, BrokerError> {
         self.authorize(principal, Action::Read, Resource::Group(&request.group))?;
         request.wait = request.wait.min(self.limits().fetch_wait_max);
-        let (group, mut draining) = (request.group.clone(), self.draining());
+        let group = request.group.clone();
+        let mut draining = self.draining();
         let fetched = if request.records_max == 0 {
             Box::pin(self.check_queue_fetch(principal, &request)).await?;
             None
@@ -120,12 +121,14 @@ impl Broker {
         principal: &Principal,
         mut request: QueueFetch,
     ) -> Result<Option<QueueFetched>, BrokerError> {
-        let (deadline, kind) = (Instant::now() + request.wait, QuotaKind::ConsumeBytes);
+        let deadline = Instant::now() + request.wait;
+        let kind = QuotaKind::ConsumeBytes;
         request.bytes_max = request.bytes_max.min(self.limits().fetch_bytes_max);
         while let Some(rate) = self.quota(principal, kind) {
             let bytes_max = usize::try_from(rate.saturating_mul(FETCH_QUOTA_SECONDS));
             request.bytes_max = request.bytes_max.min(bytes_max.unwrap_or(usize::MAX));
-            let (debt, now) = (self.charge(principal, kind, 0), Instant::now());
+            let debt = self.charge(principal, kind, 0);
+            let now = Instant::now();
             if debt.is_zero() {
                 break;
             }
@@ -151,7 +154,8 @@ impl Broker {
         if let Some(mailbox) = mailboxes.get(group).filter(|it| !it.is_closed()) {
             return drop(mailbox.send(Message::Fetch(fetch)));
         }
-        let (group, (mailbox, messages)) = (group.clone(), mpsc::unbounded_channel());
+        let group = group.clone();
+        let (mailbox, messages) = mpsc::unbounded_channel();
         drop(mailbox.send(Message::Fetch(fetch)));
         mailboxes.insert(group.clone(), mailbox);
         drop(mailboxes);

@@ -191,7 +191,8 @@ impl RedriveCall<'_> {
 
     /// Handles the first letter and those that can share its batch, and returns their number.
     async fn handle_first(&mut self, letters: &[DeadLetter]) -> Result<usize, BrokerError> {
-        let (image, first) = (self.broker.image(), &letters[0]);
+        let image = self.broker.image();
+        let first = &letters[0];
         let name = self.broker.dead_letter_topic_name(&first.topic).ok();
         let topic = name.and_then(|it| image.topic(&it));
         let Some(topic) = topic.filter(|it| self.topics.contains(&it.id)) else {

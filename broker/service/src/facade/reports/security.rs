@@ -24,7 +24,8 @@ impl Reports<'_> {
         principal: &Principal,
         request: &v1::CheckPermissionRequest,
     ) -> Result<v1::CheckPermissionResponse, BrokerError> {
-        let (broker, name) = (self.broker, &request.name);
+        let broker = self.broker;
+        let name = &request.name;
         let own = principal.identity();
         let identity = if request.principal.is_empty() || request.principal == own.name.as_str() {
             Identity::clone(&own)

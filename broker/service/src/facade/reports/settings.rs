@@ -46,10 +46,8 @@ impl Reports<'_> {
                 .get_broker_settings(request)
                 .await
         };
-        let (remote, request) = (
-            self.broker.remote_brokers(),
-            v1::GetBrokerSettingsRequest::default(),
-        );
+        let remote = self.broker.remote_brokers();
+        let request = v1::GetBrokerSettingsRequest::default();
         let mut responses = remote.fan_out([broker], timeout, request, call).await;
         response.unanswered = responses.failed.pop();
         Ok(responses.succeeded.pop().map_or(response, |(_, it)| it))

@@ -31,7 +31,8 @@ impl Positions {
             return Ok(());
         };
         let call = |request| {
-            let (group, request) = (key.clone(), Request::Queue(request));
+            let group = key.clone();
+            let request = Request::Queue(request);
             let input = move |ticket| Input::Request {
                 ticket,
                 group,

@@ -47,7 +47,8 @@ impl QueueFindings {
         groups: &[Positions],
         logs: &Logs,
     ) -> Vec<Finding> {
-        let (mut findings, mut previous) = (Vec::new(), std::mem::take(&mut self.removals));
+        let mut findings = Vec::new();
+        let mut previous = std::mem::take(&mut self.removals);
         for Positions { key, queue, .. } in groups {
             let Some(queue) = queue else {
                 continue;
@@ -74,10 +75,8 @@ impl QueueFindings {
                     status,
                 ))
             }));
-            let (mut removals, count) = (
-                previous.remove(key).unwrap_or_default(),
-                removed_count(statuses, logs),
-            );
+            let mut removals = previous.remove(key).unwrap_or_default();
+            let count = removed_count(statuses, logs);
             if removals.observe(now_ms, count) {
                 let message = format!(
                     "{count} offsets were removed from the log before the queue had finished them"
@@ -117,7 +116,9 @@ fn full(
     partition: &str,
     status: &PartitionStatus,
 ) -> Finding {
-    let (delayed, failed, limit) = (status.delayed, status.archiving, settings.unfinished_max);
+    let delayed = status.delayed;
+    let failed = status.archiving;
+    let limit = settings.unfinished_max;
     let message = format!(
         "{partition} has {delayed} delayed and {failed} failed records, and its limit is {limit}"
     );

@@ -208,10 +208,8 @@ impl ForwardServer {
         let mut requests = Receiving::new(body, FORWARD_GROUP_REQUEST_BYTES_MAX);
         let request: v1::FindEpochEndRequest = requests.message().await?.unwrap_or_default();
         let key = PartitionKey::from_proto(request.partition).map_err(malformed)?;
-        let (epoch, leader_epoch) = (
-            LeaderEpoch(request.epoch),
-            LeaderEpoch(request.leader_epoch),
-        );
+        let epoch = LeaderEpoch(request.epoch);
+        let leader_epoch = LeaderEpoch(request.leader_epoch);
         let (end, epochs) = self
             .broker
             .find_epoch_end(key, epoch, leader_epoch)

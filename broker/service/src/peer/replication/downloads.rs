@@ -42,8 +42,10 @@ impl Downloads {
             self.tasks.remove(&sequence);
         }
         for offer in notices.offers {
-            let (transfers, resolver) = (self.transfers.clone(), self.resolver.clone());
-            let (results, sequence) = (self.results.clone(), offer.object.sequence);
+            let transfers = self.transfers.clone();
+            let resolver = self.resolver.clone();
+            let results = self.results.clone();
+            let sequence = offer.object.sequence;
             let task = self.runtime.spawn(async move {
                 let read = match transfers {
                     Some(transfers) => transfers.download(&offer).await,

@@ -69,7 +69,8 @@ impl Followers {
         Ok(Box::pin(async move {
             tokio::pin!(stopped);
             let mut added = self.fetches.watch_leaders();
-            let (mut followed, mut tasks) = (HashSet::new(), JoinSet::new());
+            let mut followed = HashSet::new();
+            let mut tasks = JoinSet::new();
             loop {
                 added.mark_unchanged();
                 for (leader, queue) in self.fetches.leaders() {
@@ -184,7 +185,8 @@ impl Followers {
     }
 
     fn deliver(&self, inputs: Vec<(PartitionKey, Input)>, memory: &ReplicationMemory) {
-        let (mut by_shard, mut bytes) = (BTreeMap::<usize, Vec<Message>>::new(), 0);
+        let mut by_shard = BTreeMap::<usize, Vec<Message>>::new();
+        let mut bytes = 0;
         for (key, input) in inputs {
             if let Input::Replicate(records) = &input {
                 bytes += records.batch_bytes();

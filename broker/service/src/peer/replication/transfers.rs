@@ -101,7 +101,8 @@ impl Transfers {
 
     /// Starts the upload of each object as soon as it is packed. Blocking.
     fn flush(self: Arc<Self>, mut flush: Flush) {
-        let (mut memory, mut lacks_memory) = (Vec::new(), false);
+        let mut memory = Vec::new();
+        let mut lacks_memory = false;
         while let Some(Upload { object, bytes }) = flush.next_upload(|bytes| {
             let reserved = self.parts.memory.try_take_upload(bytes);
             lacks_memory |= reserved.is_none();
@@ -154,7 +155,8 @@ impl Transfers {
     }
 
     async fn sweep_periodically(&self) {
-        let (tier, mut idle_until) = (&self.parts.tier, Instant::now());
+        let tier = &self.parts.tier;
+        let mut idle_until = Instant::now();
         loop {
             sleep(Duration::from_millis(TRANSFER_SWEEP_INTERVAL_MS)).await;
             let image = (self.parts.image)();

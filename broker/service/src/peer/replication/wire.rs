@@ -146,7 +146,8 @@ fn decode_divergence(
 }
 
 pub(super) fn encode_offer(offer: Offer) -> v1::TransferOffer {
-    let (sequence, bytes) = (offer.object.sequence, offer.bytes);
+    let sequence = offer.object.sequence;
+    let bytes = offer.bytes;
     v1::TransferOffer {
         broker_epoch: offer.object.leader.epoch.0,
         range: Some(encode_range(ObjectRange { sequence, bytes })),

@@ -310,7 +310,8 @@ mod tests {
 
     #[test]
     fn a_charge_above_the_limit_blocks_only_its_own_tenant() {
-        let (pool, shop) = (Pool::new(64), tenant("shop"));
+        let pool = Pool::new(64);
+        let shop = tenant("shop");
         let _held = pool.charge(&shop, 100);
         assert!(pool.is_overdrawn(&shop) && pool.try_take(&shop, 1).is_none());
         assert!(pool.try_take(&tenant("bank"), 12).is_some());
@@ -318,7 +319,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_waiter_delays_only_its_own_tenant_and_may_give_up() {
-        let (pool, shop) = (Pool::new(64), tenant("shop"));
+        let pool = Pool::new(64);
+        let shop = tenant("shop");
         let held = pool.take(&shop, 40).await;
         let [mut first, mut second] = [20, 1_000].map(|it| pool.take(&shop, it).boxed());
         assert!((&mut first).now_or_never().is_none() && (&mut second).now_or_never().is_none());

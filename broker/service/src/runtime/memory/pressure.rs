@@ -35,7 +35,8 @@ pub async fn relieve_pressure(limit_bytes: u64, connections: OpenConnections) {
         }) => bytes,
         _ => u64::MAX,
     };
-    let (mut purge, mut next_warning) = (None, Instant::now());
+    let mut purge = None;
+    let mut next_warning = Instant::now();
     while let Some(resident_bytes) = resident.anonymous_bytes() {
         if resident_bytes > limit_bytes / 100 * PURGE_START_PERCENT {
             purge.get_or_insert_with(ImmediatePurge::start);

@@ -46,7 +46,8 @@ pub struct SessionMemory(Option<(Reservation, Reservation)>);
 impl ResponseBudget {
     pub(super) fn new(bytes: u64, has_tier: bool) -> ResponseBudget {
         let cold_bytes = u64::from(has_tier) * bytes / COLD_BUDGET_DIVISOR;
-        let (small_bytes, list_bytes) = (bytes / SMALL_BUDGET_DIVISOR, bytes / LIST_BUDGET_DIVISOR);
+        let small_bytes = bytes / SMALL_BUDGET_DIVISOR;
+        let list_bytes = bytes / LIST_BUDGET_DIVISOR;
         ResponseBudget {
             hot: Pool::new(bytes - cold_bytes - small_bytes - list_bytes),
             cold: Pool::new(cold_bytes),
@@ -89,7 +90,8 @@ impl ResponseBudget {
     /// Resizes a reservation to the size of its response. Returns `false` if that is not free.
     pub fn cover(&self, held: &mut ResponseMemory, bytes: usize) -> bool {
         held.shrink_to(bytes);
-        let (tenant, missing) = (&held.tenant, bytes - held.bytes());
+        let tenant = &held.tenant;
+        let missing = bytes - held.bytes();
         let small =
             || (bytes <= FETCH_STARVED_BYTES).then(|| self.small.try_take(tenant, missing))?;
         let added = match missing {

@@ -228,7 +228,8 @@ impl MemorySplit {
         let produce_bytes_min = IN_FLIGHT_BYTES_MIN.max(4 * needs.message_bytes_max);
         let fetch_bytes_min = IN_FLIGHT_BYTES_MIN.max(2 * needs.fetch_bytes_max);
         let in_flight_bytes = produce_bytes_min + fetch_bytes_min;
-        let (tier_min, tier_max) = (needs.tier_min, needs.tier_max);
+        let tier_min = needs.tier_min;
+        let tier_max = needs.tier_max;
         let tier_bytes = tier_min.cache_bytes + tier_min.uploads * UPLOAD_BYTES;
         let minimum_bytes =
             BASELINE_BYTES + partitions_bytes + connections_bytes + in_flight_bytes + tier_bytes;

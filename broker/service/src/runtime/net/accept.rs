@@ -169,7 +169,8 @@ impl futures::Stream for Incoming {
             let is_spare = Arc::ptr_eq(permit.semaphore(), &self.limit.spare_permits);
             let spare_of = is_spare.then(|| self.limit.permits.clone());
             let slot = ConnectionSlot::new(&self.limit.open_connections, permit, spare_of);
-            let (admission, mut tls) = (self.admission(), self.tls.clone());
+            let admission = self.admission();
+            let mut tls = self.tls.clone();
             // Logins need TLS, so a slow handshake matters more than a plain-text client's delay.
             if let (Some(tls), Admission::Authentication(..)) = (&mut tls, &admission) {
                 let peer = stream.peer_addr();

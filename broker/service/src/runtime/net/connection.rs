@@ -94,7 +94,8 @@ impl ConnectionSlot {
     /// Exchanges a spare slot for a regular one, if one is free. Returns whether it is regular now.
     pub(super) fn try_upgrade(&mut self) -> bool {
         if let Some(Ok(permit)) = self.spare_of.clone().map(Semaphore::try_acquire_owned) {
-            (self._permit, self.spare_of) = (permit, None);
+            self._permit = permit;
+            self.spare_of = None;
         }
         self.spare_of.is_none()
     }
@@ -163,7 +164,8 @@ impl Connection {
     /// Waits for the readers of HTTP/2 streams after each `frame_bytes`, so that they can pause the
     /// connection in time. Holds `buffer` until the connection closes.
     pub fn read_in_frames(&mut self, frame_bytes: usize, buffer: Option<OwnedSemaphorePermit>) {
-        (self.turn_bytes_max, self._frame_buffer) = (frame_bytes, buffer);
+        self.turn_bytes_max = frame_bytes;
+        self._frame_buffer = buffer;
     }
 
     /// Returns the next byte without consuming it.

@@ -103,7 +103,8 @@ impl OpenConnections {
         &self,
         security: &Security,
     ) -> BTreeMap<PrincipalName, (u64, Option<u64>)> {
-        let (open, mut counts) = (self.0.lock(), BTreeMap::new());
+        let open = self.0.lock();
+        let mut counts = BTreeMap::new();
         for connection in open.iter().filter(|it| !it.close_handle.is_closed()) {
             let subjects = connection.status.subjects.lock();
             for subject in subjects.iter() {
@@ -195,7 +196,8 @@ mod tests {
         let name = |it| PrincipalName::parse(it).unwrap();
         let open = OpenConnections::default();
         let connect = |tenant, is_large| {
-            let (close_handle, status) = (CloseHandle::default(), ConnectionStatus::default());
+            let close_handle = CloseHandle::default();
+            let status = ConnectionStatus::default();
             *status.subjects.lock() = vec![name(tenant)];
             status.has_large_buffers.store(is_large, Ordering::Relaxed);
             open.0.lock().push(OpenConnection {

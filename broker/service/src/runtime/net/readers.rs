@@ -30,7 +30,8 @@ impl BusyReader {
             task: AtomicWaker::new(),
         });
         // A forced yield would look like a wait.
-        let (waker, mut read) = (Waker::from(wakeup.clone()), pin!(unconstrained(read)));
+        let waker = Waker::from(wakeup.clone());
+        let mut read = pin!(unconstrained(read));
         std::future::poll_fn(|context| {
             wakeup.task.register(context.waker());
             let _busy = busy.lock().take();

@@ -68,7 +68,8 @@ pub(super) struct Acceptors {
 
 impl Acceptors {
     pub(super) fn new(certificates: Certificates) -> Acceptors {
-        let (server, clients) = (&certificates.server, certificates.clients.as_deref());
+        let server = &certificates.server;
+        let clients = certificates.clients.as_deref();
         if let Some(clients) = clients {
             tracing::info!(authorities = ?clients.subjects, "accepting client certificates");
             if clients.has_chain {

@@ -100,7 +100,8 @@ pub async fn check(
             ..CheckReport::default()
         },
     };
-    let (mut passed, mut is_reachable) = (Vec::new(), true);
+    let mut passed = Vec::new();
+    let mut is_reachable = true;
     for operation in Operation::ALL {
         let mut report = OperationReport {
             name: operation.name(),
@@ -142,8 +143,10 @@ impl OperationReport {
 impl Check {
     /// Returns the transferred bytes of an operation that measures throughput, and otherwise 0.
     async fn run(&mut self, operation: Operation) -> Result<usize, StoreError> {
-        let (store, key) = (&*self.store, |name: &str| format!("{}{name}", self.prefix));
-        let (small, contents) = (key("small"), self.block.slice(..1_024));
+        let store = &*self.store;
+        let key = |name: &str| format!("{}{name}", self.prefix);
+        let small = key("small");
+        let contents = self.block.slice(..1_024);
         let large: Vec<String> = (0..STREAMS).map(|it| key(&it.to_string())).collect();
         match operation {
             Operation::List => drop(store.list(&self.prefix, None, 1).await?),

@@ -118,15 +118,11 @@ async fn removing_a_client_ca_ends_its_sessions() {
 
 #[tokio::test]
 async fn a_rejected_certificate_is_audited_with_its_cause() {
-    let (site, now, day) = (
-        Site::start(&[]).await,
-        SystemTime::now(),
-        Duration::from_secs(86_400),
-    );
-    let (own, foreign) = (
-        &site.files.client_authority,
-        Authority::generate(now).unwrap().0,
-    );
+    let site = Site::start(&[]).await;
+    let now = SystemTime::now();
+    let day = Duration::from_secs(86_400);
+    let own = &site.files.client_authority;
+    let foreign = Authority::generate(now).unwrap().0;
     let ca = Pem::read(site.files.path("ca.crt").as_ref()).unwrap();
     for (issued, cause) in [
         (own.issue_client("a", now - 2 * day, day), "has expired"),

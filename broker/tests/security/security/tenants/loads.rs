@@ -297,7 +297,8 @@ impl Site {
         count: usize,
         attempt: impl AsyncFn(&mut Client) -> bool,
     ) -> usize {
-        let (started, succeeded) = (AtomicUsize::new(0), AtomicUsize::new(0));
+        let started = AtomicUsize::new(0);
+        let succeeded = AtomicUsize::new(0);
         let work = async |mut client: Client| {
             while started.fetch_add(1, Ordering::Relaxed) < count {
                 succeeded.fetch_add(usize::from(attempt(&mut client).await), Ordering::Relaxed);

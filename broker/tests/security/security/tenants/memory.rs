@@ -80,7 +80,8 @@ impl Site {
 
     /// Applies loads at once while `bank` works. Returns the peak memory.
     fn measure(&self, loads: &[(Load, Protocol)], scale: usize) -> u64 {
-        let (started, running) = (Instant::now(), std::sync::Arc::new(()));
+        let started = Instant::now();
+        let running = std::sync::Arc::new(());
         let watched = std::sync::Arc::downgrade(&running);
         let sample = || {
             let mut peak_mib = 0;
@@ -91,11 +92,13 @@ impl Site {
             peak_mib
         };
         let bank = async || {
-            let (mut rounds, mut slowest) = (0, Duration::ZERO);
+            let mut rounds = 0;
+            let mut slowest = Duration::ZERO;
             while rounds == 0 || watched.strong_count() > 0 {
                 let started = Instant::now();
                 self.assert_bank_works().await;
-                (rounds, slowest) = (rounds + 1, slowest.max(started.elapsed()));
+                rounds += 1;
+                slowest = slowest.max(started.elapsed());
                 tokio::time::sleep(Duration::from_secs(1)).await;
             }
             (rounds, slowest)

@@ -115,7 +115,10 @@ async fn an_acl_for_the_default_namespace_is_created_as_it_is_described() {
     let site = Site::start(&[]).await;
     site.create("shop/orders", 1).await;
     site.create("shoes", 1).await;
-    let (topic, prefixed, read, allow) = (2, 4, 3, 3);
+    let topic = 2;
+    let prefixed = 4;
+    let read = 3;
+    let allow = 3;
     let acl = kafka::create_acls_request::AclCreation::default()
         .with_resource_type(topic)
         .with_resource_name("default/sho".into())
@@ -133,7 +136,11 @@ async fn an_acl_for_the_default_namespace_is_created_as_it_is_described() {
 #[tokio::test]
 async fn an_acl_that_would_deny_none_of_a_namespaces_groups_is_rejected() {
     let site = Site::start(&[]).await;
-    let (group, prefixed, read, deny, invalid_request) = (3, 4, 3, 2, 42);
+    let group = 3;
+    let prefixed = 4;
+    let read = 3;
+    let deny = 2;
+    let invalid_request = 42;
     let acls = ["shop/", "shop.", "team/"].map(|name| {
         kafka::create_acls_request::AclCreation::default()
             .with_resource_type(group)

@@ -111,7 +111,8 @@ async fn waiting_and_stalled_fetches_do_not_shrink_another_tenants_responses() {
 async fn the_console_keeps_tails_for_others_and_counts_them_as_connections() {
     let site = start().await;
     let tails = async |login: &Login, topic: &str| {
-        let (path, mut open) = (format!("/tail/events?topic={topic}"), Vec::new());
+        let path = format!("/tail/events?topic={topic}");
+        let mut open = Vec::new();
         let header = format!("authorization: {}", login.header().unwrap());
         while let (head, stream) = site.web(&path, &header).await
             && head.starts_with("HTTP/1.1 200")
@@ -122,10 +123,8 @@ async fn the_console_keeps_tails_for_others_and_counts_them_as_connections() {
     };
     site.change("bank/app", [limit(v1::QuotaKind::Connections, 1)])
         .await;
-    let (shop, bank) = (
-        tails(&SHOP, "shop/wide").await,
-        tails(&BANK, "bank/ledger").await,
-    );
+    let shop = tails(&SHOP, "shop/wide").await;
+    let bank = tails(&BANK, "bank/ledger").await;
     assert_eq!((shop.len(), bank.len()), (8, 1));
 }
 
@@ -209,7 +208,8 @@ async fn subscribers_with_a_full_window_delay_no_other_read() {
         .initial_stream_window_size(100)
         .connect_with_connector(tower::service_fn(connect))
         .await;
-    let (mut client, mut unread) = (ConsumerServiceClient::new(channel.unwrap()), Vec::new());
+    let mut client = ConsumerServiceClient::new(channel.unwrap());
+    let mut unread = Vec::new();
     for _ in 0..10 {
         let request = v1::SubscribeRequest {
             max_bytes: 3_000,
@@ -225,7 +225,8 @@ async fn subscribers_with_a_full_window_delay_no_other_read() {
 #[tokio::test]
 async fn a_worker_that_never_acknowledges_stops_only_its_tenants_queues() {
     let site = Site::start(&SMALL).await;
-    let (shop, bank) = (site.grpc(&SHOP).await, site.grpc(&BANK).await);
+    let shop = site.grpc(&SHOP).await;
+    let bank = site.grpc(&BANK).await;
     let produce = async |channel: &Channel, login: &Login, topic: &str, count: usize| {
         site.create(topic, 1).await;
         let request = message!(ProduceRequest {
@@ -239,7 +240,8 @@ async fn a_worker_that_never_acknowledges_stops_only_its_tenants_queues() {
     };
     produce(&shop, &SHOP, "shop/jobs", 10_000).await;
     produce(&bank, &BANK, "bank/jobs", 100).await;
-    let (mut shop, mut bank) = (QueueServiceClient::new(shop), QueueServiceClient::new(bank));
+    let mut shop = QueueServiceClient::new(shop);
+    let mut bank = QueueServiceClient::new(bank);
     // Kafka clients could use these queues too.
     let names = Vec::from_iter((0..30).map(|index| format!("shop.{index}")));
     for name in &names {
@@ -274,7 +276,8 @@ async fn a_worker_that_never_acknowledges_stops_only_its_tenants_queues() {
     assert!((1..names.len()).contains(&held.len()), "{}", held.len());
     assert_warned(&site, "consumer groups").await;
 
-    let (namespace, queue) = ("bank", "jobs");
+    let namespace = "bank";
+    let queue = "jobs";
     let declare = message!(DeclareQueueRequest {
         namespace,
         queue,

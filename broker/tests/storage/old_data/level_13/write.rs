@@ -19,7 +19,8 @@ const WAIT: Wait = Wait::seconds(120).every_ms(100);
 
 pub(super) async fn write() -> TempDir {
     let fixture = tempfile::tempdir().unwrap();
-    let (root, url) = (fixture.path(), bucket_url(fixture.path()));
+    let root = fixture.path();
+    let url = bucket_url(fixture.path());
     let until_ms = Some(write_lost_cluster(root).await);
 
     let dir = tempfile::tempdir().unwrap();

@@ -363,7 +363,8 @@ impl Leader {
 
     pub(super) fn batches(&self, head: Head) -> Vec<Batch> {
         let reader = self.reader();
-        let (mut batches, mut from) = (Vec::new(), head.start);
+        let mut batches = Vec::new();
+        let mut from = head.start;
         while from < head.end {
             let slice = block_on(reader.read(KEY, head.number, from, head.end, 1 << 26)).unwrap();
             assert!(slice.next_offset > from, "{head:?} is readable");

@@ -24,8 +24,10 @@ pub(super) async fn check(
     partitions: Vec<SourcePartition>,
 ) -> (Findings, Sizes) {
     use Check::{AutoCreation, CopyTime, Records, Transactions};
-    let (mut findings, mut sizes) = (Findings::default(), Vec::new());
-    let (inspector, broker) = (source.inspect(), format!("broker {node}"));
+    let mut findings = Findings::default();
+    let mut sizes = Vec::new();
+    let inspector = source.inspect();
+    let broker = format!("broker {node}");
     if let Err(error) = inspector.probe(node).await {
         let message = format!("{error}; a mirror needs every address in advertised.listeners");
         findings.block(Check::Brokers, &broker, message);
@@ -82,7 +84,8 @@ async fn first_batches(
     let starts = source
         .list_offsets(node, partitions, Position::LogStart)
         .await?;
-    let (mut pending, mut empty_fetches) = (Vec::new(), 0);
+    let mut pending = Vec::new();
+    let mut empty_fetches = 0;
     for (partition, start) in partitions.iter().zip(starts) {
         match start {
             Ok(start) => pending.push((partition.clone(), start)),

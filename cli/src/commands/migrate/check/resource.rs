@@ -37,7 +37,8 @@ pub(super) fn mirror(config: &SourceConfig, scope: &Scope) -> String {
         text += "      passwordSecret: {name: kafka-login}  # create it with the key password\n";
     }
     for (key, filter) in [("topics", &scope.topics), ("groups", &scope.groups)] {
-        let (include, exclude) = (list(&filter.include), list(&filter.exclude));
+        let include = list(&filter.include);
+        let exclude = list(&filter.exclude);
         text += &format!("  {key}: {{include: {include}, exclude: {exclude}}}\n");
     }
     text

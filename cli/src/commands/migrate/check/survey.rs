@@ -118,7 +118,8 @@ impl Survey<'_> {
     }
 
     async fn check_settings(&mut self, topics: &[String]) {
-        let (findings, checks) = (&mut self.findings, [Check::Settings, Check::CopyTime]);
+        let findings = &mut self.findings;
+        let checks = [Check::Settings, Check::CopyTime];
         for names in topics.chunks(NAMES_PER_REQUEST_MAX) {
             let results = self.source.topic_settings(names).await;
             let Some(results) = findings.or_skip(&checks, "", results) else {
@@ -148,7 +149,8 @@ impl Survey<'_> {
     }
 
     async fn check_security(&mut self) {
-        let (findings, inspector) = (&mut self.findings, self.source.inspect());
+        let findings = &mut self.findings;
+        let inspector = self.source.inspect();
         let acls = self.source.acls().await;
         if let Err(SourceError::Denied(_)) = acls {
             let cause = "without Describe on the cluster, the source lists only the groups that the login may describe";

@@ -68,7 +68,8 @@ fn the_copy_time_is_compared_with_the_limit_of_the_cleanup_policy() {
         ("cleanup.policy", "compact", &["tombstone", ""]),
         ("remote.storage.enable", "true", &["not checked", ""]),
     ] {
-        let (settings, time) = (settings(&[(key, value)]), Duration::from_secs(2));
+        let settings = settings(&[(key, value)]);
+        let time = Duration::from_secs(2);
         check(|it| rules::copy_time(it, "a", &settings, time), expected);
     }
 }

@@ -129,7 +129,8 @@ fn add_settings(
         values.extend(unlimited.map(|(key, value)| (key, value.to_owned())));
     }
     let is_compacted = values["cleanup.policy"].contains("compact");
-    let (mut config, mut notes) = (TopicConfig::default(), Vec::new());
+    let mut config = TopicConfig::default();
+    let mut notes = Vec::new();
     for (key, value) in values {
         let Some(setting) = KafkaKey::find(key).and_then(KafkaKey::setting) else {
             notes.push(format!(

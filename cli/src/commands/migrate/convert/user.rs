@@ -16,7 +16,8 @@ struct ByteRate {
 }
 
 pub(super) fn convert(resource: &Resource, manifest: &mut Manifest) -> Result<(), String> {
-    let (source, name): (UserSpec, _) = (resource.spec()?, &resource.metadata.name);
+    let source: UserSpec = resource.spec()?;
+    let name = &resource.metadata.name;
     check_name(name)?;
     manifest.claim("the user", name)?;
     let Some(authentication) = source.authentication else {
@@ -72,7 +73,8 @@ fn add_user(
 ) -> Result<(), String> {
     let name = &resource.metadata.name;
     let original = resource.status["secret"].as_str().unwrap_or(name);
-    let (copy, generated) = (format!("{name}-password"), format!("{name}-headwater"));
+    let copy = format!("{name}-password");
+    let generated = format!("{name}-headwater");
     check_name(original)?;
     check_name(&generated)?;
     let from = resource

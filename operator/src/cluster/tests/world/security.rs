@@ -72,7 +72,8 @@ impl World {
 
     /// A new pod sees the current Secrets. Of the others, one per round catches up.
     pub(super) fn run_kubelets(&mut self) {
-        let (mut old, mut has_synced) = (std::mem::take(&mut self.mounted), self.has_slow_kubelets);
+        let mut old = std::mem::take(&mut self.mounted);
+        let mut has_synced = self.has_slow_kubelets;
         for pod in (0..10).map(|ordinal| format!("demo-{ordinal}")) {
             let Some(new) = self.mount(&pod) else {
                 continue;
@@ -124,7 +125,8 @@ impl World {
         if !is_trusted {
             return Err(BrokerError::Unreachable("unknown CA".to_owned()));
         }
-        let (reason, message) = ("SECRET_WRONG".to_owned(), String::new());
+        let reason = "SECRET_WRONG".to_owned();
+        let message = String::new();
         let is_accepted = server.secrets.contains(&endpoint.secret);
         is_accepted
             .then_some(())

@@ -29,17 +29,23 @@ impl History {
         Range { start, end }: Range<Offset>,
         tier_end: Offset,
     ) {
-        (self.batches, self.end, self.offsets) = (old.batches, old.end, old.offsets);
-        (self.resume_points, self.losses) = (old.resume_points, old.losses);
-        (self.transactions, self.inherited_end) = (old.transactions, end);
+        self.batches = old.batches;
+        self.end = old.end;
+        self.offsets = old.offsets;
+        self.resume_points = old.resume_points;
+        self.losses = old.losses;
+        self.transactions = old.transactions;
+        self.inherited_end = end;
         self.mirrored = old.mirrored;
         self.keep_tiered_outcomes(tier_end);
         // An empty log may start inside the first batch that it lacks.
         self.truncate(end, if end < start { start } else { Offset::ZERO });
         self.forget_producers();
-        (self.first_epoch, self.started_epoch) = (epoch, epoch);
+        self.first_epoch = epoch;
+        self.started_epoch = epoch;
         self.deletable_end = old.deletable_end.min(self.end);
-        let (compaction, old) = (&mut self.compaction, old.compaction);
+        let compaction = &mut self.compaction;
+        let old = old.compaction;
         // The tier removes a record only in favour of another in the tier.
         compaction.loss_end = Offset::ZERO;
         compaction.first_dirty_offset = old.first_dirty_offset.min(end);

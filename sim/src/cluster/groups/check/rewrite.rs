@@ -79,7 +79,8 @@ fn committed_state(
 
 /// If replayed offsets counted as received, a producer could wait for its old coordinator unnoticed.
 fn check_no_offsets_received(replayed: &mut Coordinator, producer_id: i64, context: &StepContext) {
-    let (ticket, request) = (Ticket(2), Request::HasReceivedOffsets(producer_id));
+    let ticket = Ticket(2);
+    let request = Request::HasReceivedOffsets(producer_id);
     let expected = Response::Transaction(transaction::Response::HasReceivedOffsets(false));
     let outputs = replayed.step(context, [Input::Transaction { ticket, request }]);
     let is_expected = |it: &Output| matches!(it, Output::Response(_, Ok(it)) if *it == expected);

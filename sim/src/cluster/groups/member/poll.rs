@@ -148,7 +148,8 @@ impl PollMember {
         for partition in self.positions.keys() {
             context.check.acquire(*partition, &reader);
         }
-        (self.assigned, self.response) = (call.assigned, Some((cursor, false)));
+        self.assigned = call.assigned;
+        self.response = Some((cursor, false));
     }
 
     fn finish_processing(&mut self, context: &mut Context<'_>) {

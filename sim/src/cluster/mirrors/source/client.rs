@@ -193,7 +193,8 @@ impl SourceCluster {
         leader: NodeId,
         partition: &SourcePartition,
     ) -> Result<&SourceLog, SourceError> {
-        let (topic, index) = (&self.topics[&partition.topic], partition.index as usize);
+        let topic = &self.topics[&partition.topic];
+        let index = partition.index as usize;
         let log = topic
             .logs
             .get(index)
@@ -202,7 +203,8 @@ impl SourceCluster {
     }
 
     fn fetch(&self, leader: NodeId, request: &FetchRequest) -> FetchResponse {
-        let (bytes_max, mut used_bytes) = (request.bytes_max.min(self.response_bytes_max), 0);
+        let bytes_max = request.bytes_max.min(self.response_bytes_max);
+        let mut used_bytes = 0;
         let read = |(partition, from): &(SourcePartition, Offset)| {
             if partition.topic_id != self.topics[&partition.topic].id {
                 return Err(SourceError::Failed("UNKNOWN_TOPIC_ID".to_owned()));

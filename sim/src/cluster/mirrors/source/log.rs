@@ -94,7 +94,8 @@ impl SourceLog {
 
     pub(super) fn append(&mut self, batch: &Batch) {
         let batch = batch.stamped(self.end, self.epoch);
-        let (header, records) = (*batch.header(), records_of(&batch));
+        let header = *batch.header();
+        let records = records_of(&batch);
         match header.producer.filter(|_| header.needs_marker()) {
             Some(producer) => self.open.entry(producer.id).or_default().extend(records),
             None => self.commit(records),
@@ -156,8 +157,9 @@ impl SourceLog {
         if !(self.start..=self.end).contains(&from) {
             return Err(SourceError::OffsetOutOfRange);
         }
-        let (last_stable_offset, mut bytes, mut end) =
-            (self.last_stable_offset(), Vec::new(), from);
+        let last_stable_offset = self.last_stable_offset();
+        let mut bytes = Vec::new();
+        let mut end = from;
         let later = self.batches.range(from.plus(1)..);
         for (batch_end, batch) in later.take_while(|(end, _)| **end <= last_stable_offset) {
             let may_exceed = is_first && bytes.is_empty();
@@ -210,7 +212,8 @@ impl SourceLog {
                 return true;
             }
             let is_old = now_ms - *batch.cleaned_ms.get_or_insert(now_ms) > delete_retention_ms;
-            let (mut kept, mut has_tombstone) = (BTreeSet::new(), false);
+            let mut kept = BTreeSet::new();
+            let mut has_tombstone = false;
             for (&offset, record) in self.committed.range(base..*batch_end) {
                 if latest[&record.key] != offset || (is_old && record.value.is_none()) {
                     self.removed.insert(offset);

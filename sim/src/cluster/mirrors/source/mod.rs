@@ -161,7 +161,8 @@ impl SourceCluster {
                 topic.logs.push(SourceLog::default())
             }
             MirrorFault::SourceRecordsDeleted => {
-                let (log, kept) = (&mut topic.logs[index], rng.below(4) * rng.below(60));
+                let log = &mut topic.logs[index];
+                let kept = rng.below(4) * rng.below(60);
                 let start = Offset::new(log.last_stable_offset().get().saturating_sub(kept));
                 log.start = Some(start).filter(|start| log.start < *start)?;
             }

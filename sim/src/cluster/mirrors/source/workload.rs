@@ -123,7 +123,8 @@ impl SourceCluster {
     }
 
     pub(super) fn restart_job(&mut self) {
-        (self.job, self.workload.pending) = (None, None);
+        self.job = None;
+        self.workload.pending = None;
     }
 
     /// Aborts all open transactions, as their timeouts would.

@@ -62,7 +62,8 @@ impl Context {
 
     /// Whether `later` must reflect the change that `confirmed` has reported as committed.
     pub(super) fn binds(&self, confirmed: &Stamp, later: &Stamp) -> bool {
-        let (first, second) = (confirmed.coordinator, later.coordinator);
+        let first = confirmed.coordinator;
+        let second = later.coordinator;
         if first == second {
             return confirmed.arrival < later.arrival;
         }

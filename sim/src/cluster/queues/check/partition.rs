@@ -94,10 +94,8 @@ impl PartitionCheck {
     }
 
     fn may_have_count(&self, offset: Offset, count: u32) -> bool {
-        let (count, known) = (
-            count as usize,
-            self.offsets.get(&offset).map_or(0, Deliveries::count_max),
-        );
+        let count = count as usize;
+        let known = self.offsets.get(&offset).map_or(0, Deliveries::count_max);
         count <= known || count <= known + self.owners_in_doubt(offset).count()
     }
 

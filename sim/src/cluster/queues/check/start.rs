@@ -88,7 +88,9 @@ impl PartitionCheck {
         start: Option<Offset>,
         checker: &mut Checker,
     ) {
-        (self.start.confirmed, self.start.aligned, self.start.current) = (None, None, None);
+        self.start.confirmed = None;
+        self.start.aligned = None;
+        self.start.current = None;
         // A restore raises an offset to the log start.
         let history = checker.history(self.key);
         self.start
@@ -113,7 +115,8 @@ impl PartitionCheck {
         let from = losses
             .map(|loss| loss.offsets.start)
             .fold(self.start.checked_end, Offset::min);
-        (self.start.checked_end, self.start.loss_count) = (from.max(start), history.losses.len());
+        self.start.checked_end = from.max(start);
+        self.start.loss_count = history.losses.len();
         let batches = history.batches.range(..start).rev().map(|(_, batch)| batch);
         let mut cases = Vec::new();
         for batch in batches.take_while(|it| from < it.header().end_offset()) {

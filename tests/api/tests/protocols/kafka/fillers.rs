@@ -49,7 +49,8 @@ impl Reader {
         let response = self.client.call(self.version, &self.request).await;
         let partition = &response.responses[0].partitions[0];
         assert_eq!(partition.error_code, 0);
-        let (mut bytes, mut batches) = (partition.records.clone().unwrap(), Vec::new());
+        let mut bytes = partition.records.clone().unwrap();
+        let mut batches = Vec::new();
         while !bytes.is_empty() {
             let offset = bytes.clone().get_i64();
             let kind = match &RecordBatchDecoder::decode(&mut bytes).unwrap().records[..] {
@@ -68,7 +69,8 @@ impl Reader {
 
     /// Reads like sarama 1.28 and KafkaJS, which ignore empty batches.
     async fn read(&mut self, end: i64) -> String {
-        let (mut position, mut read) = (0, Vec::new());
+        let mut position = 0;
+        let mut read = Vec::new();
         // Each fetch passes at least one stored batch.
         for _ in 0..end {
             for (offset, kind) in self.fetch(position).await {

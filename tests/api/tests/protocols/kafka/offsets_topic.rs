@@ -102,7 +102,10 @@ async fn reads_and_writes_get_an_error_that_is_not_retriable() {
 #[tokio::test]
 async fn its_description_needs_a_permission() {
     let (_harness, mut kafka, id) = start_with_group().await;
-    let (topic, literal, all, deny) = (2, 3, 2, 2);
+    let topic = 2;
+    let literal = 3;
+    let all = 2;
+    let deny = 2;
     let acl = AclCreation::default()
         .with_resource_type(topic)
         .with_resource_name(NAME.into())

@@ -24,7 +24,8 @@ async fn connect_as(harness: &Harness, software: &'static str) -> Client {
 
 /// Opens a transaction with a group, and returns the request that would send its offsets.
 async fn add_group(client: &mut Client, id: &'static str) -> TxnOffsetCommitRequest {
-    let (id, group) = (TransactionalId(id.into()), GroupId("g".into()));
+    let id = TransactionalId(id.into());
+    let group = GroupId("g".into());
     let init = InitProducerIdRequest::default()
         .with_transactional_id(Some(id.clone()))
         .with_transaction_timeout_ms(900_000);

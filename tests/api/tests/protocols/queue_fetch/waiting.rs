@@ -23,13 +23,11 @@ async fn each_record_wakes_one_idle_worker(mut harness: Harness) {
     harness.create_q(12).await;
     let mut workers = JoinSet::new();
     for _ in 0..50 {
-        let (mut queues, request) = (
-            harness.queues(),
-            message!(PullRequest {
-                queue: "q",
-                max_wait_ms: 30_000
-            }),
-        );
+        let mut queues = harness.queues();
+        let request = message!(PullRequest {
+            queue: "q",
+            max_wait_ms: 30_000
+        });
         workers.spawn(async move { queues.pull(request).await });
     }
     for number in 0..24 {
@@ -74,13 +72,11 @@ async fn a_waiting_fetch_sees_a_new_partition(mut harness: Harness) {
         .await
         .unwrap();
     assert_eq!(harness.pull_now(1).await.deliveries, []);
-    let (mut queues, request) = (
-        harness.queues(),
-        message!(PullRequest {
-            queue: "q",
-            max_wait_ms: 30_000
-        }),
-    );
+    let mut queues = harness.queues();
+    let request = message!(PullRequest {
+        queue: "q",
+        max_wait_ms: 30_000
+    });
     let grow = async {
         let topic = message!(Topic {
             name: "t",
@@ -145,7 +141,8 @@ async fn workers_on_two_brokers_get_each_record_once() {
 async fn a_cancelled_fetch_returns_its_records(mut harness: Harness) {
     harness.create_q(1).await;
     harness.produce("t", 0, &["x"; 3]).await;
-    let (broker, principal) = (harness.broker.facade(), Principal::local());
+    let broker = harness.broker.facade();
+    let principal = Principal::local();
     let request = QueueFetch {
         group: broker.group_key("", "q").unwrap(),
         holder: Holder {

@@ -221,7 +221,8 @@ async fn the_group_service_describes_and_resets_a_queue_and_removes_its_topics()
         .await;
     let held = harness.pull("jobs", 1).await;
     harness.process("jobs", 2, Accept).await;
-    let (mut groups, group) = (GroupServiceClient::new(harness.channel.clone()), "jobs");
+    let mut groups = GroupServiceClient::new(harness.channel.clone());
+    let group = "jobs";
     let described = groups
         .get_group(message!(GetGroupRequest { group }))
         .await

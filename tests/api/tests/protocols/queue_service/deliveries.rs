@@ -113,10 +113,8 @@ async fn a_late_or_foreign_receipt_changes_nothing() {
         .declare("other", &["jobs"], Default::default())
         .await
         .unwrap();
-    let (expired, foreign) = (
-        harness.pull("jobs", 1).await,
-        harness.pull("other", 1).await,
-    );
+    let expired = harness.pull("jobs", 1).await;
+    let foreign = harness.pull("other", 1).await;
     harness
         .declare(
             "jobs",
@@ -164,10 +162,8 @@ async fn the_backoff_doubles_until_the_record_becomes_a_dead_letter() {
         .await;
     let mut deliveries = harness.pull("jobs", 1).await;
     for (delay_ms, expected_ms) in [(None, 100), (None, 200), (Some(600), 600)] {
-        let (mut release, started) = (
-            acknowledge_request("jobs", &deliveries, Release),
-            Instant::now(),
-        );
+        let mut release = acknowledge_request("jobs", &deliveries, Release);
+        let started = Instant::now();
         release.acknowledgements[0].delay_ms = delay_ms;
         harness.queues().acknowledge(release).await.unwrap();
         deliveries = harness.pull("jobs", 1).await;
@@ -196,7 +192,8 @@ async fn the_backoff_doubles_until_the_record_becomes_a_dead_letter() {
 async fn bad_requests_name_their_field_and_spare_the_valid_entries() {
     let mut harness = Harness::start().await;
     harness.create_jobs(&["a"], Default::default()).await;
-    let (mut queues, queue) = (harness.queues(), "jobs");
+    let mut queues = harness.queues();
+    let queue = "jobs";
     for (request, field) in [
         (message!(PullRequest { queue: "" }), "queue"),
         (

@@ -31,10 +31,12 @@ async fn redrive(
 }
 
 async fn redrive_all(harness: &Harness) -> (i64, i64) {
-    let (mut total, mut token) = ((0, 0), String::new());
+    let mut total = (0, 0);
+    let mut token = String::new();
     loop {
         let (counts, next) = redrive(harness, 0, &token, false).await;
-        (total, token) = ((total.0 + counts.0, total.1 + counts.1), next);
+        total = (total.0 + counts.0, total.1 + counts.1);
+        token = next;
         if token.is_empty() {
             return total;
         }

@@ -93,7 +93,8 @@ async fn a_member_in_another_namespace_blocks_a_planned_promotion() {
         "{blockers:?}"
     );
 
-    (poll.cursor, poll.leave) = (response.into_inner().cursor, true);
+    poll.cursor = response.into_inner().cursor;
+    poll.leave = true;
     source.consumer.poll(poll).await.unwrap();
     assert_eq!(copy.promote(false).await.blockers, [""; 0]);
     assert_eq!(offset_in(&copy, "shop", "x").await, Some(4));

@@ -107,7 +107,8 @@ async fn invalid_requests_name_their_field_and_keep_the_feature_level() {
         reason(&harness.create_mirror(everything()).await.unwrap_err()),
         "MIRROR_EXISTS"
     );
-    let (mut mirrors, long) = (harness.mirrors(), "x".repeat(100_000));
+    let mut mirrors = harness.mirrors();
+    let long = "x".repeat(100_000);
     let config = changed(|it| it.copy_acls = true);
     for error in [
         mirrors

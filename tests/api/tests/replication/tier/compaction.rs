@@ -89,7 +89,8 @@ async fn seal(harness: &mut Harness) {
 }
 
 async fn grpc_records(harness: &mut Harness) -> Records {
-    let (mut records, mut next) = (Records::new(), 0);
+    let mut records = Records::new();
+    let mut next = 0;
     loop {
         let data = harness.fetch("t", 0, offset(next)).await.unwrap();
         assert_eq!(data.error, None);
@@ -107,7 +108,8 @@ async fn grpc_records(harness: &mut Harness) -> Records {
 
 async fn kafka_records(harness: &Harness) -> Records {
     let mut client = kafka::Client::connect(harness).await;
-    let (mut records, mut next) = (Records::new(), 0);
+    let mut records = Records::new();
+    let mut next = 0;
     loop {
         let (end, bytes) = kafka::fetch(&mut client, "t", next, 0).await;
         for batch in headwater_record::batches(bytes).map(Result::unwrap) {

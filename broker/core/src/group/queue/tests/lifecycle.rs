@@ -49,7 +49,9 @@ fn records_at_reused_offsets_are_delivered_and_deleted_ones_are_counted() {
     queue.acquire(1, 0..10);
     queue.acknowledge(1, 0..2, Outcome::Release).unwrap();
     queue.acknowledge(1, 2..9, Outcome::Accept).unwrap();
-    let (leader_epoch, previous, log_start) = (LeaderEpoch(2), Some(EPOCH), Offset::new(1));
+    let leader_epoch = LeaderEpoch(2);
+    let previous = Some(EPOCH);
+    let log_start = Offset::new(1);
     let mut request = acquisition(2, 1..12);
     request.read.leader_epoch = leader_epoch;
     assert_eq!(queue.acquire_with(request.clone()), []);
@@ -79,7 +81,8 @@ fn the_unreplicated_records_of_a_returning_leader_are_delivered() {
     queue.acknowledge(1, 0..10, Outcome::Accept).unwrap();
     queue.0.restart();
     // In the log that the queue has read, epoch 0 ends at offset 3.
-    let (leader_epoch, end) = (LeaderEpoch(2), Offset::new(7));
+    let leader_epoch = LeaderEpoch(2);
+    let end = Offset::new(7);
     let align = Align {
         partition: partition(1, 0),
         previous: Some(EPOCH),

@@ -62,7 +62,8 @@ fn an_older_broker_can_neither_read_nor_join_a_paused_cluster() {
     let mut image = recovered(10);
     let stored = pb::Image::decode(&*image.encode()).unwrap();
     assert_eq!(stored.feature_level, RECOVERY_LEVEL);
-    let (needed, level) = (RECOVERY_LEVEL, RECOVERY_LEVEL - 1);
+    let needed = RECOVERY_LEVEL;
+    let level = RECOVERY_LEVEL - 1;
     let join = Command::from(RegisterBroker {
         feature_level_max: level,
         ..registration(4, &[1])

@@ -15,7 +15,8 @@ fn reason(image: &mut Image, command: &Command) -> &'static str {
 
 #[test]
 fn group_settings_are_validated_and_survive_a_restore_and_a_recovery() {
-    let (mut image, set) = (cluster(1), group_settings("g", &MINUTE));
+    let mut image = cluster(1);
+    let set = group_settings("g", &MINUTE);
     assert_eq!(reason(&mut level_2(), &set), "FEATURE_LEVEL_TOO_LOW");
     let conflict = group_settings("g", &[("consumer.session.timeout.ms", "5000")]);
     assert_eq!(reason(&mut image, &conflict), "INVALID_FIELD");

@@ -276,7 +276,8 @@ fn a_damaged_coordinator_yields_to_an_intact_replica_and_the_last_one_skips_the_
 
 #[test]
 fn a_coordinator_has_a_predecessor_after_a_handover_without_a_fenced_broker() {
-    let (mut image, partition) = (cluster_with_groups_topic(3), PartitionIdx(0));
+    let mut image = cluster_with_groups_topic(3);
+    let partition = PartitionIdx(0);
     assert!(!coordinator::may_have_predecessor(&image, partition));
     let broker = coordinator::coordinator_of(&image, partition).unwrap();
     set_admin_state(&mut image, broker.0, AdminState::Drained);

@@ -59,7 +59,8 @@ fn head(leader_epoch: u32, start: u64, end: u64) -> TierHead {
 
 #[test]
 fn a_restored_cluster_keeps_only_the_topics_and_their_defaults() {
-    let (old, mut image) = (snapshot(), restored(0));
+    let old = snapshot();
+    let mut image = restored(0);
     assert_eq!(image.cluster(), Some(new_cluster()));
     let from = RestoredFrom {
         cluster: CLUSTER,

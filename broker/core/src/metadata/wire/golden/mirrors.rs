@@ -66,9 +66,11 @@ fn mirrors_keep_their_bytes() {
         ..registration(1, &[1])
     };
     image.apply(&broker.into()).unwrap();
-    let (mut commands, mut outcomes) = (Vec::new(), Vec::new());
+    let mut commands = Vec::new();
+    let mut outcomes = Vec::new();
     for step in steps {
-        let (before, command) = (image.clone(), step(&image));
+        let before = image.clone();
+        let command = step(&image);
         let result = image.apply(&command);
         let bytes = Outcome::encode(&before, &image, &result);
         let mut outcome = Outcome::decode(&bytes).unwrap();

@@ -163,7 +163,8 @@ pub(super) fn images(base: &Image) -> [Image; 2] {
 fn claim_mappings_and_storage_quotas_keep_their_bytes_and_need_level_13() {
     let mut issuer = issuer(IssuerKind::Static);
     issuer.claims.extra_audiences = vec!["e".into()];
-    (issuer.claims.audience_claim, issuer.claims.name_claim) = ("f".into(), "g".into());
+    issuer.claims.audience_claim = "f".into();
+    issuer.claims.name_claim = "g".into();
     let quota = PrincipalChange::SetQuota(QuotaKind::StorageBytes, Some(9));
     let changes = [
         SecurityChange::SetIssuer(issuer),

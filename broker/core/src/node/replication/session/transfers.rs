@@ -46,7 +46,8 @@ impl<P: LeaderPartition> FetchSession<P> {
         image: &Image,
         now_ms: u64,
     ) -> Option<PlannedResponse> {
-        let (token, position) = (planned.token, (planned.key, planned.fetch.fetch_offset));
+        let token = planned.token;
+        let position = (planned.key, planned.fetch.fetch_offset);
         let offers = self
             .offers
             .as_mut()

@@ -68,7 +68,8 @@ impl Broker {
             return Err(BrokerError::invalid("queue", message));
         }
         self.confirm_image().await?;
-        let (image, mut named) = (self.image(), BTreeSet::new());
+        let image = self.image();
+        let mut named = BTreeSet::new();
         image.check_implicit_raise(RECOVERY_LEVEL)?;
         for name in &plan.topics {
             named.insert(self.topic(&image, principal, Action::Read, name)?.id);

@@ -102,7 +102,8 @@ impl Acquired {
     }
 
     pub(super) fn deliver(mut self) -> QueueFetched {
-        let (parts, mut response) = (take(&mut self.parts), take(&mut self.response));
+        let parts = take(&mut self.parts);
+        let mut response = take(&mut self.response);
         response
             .errors
             .retain(|(key, _)| parts.iter().all(|it| it.partition != *key));

@@ -111,8 +111,10 @@ impl Contents {
         capacity: Capacity,
     ) -> Option<Read> {
         let records_max = 2 * u64::from(capacity.records) + QUEUE_OFFER_EXTRA_RECORDS;
-        let (mut batches, mut end) = (Vec::<Range<Offset>>::new(), self.offsets.end);
-        let (mut records, mut bytes) = (0, 0);
+        let mut batches = Vec::<Range<Offset>>::new();
+        let mut end = self.offsets.end;
+        let mut records = 0;
+        let mut bytes = 0;
         for entry in &self.entries[self.overlapping(from..end)] {
             let offsets = entry.offsets.start.max(from)..entry.offsets.end.min(end);
             bytes += entry.bytes.len();
@@ -259,7 +261,8 @@ mod tests {
 
     #[test]
     fn a_selection_has_each_overlapping_batch_once() {
-        let (mut selection, mut size) = (Selection::default(), 0);
+        let mut selection = Selection::default();
+        let mut size = 0;
         for ranges in [[1..2, 4..5], [7..10, 35..36]] {
             let ranges = ranges.map(|it| AcquiredRange {
                 offsets: offsets(it),

@@ -196,7 +196,9 @@ impl Cursor {
         };
         self.state = State::Backoff(now + backoff);
         // An operator may move the start offset past damaged records.
-        (self.error, self.is_stale, self.bounds) = (Some(error), true, None);
+        self.error = Some(error);
+        self.is_stale = true;
+        self.bounds = None;
         self.drop_buffers();
     }
 

@@ -71,7 +71,8 @@ enum Status {
 
 impl Dispatcher {
     pub(super) fn new(broker: Arc<Broker>, group: GroupKey) -> Dispatcher {
-        let (image, now) = (broker.image(), Instant::now());
+        let image = broker.image();
+        let now = Instant::now();
         Dispatcher {
             settings: image.group_settings(&group).queue(),
             broker,
@@ -162,7 +163,9 @@ impl Dispatcher {
             self.watches = Watches::default();
         }
         self.cursors.values_mut().for_each(Cursor::recheck);
-        (self.image, self.settings, self.uses_all_partitions) = (image, settings, false);
+        self.image = image;
+        self.settings = settings;
+        self.uses_all_partitions = false;
     }
 
     fn on_message(&mut self, message: Message) {
@@ -230,7 +233,9 @@ impl Dispatcher {
         self.cursors
             .values_mut()
             .for_each(|it| it.expire_buffers(self.now));
-        let (broker, group, known) = (self.broker.clone(), self.group.clone(), self.topics.clone());
+        let broker = self.broker.clone();
+        let group = self.group.clone();
+        let known = self.topics.clone();
         self.refresh.get_or_insert(Box::pin(async move {
             let mut topics = broker.request_queue_topics(&group).await?;
             topics.sort_unstable();
@@ -296,7 +301,8 @@ impl Dispatcher {
                     cursor.bounds = None;
                     cursor.forget_position();
                 }
-                (self.waiting[index].needs_recheck, self.wake_at) = (false, self.now);
+                self.waiting[index].needs_recheck = false;
+                self.wake_at = self.now;
             } else if let Some(fetch) = self.waiting.remove(index) {
                 self.finish(*fetch);
                 continue;

@@ -70,7 +70,8 @@ impl Leader {
             Preparation::Align { .. } => Position::Latest,
         };
         let (offset, bounds) = self.resolve(broker, position).await?;
-        let (partition, leader_epoch) = (self.route.key(), self.epoch);
+        let partition = self.route.key();
+        let leader_epoch = self.epoch;
         let mut update = Update {
             bounds: Some(bounds),
             ..Update::default()

@@ -77,7 +77,8 @@ impl PendingFetch {
     }
 
     pub(super) fn capacity(&self) -> Capacity {
-        let (request, acquired) = (&self.request, &self.acquired);
+        let request = &self.request;
+        let acquired = &self.acquired;
         Capacity {
             records: u64::from(request.records_max).saturating_sub(acquired.records) as u32,
             bytes: request.bytes_max.saturating_sub(acquired.bytes),
@@ -88,14 +89,16 @@ impl PendingFetch {
 
     /// Checks the permissions and the leaders, which can change during the wait.
     pub(super) fn validate(&mut self, topics: &[TopicId], now: Instant) {
-        let (broker, principal) = (&self.acquired.broker, &self.principal);
+        let broker = &self.acquired.broker;
+        let principal = &self.principal;
         let Some(partitions) = &mut self.request.partitions else {
             if let Err(denied) = broker.authorize_reads(principal, topics) {
                 self.fail(denied);
             }
             return;
         };
-        let (image, mut allowed_topic) = (broker.image(), None);
+        let image = broker.image();
+        let mut allowed_topic = None;
         let mut check = |partition: PartitionKey| -> Result<(), BrokerError> {
             let topic = image.topic_by_id(TopicId(partition.topic));
             let topic = topic.ok_or(Rejection::UnknownPartition { partition })?;
@@ -164,8 +167,10 @@ impl PendingFetch {
             self.acquired.add(partition, buffer, offered_end, ranges);
             self.acquired.response.lock_duration_ms = lock_duration_ms;
             self.acquired.response.has_suspects |= is_suspect;
-            let (now, remaining) = (Instant::now(), self.capacity());
-            (self.deadline, self.needs_recheck) = (now, false);
+            let now = Instant::now();
+            let remaining = self.capacity();
+            self.deadline = now;
+            self.needs_recheck = false;
             self.final_deadline = self.final_deadline.min(now + QUEUE_FILL_TIME);
             self.is_complete = is_suspect || remaining.records == 0 || remaining.bytes == 0;
         }
@@ -175,7 +180,8 @@ impl PendingFetch {
 
     /// Completes the fetch if a permission was revoked during its wait.
     fn reauthorize(&mut self, partition: PartitionKey) {
-        let (broker, principal) = (&self.acquired.broker, &self.principal);
+        let broker = &self.acquired.broker;
+        let principal = &self.principal;
         let group = Resource::Group(&self.request.group);
         let session = broker.check_session(principal).map_err(BrokerError::from);
         if let Err(denied) = session.and_then(|()| broker.authorize(principal, Action::Read, group))

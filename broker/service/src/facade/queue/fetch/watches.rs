@@ -157,10 +157,8 @@ impl Watches {
         cursors: &Cursors,
         now: Instant,
     ) -> Option<Instant> {
-        let (watches, idle) = (
-            &mut self.coordinator,
-            cursors.iter().filter(|it| it.1.is_idle()),
-        );
+        let watches = &mut self.coordinator;
+        let idle = cursors.iter().filter(|it| it.1.is_idle());
         let unwatched = idle
             .clone()
             .filter(|(key, it)| !is_watched(watches, key, &it.position));
@@ -179,12 +177,14 @@ impl Watches {
         let known: Vec<_> = positions
             .filter(|(key, it)| !is_watched(watches, key, it))
             .collect();
-        let (broker, group) = (broker.clone(), group.clone());
+        let broker = broker.clone();
+        let group = group.clone();
         watches.push(Watch {
             known: known.iter().copied().collect(),
             started_at: now,
             call: Box::pin(async move {
-                let (count, wait_ms) = (known.len(), WATCH_MS_MAX);
+                let count = known.len();
+                let wait_ms = WATCH_MS_MAX;
                 request_positions(&broker, &group, Request::Watch { known, wait_ms }, count).await
             }),
         });
@@ -267,7 +267,8 @@ async fn wait_for_leader(
         wait: broker.limits().fetch_wait_max,
         format: ReadFormat::Stored,
     };
-    let (started, entries) = (Instant::now(), Vec::from_iter(&entries));
+    let started = Instant::now();
+    let entries = Vec::from_iter(&entries);
     let bounds = broker
         .forwarding()
         .wait_for_records(id, &entries, &params)

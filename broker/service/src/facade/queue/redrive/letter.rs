@@ -56,7 +56,8 @@ pub(super) fn batch(letters: &[DeadLetter], records_max: usize, bytes_max: usize
         .unwrap_or_default()
         .iter()
         .map_while(|it| it.copy.as_ref());
-    let (mut records, mut bytes) = (Vec::new(), 0);
+    let mut records = Vec::new();
+    let mut bytes = 0;
     for record in copies.take(records_max) {
         bytes += batch_bytes_max(record);
         if bytes > bytes_max && !records.is_empty() {

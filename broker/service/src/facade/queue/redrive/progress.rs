@@ -51,7 +51,8 @@ impl Broker {
                 BrokerError::invalid("page_token", message)
             })?,
         };
-        let (principal, key) = (Principal::local(), progress_key(key)?);
+        let principal = Principal::local();
+        let key = progress_key(key)?;
         let stored = self.retry_failover(|| self.group_offsets(&principal, &key, None, false));
         let mut stored = BTreeMap::from_iter(stored.await?);
         for (index, range) in (0..).zip(&mut ranges) {

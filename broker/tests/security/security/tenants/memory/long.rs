@@ -14,10 +14,8 @@ struct Cap(PathBuf);
 
 impl Cap {
     fn new(limit_mib: u64) -> Cap {
-        let (own, name) = (
-            fs::read_to_string("/proc/self/cgroup").unwrap(),
-            unique("headwater-test"),
-        );
+        let own = fs::read_to_string("/proc/self/cgroup").unwrap();
+        let name = unique("headwater-test");
         let (path, limit, swap) = match own.lines().find_map(|it| it.split_once(":memory:")) {
             Some((_, parent)) => (
                 format!("memory{parent}/{name}"),
@@ -145,7 +143,8 @@ fn directory_bytes(path: &Path) -> u64 {
 
 /// Creates, uses and deletes a topic, with new connections, a new producer and new groups.
 async fn use_briefly(site: &Site, round: usize) {
-    let (topic, channel) = (unique("shop"), site.grpc(&SHOP).await);
+    let topic = unique("shop");
+    let channel = site.grpc(&SHOP).await;
     let name = topic.replace('.', "/");
     site.create(&name, 3).await;
     let mut shop = site.client(PROTOCOLS[round % 2], &SHOP).await;
@@ -195,11 +194,13 @@ async fn soak_memory_descriptors_and_disk_use_level_off() {
         .await;
     site.create("shop/lasting", 3).await;
     site.create("shop/wide", 100).await;
-    let (mut pace, mut round) = (tokio::time::interval(ROUND_INTERVAL), 0);
+    let mut pace = tokio::time::interval(ROUND_INTERVAL);
+    let mut round = 0;
     pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
     let mut levels = [[0; 3]; 6];
     for [memory, descriptors, disk] in &mut levels {
-        let (started, mut disk_samples) = (Instant::now(), Vec::new());
+        let started = Instant::now();
+        let mut disk_samples = Vec::new();
         while started.elapsed() < PERIOD {
             pace.tick().await;
             use_briefly(&site, round).await;

@@ -70,7 +70,8 @@ impl Dispatcher {
         } else {
             Isolation::Uncommitted
         };
-        let (mut stale, mut preparations) = (Vec::new(), self.count_jobs(Job::Prepare));
+        let mut stale = Vec::new();
+        let mut preparations = self.count_jobs(Job::Prepare);
         for (&key, cursor) in &mut self.cursors {
             if matches!(cursor.state, State::Backoff(until) if until <= self.now) {
                 cursor.state = State::Unchecked;
@@ -94,7 +95,8 @@ impl Dispatcher {
                     Ok(Some((leader, step))) => {
                         preparations += 1;
                         cursor.state = State::Busy(Job::Prepare, self.now);
-                        let (broker, group) = (self.broker.clone(), self.group.clone());
+                        let broker = self.broker.clone();
+                        let group = self.group.clone();
                         self.jobs.push(Box::pin(async move {
                             Completion::Step(key, leader.prepare(&broker, &group, step).await)
                         }));
@@ -107,7 +109,8 @@ impl Dispatcher {
             }
         }
         if !stale.is_empty() {
-            let (broker, group) = (self.broker.clone(), self.group.clone());
+            let broker = self.broker.clone();
+            let group = self.group.clone();
             self.jobs.push(Box::pin(async move {
                 let positions = request_positions(
                     &broker,
@@ -128,15 +131,15 @@ impl Dispatcher {
         let index = self.waiting.iter().position(|it| {
             it.request.format == buffer.format && it.accepts(key, buffer.leader_epoch, from)
         })?;
-        let (mut fetch, buffer) = (self.waiting.remove(index)?, buffer.clone());
-        (cursor.state, cursor.served_at) = (State::Busy(Job::Call, self.now), self.now);
+        let mut fetch = self.waiting.remove(index)?;
+        let buffer = buffer.clone();
+        cursor.state = State::Busy(Job::Call, self.now);
+        cursor.served_at = self.now;
         let delivery_limit = self.settings.delivery_limit;
         self.jobs.push(Box::pin(async move {
             let next = fetch.acquire(key, &buffer, from, delivery_limit).await;
-            let (budget, own) = (
-                &fetch.acquired.broker.memory.responses,
-                &fetch.acquired.response.memory,
-            );
+            let budget = &fetch.acquired.broker.memory.responses;
+            let own = &fetch.acquired.response.memory;
             let keeps_buffer = budget.may_hold_idle(&buffer.memory)
                 && (own.bytes() == 0 || budget.may_hold_idle(own));
             Completion::Acquisition {
@@ -159,17 +162,14 @@ impl Dispatcher {
             .waiting
             .iter()
             .find(|it| it.accepts(key, leader.epoch, from))?;
-        let (bytes_max, format) = (
-            cursor.read_bytes(from, fetch.capacity()),
-            fetch.request.format,
-        );
-        let (broker, group, leader, tenant) = (
-            self.broker.clone(),
-            self.group.clone(),
-            leader.clone(),
-            fetch.principal.tenant().clone(),
-        );
-        (cursor.state, cursor.served_at) = (State::Busy(Job::Read, self.now), self.now);
+        let bytes_max = cursor.read_bytes(from, fetch.capacity());
+        let format = fetch.request.format;
+        let broker = self.broker.clone();
+        let group = self.group.clone();
+        let leader = leader.clone();
+        let tenant = fetch.principal.tenant().clone();
+        cursor.state = State::Busy(Job::Read, self.now);
+        cursor.served_at = self.now;
         self.jobs.push(Box::pin(async move {
             Completion::Step(
                 key,

@@ -44,7 +44,8 @@ fn offsets(start: u64, end: u64) -> Range<Offset> {
 #[test]
 fn requests_to_queues_survive_both_encodings() {
     use queue::Outcome::{Accept, Reject, Release, Renew, Return};
-    let (partition, leader_epoch) = (partition(1), LeaderEpoch(2));
+    let partition = partition(1);
+    let leader_epoch = LeaderEpoch(2);
     let range = |outcome| AcknowledgedRange {
         offsets: offsets(3, 4),
         outcome,

@@ -17,7 +17,8 @@ fn stepping_thread(fixture: &Fixture) -> mpsc::Receiver<ThreadId> {
 
 #[test]
 fn the_caller_steps_an_idle_shard_and_does_not_wait_for_a_busy_one() {
-    let (fixture, caller) = (Fixture::start(), thread::current().id());
+    let fixture = Fixture::start();
+    let caller = thread::current().id();
     WAIT.until_blocking("the shard is idle", || {
         stepping_thread(&fixture).recv() == Ok(caller)
     });
