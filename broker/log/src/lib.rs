@@ -76,7 +76,7 @@ pub use journal::{Checkpoint, Journal, JournalLimits, JournalReport};
 pub use local::LocalRetention;
 pub use log::Log;
 pub use marks::{CommitMark, MarkState, MarkStore};
-pub use producer_memory::{ProducerMemory, ProducerShare, tenant_limit};
+pub use producer_memory::{ProducerMemory, ProducerShare, TenantUsage, tenant_limit};
 pub use producers::{ActiveProducer, ProducerCheck, highest_producer_id, producers_after};
 pub use recovery::{RecoveryReport, TailTruncation};
 pub use sealed::{SealedSegment, SegmentContext};

@@ -11,9 +11,19 @@ use crate::limits::{
     PRODUCERS_RETAINED_MIN,
 };
 
-/// Returns the limit of one tenant of a shared pool. Alone, a tenant gets `capacity`. The usage of
-/// the others counts only by three quarters, so some space always remains, and all tenants together
-/// stay below four thirds of `capacity`. See ADR 46.
+/// The amount of one resource that a tenant uses, and its limit.
+#[derive(Clone, Debug)]
+pub struct TenantUsage {
+    pub tenant: String,
+    pub used: usize,
+    pub limit: usize,
+}
+
+/// Returns the limit of one tenant of a shared pool. See ADR 46.
+///
+/// A tenant that is alone gets `capacity`. Other tenants lower its limit by three quarters of what
+/// they use. So if one tenant has taken its whole limit, the next still gets a quarter of
+/// `capacity`. All tenants together stay below four thirds of `capacity`.
 pub fn tenant_limit(capacity: usize, used_by_others: usize) -> usize {
     capacity.saturating_sub(used_by_others - used_by_others / 4)
 }
@@ -55,7 +65,7 @@ impl ProducerMemory {
     }
 
     /// Returns each tenant with its used bytes and its limit. Forgets the tenants without logs.
-    pub fn usage(&self) -> Vec<(String, usize, usize)> {
+    pub fn usage(&self) -> Vec<TenantUsage> {
         let mut tenants = self.tenants();
         tenants.retain(|_, bytes| Arc::strong_count(bytes) > 1);
         let used = Vec::from_iter(
@@ -65,7 +75,11 @@ impl ProducerMemory {
         );
         drop(tenants);
         used.into_iter()
-            .map(|(name, bytes)| (name, bytes, self.limit_of(bytes)))
+            .map(|(tenant, used)| TenantUsage {
+                tenant,
+                used,
+                limit: self.limit_of(used),
+            })
             .collect()
     }
 

@@ -197,7 +197,10 @@ fn reject_excess(results: &mut [Result<PrincipalRule, String>]) {
     }
     counts.retain(|_, count| *count > RULES_PER_PRINCIPAL_MAX);
     for result in results {
-        if result.as_ref().is_ok_and(|it| counts.contains_key(&it.0)) {
+        if result
+            .as_ref()
+            .is_ok_and(|(name, _)| counts.contains_key(name))
+        {
             *result = Err(format!(
                 "the rules of one principal are limited to {RULES_PER_PRINCIPAL_MAX}; use prefixes"
             ));

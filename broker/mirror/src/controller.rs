@@ -17,7 +17,7 @@ use crate::ends::{of_topic, source_offsets};
 use crate::error::MirrorError;
 use crate::host::Host;
 use crate::source::{Position, Source, SourceError};
-use crate::state::{Duty, Notes, SharedState};
+use crate::state::{Duty, Notes, Problem, SharedState};
 
 /// A mirror with its two clusters.
 #[derive(Clone, Copy)]
@@ -60,7 +60,7 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
             let image = host.image();
             let linked = image.linked_topics(&mirror.name);
             let linked: Vec<_> = linked
-                .filter(|it| it.1.state == LinkState::Mirroring)
+                .filter(|(_, link)| link.state == LinkState::Mirroring)
                 .collect();
             record(
                 Duty::Settings,
@@ -137,7 +137,7 @@ async fn check_promoted_ends(
     let mut notes = Notes::default();
     let mut promoted: Vec<_> = image
         .linked_topics(&mirror.name)
-        .filter(|it| it.1.is_promoted())
+        .filter(|(_, link)| link.is_promoted())
         .collect();
     if promoted.is_empty() {
         return Ok(notes);
@@ -158,7 +158,7 @@ async fn check_promoted_ends(
                 );
                 notes
                     .problems
-                    .push((FindingReason::MirrorSourceWritten, message));
+                    .push(Problem::new(FindingReason::MirrorSourceWritten, message));
             }
         }
     }

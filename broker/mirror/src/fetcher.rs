@@ -106,7 +106,8 @@ impl Fetcher<'_> {
             }
             Event::LinkChanged(copy) => self.idle.push(*copy),
             Event::Fetched(round) => {
-                self.busy_leaders.remove(&round.leader);
+                let was_busy = self.busy_leaders.remove(&round.leader);
+                assert!(was_busy, "a fetch has ended that never started");
                 self.state.lock().fetched_bytes += round.fetched_bytes;
                 if let Some(rate) = self.mirror.config.bytes_per_second_max {
                     // A second of unused rate is kept, which covers the time of the fetch itself.
@@ -202,7 +203,8 @@ impl Fetcher<'_> {
         let rate = mirror.config.bytes_per_second_max.unwrap_or(u64::MAX);
         let bytes_max = rate.min(FETCH_BYTES_MAX as u64) as usize;
         for (leader, copies) in ready {
-            self.busy_leaders.insert(leader);
+            let was_idle = self.busy_leaders.insert(leader);
+            assert!(was_idle, "a source's broker has two fetches at once");
             let round = Round {
                 leader,
                 copies,

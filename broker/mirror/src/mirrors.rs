@@ -13,7 +13,7 @@ use headwater_core::metadata::{LinkState, Mirror};
 use crate::host::Host;
 use crate::limits::MIRROR_POLL_INTERVAL_MS;
 use crate::report::{BrokerReport, PartitionReport, total_lag};
-use crate::state::{SharedState, bounded};
+use crate::state::{Problem, SharedState, bounded};
 use crate::{controller, fetcher};
 
 /// The running mirrors, by [`Mirror::id`].
@@ -123,7 +123,7 @@ impl Mirrors {
         let problems = state.problems(&image, host.now().monotonic_ms, 0);
         BrokerReport {
             partitions: partitions.collect(),
-            problems: bounded(problems.into_iter().map(|it| it.1).collect()),
+            problems: bounded(problems.into_iter().map(|it| it.message).collect()),
             ignored: state
                 .duties
                 .values()
@@ -147,19 +147,20 @@ impl Mirrors {
                 if let LinkState::Failed(cause) = &link.state
                     && host.is_quorum_leader()
                 {
-                    problems.push((
+                    problems.push(Problem::new(
                         FindingReason::MirrorTopicFailed,
                         format!("topic {}: {cause}", topic.name),
                     ));
                 }
             }
-            let groups = problems.chunk_by(|a, b| a.0 == b.0);
-            for ((reason, first), others) in groups.filter_map(<[_]>::split_first) {
+            let groups = problems.chunk_by(|a, b| a.reason == b.reason);
+            for (first, others) in groups.filter_map(<[_]>::split_first) {
                 let message = match others.len() {
-                    0 => first.clone(),
-                    count => format!("{first} (and {count} more)"),
+                    0 => first.message.clone(),
+                    count => format!("{} (and {count} more)", first.message),
                 };
-                let finding = Finding::new(*reason, format!("mirror {}", mirror.name), message);
+                let finding =
+                    Finding::new(first.reason, format!("mirror {}", mirror.name), message);
                 findings.push(finding.with_arguments([&mirror.name]));
             }
         }
@@ -171,7 +172,7 @@ impl Mirrors {
         let metrics = |mirror: &Arc<Mirror>| {
             let topics = image
                 .linked_topics(&mirror.name)
-                .filter(|it| !it.1.is_promoted());
+                .filter(|(_, link)| !link.is_promoted());
             let topics: Vec<_> = topics.map(|(topic, _)| topic.id).collect();
             let partitions = self.report(host, &mirror.name, &topics).partitions;
             let state = self.state(mirror);

@@ -35,7 +35,7 @@ impl GroupOffsets {
         }
         let topics: BTreeMap<&str, Linked<'_>> = topics
             .iter()
-            .map(|it| (it.1.source_name.as_str(), *it))
+            .map(|&(topic, link)| (link.source_name.as_str(), (topic, link)))
             .collect();
         let convert = |offset: SourceOffset| {
             let (topic, link) = topics.get(offset.topic.as_str())?;

@@ -105,7 +105,10 @@ async fn last_batch(
                 unknown.start = batch.header().end_offset();
                 last = Some(batch);
             }
-            None => (unknown.end, step) = (probe, step.saturating_mul(2)),
+            None => {
+                unknown.end = probe;
+                step = step.saturating_mul(2);
+            }
         }
     }
     Ok(last)

@@ -116,8 +116,8 @@ impl Promotion {
         if result.is_err() || !self.blockers.is_empty() {
             let were_mirroring = topics
                 .iter()
-                .filter(|it| it.1.state == LinkState::Mirroring);
-            let ids: Vec<_> = were_mirroring.map(|it| it.0.id).collect();
+                .filter(|(_, link)| link.state == LinkState::Mirroring);
+            let ids: Vec<_> = were_mirroring.map(|(topic, _)| topic.id).collect();
             links::set_state(host, mirror, &ids, LinkState::Mirroring).await?;
         }
         result
@@ -193,7 +193,7 @@ impl Promotion {
         if !request.accepts_loss {
             let notes = topics::copy_settings(context, &unpromoted(&host.image(), ids)).await?;
             self.blockers
-                .extend(notes.problems.into_iter().map(|it| it.1));
+                .extend(notes.problems.into_iter().map(|it| it.message));
         }
         let (image, leaders) = wait_until_stopped(host, mirror, ids).await?;
         let topics = unpromoted(&image, ids);

@@ -40,8 +40,15 @@ pub(crate) struct PartitionState {
     /// Monotonic time since which every attempt has failed.
     pub(crate) error_since_ms: Option<u64>,
     pub(crate) is_source_unavailable: bool,
-    /// The last offsets that the source deleted before they were copied, with the monotonic time.
-    pub(crate) missed: Option<(Range<Offset>, u64)>,
+    /// The most recent offsets that the source deleted before they were copied.
+    pub(crate) missed: Option<MissedRecords>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct MissedRecords {
+    pub(crate) offsets: Range<Offset>,
+    /// Monotonic time.
+    pub(crate) noticed_ms: u64,
 }
 
 impl PartitionState {
@@ -63,19 +70,30 @@ pub(crate) enum Duty {
     PromotedEnds,
 }
 
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Problem {
+    pub(crate) reason: FindingReason,
+    pub(crate) message: String,
+}
+
+impl Problem {
+    pub(crate) fn new(reason: FindingReason, message: String) -> Problem {
+        Problem { reason, message }
+    }
+}
+
 /// The result of one run of a [`Duty`].
 #[derive(Default)]
 pub(crate) struct Notes {
-    pub(crate) problems: Vec<(FindingReason, String)>,
+    pub(crate) problems: Vec<Problem>,
     pub(crate) ignored: Vec<String>,
 }
 
 impl Notes {
     pub(crate) fn add_topic_error(&mut self, topic: &str, error: &MirrorError) {
-        self.problems.push((
-            FindingReason::MirrorStalled,
-            format!("topic {topic}: {error}"),
-        ));
+        let message = format!("topic {topic}: {error}");
+        self.problems
+            .push(Problem::new(FindingReason::MirrorStalled, message));
     }
 }
 
@@ -110,8 +128,11 @@ impl MirrorState {
                 state
                     .notes
                     .problems
-                    .retain(|it| it.0 == FindingReason::MirrorSourceWritten);
-                state.notes.problems.push((reason(is_unavailable), problem));
+                    .retain(|it| it.reason == FindingReason::MirrorSourceWritten);
+                state
+                    .notes
+                    .problems
+                    .push(Problem::new(reason(is_unavailable), problem));
             }
         }
         state.notes.problems.truncate(MESSAGES_MAX);
@@ -126,17 +147,12 @@ impl MirrorState {
     }
 
     /// Returns the problems, without the errors that have lasted less than `grace_ms`.
-    pub(crate) fn problems(
-        &self,
-        image: &Image,
-        now_ms: u64,
-        grace_ms: u64,
-    ) -> Vec<(FindingReason, String)> {
+    pub(crate) fn problems(&self, image: &Image, now_ms: u64, grace_ms: u64) -> Vec<Problem> {
         let has_lasted = |since_ms: Option<u64>| since_ms.is_some_and(|it| it + grace_ms <= now_ms);
         let mut problems = Vec::new();
         for duty in self.duties.values() {
-            let is_due = |it: &&(FindingReason, String)| {
-                it.0 == FindingReason::MirrorSourceWritten || has_lasted(duty.failing_since_ms)
+            let is_due = |it: &&Problem| {
+                it.reason == FindingReason::MirrorSourceWritten || has_lasted(duty.failing_since_ms)
             };
             problems.extend(duty.notes.problems.iter().filter(is_due).cloned());
         }
@@ -153,26 +169,26 @@ impl MirrorState {
                 .filter(|_| has_lasted(state.error_since_ms))
             {
                 Some(error) if state.is_source_unavailable => {
-                    problems.push((reason(true), error.clone()))
+                    problems.push(Problem::new(reason(true), error.clone()))
                 }
-                Some(error) => {
-                    problems.push((reason(false), format!("partition {name}/{index}: {error}")))
-                }
+                Some(error) => problems.push(Problem::new(
+                    reason(false),
+                    format!("partition {name}/{index}: {error}"),
+                )),
                 None => {}
             }
-            if let Some((Range { start, end }, _)) = state
-                .missed
-                .as_ref()
-                .filter(|it| now_ms < it.1 + MISSED_FINDING_MS)
+            if let Some(missed) = &state.missed
+                && now_ms < missed.noticed_ms + MISSED_FINDING_MS
             {
+                let Range { start, end } = missed.offsets;
                 let message = format!(
                     "partition {name}/{index}: the source deleted offsets {start} to {} before they were copied",
                     end.get() - 1
                 );
-                problems.push((FindingReason::MirrorRecordsMissed, message));
+                problems.push(Problem::new(FindingReason::MirrorRecordsMissed, message));
             }
         }
-        problems.sort_by(|a, b| (a.0.name(), &a.1).cmp(&(b.0.name(), &b.1)));
+        problems.sort_by(|a, b| (a.reason.name(), &a.message).cmp(&(b.reason.name(), &b.message)));
         problems.dedup();
         problems
     }

@@ -41,7 +41,7 @@ pub async fn verify(
     let mirror = image.mirror(name)?;
     let linked = image
         .linked_topics(name)
-        .find(|it| it.1.source_name == topic);
+        .find(|(_, link)| link.source_name == topic);
     let (topic, link) = linked.ok_or_else(|| links::unknown_topic(topic))?;
     let end = match &link.state {
         LinkState::Promoted { ends } => ends.get(partition as usize).copied(),
@@ -155,7 +155,7 @@ impl<'a> Comparison<'a> {
             first = first
                 .into_iter()
                 .chain(table.first_difference())
-                .min_by_key(|it: &(Offset, Side)| it.0);
+                .min_by_key(|(offset, _): &(Offset, Side)| *offset);
             match table.end {
                 Some(end) => table = KeyTable::new(end, VERIFIED_KEYS_MAX),
                 None => {
@@ -173,8 +173,8 @@ impl<'a> Comparison<'a> {
         offsets: Range<Offset>,
         table: &mut KeyTable,
     ) -> Result<Verification, MirrorError> {
-        let [mut source, mut copy] =
-            [Side::Source, Side::Copy].map(|side| Reader::new(self, side, offsets.clone()));
+        let mut source = Reader::new(self, Side::Source, offsets.clone());
+        let mut copy = Reader::new(self, Side::Copy, offsets.clone());
         let mut theirs = source.next().await?;
         let mut ours = copy.next().await?;
         let mut result = Verification {

@@ -24,4 +24,4 @@ pub use report::{
 };
 pub use restore::RestorePlan;
 pub use scan::{BucketScan, ScanOptions};
-pub use source::SourceMetadata;
+pub use source::{SourceMetadata, SourceSnapshot};

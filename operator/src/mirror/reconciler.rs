@@ -89,8 +89,9 @@ impl Reconciler {
         context: &Context,
         mirrors: &[Arc<Mirror>],
     ) -> kube::Result<Option<Duration>> {
-        let reference = (self.cluster.0.as_str(), self.cluster.1.as_str());
-        let lookup = context.cluster(reference.0, reference.1);
+        let (namespace, name) = &self.cluster;
+        let reference = (namespace.as_str(), name.as_str());
+        let lookup = context.cluster(namespace, name);
         let brokers = context.directory.get(&self.cluster);
         let is_managed = !matches!(lookup, ClusterLookup::NamespaceNotManaged);
         let serving = match (&lookup, brokers.endpoint()) {

@@ -1,6 +1,6 @@
 //! The memory that the groups and transactions of one broker share.
 
-use headwater_log::tenant_limit;
+use headwater_log::{TenantUsage, tenant_limit};
 
 use crate::coordinator::{MemoryPool, SharedLedger};
 use crate::group::NEW_GROUP_EIGHTHS;
@@ -27,34 +27,34 @@ impl GroupMemory {
     }
 
     /// Returns each tenant with its used bytes, and the limit for its new groups.
-    pub fn group_usage(&self) -> Vec<(String, usize, usize)> {
+    pub fn group_usage(&self) -> Vec<TenantUsage> {
         let tenants = self.tenants.get();
         let groups = self.groups.lock();
         let ids = self.transactional_ids.lock();
         let usage = |tenant: &str| {
             let own = groups.bytes_of(&tenants, tenant);
             let limit = tenant_limit(self.limit_bytes, groups.total() - own);
-            (
-                tenant.to_owned(),
-                own + ids.bytes_of(&tenants, tenant),
-                limit / 8 * NEW_GROUP_EIGHTHS,
-            )
+            TenantUsage {
+                tenant: tenant.to_owned(),
+                used: own + ids.bytes_of(&tenants, tenant),
+                limit: limit / 8 * NEW_GROUP_EIGHTHS,
+            }
         };
         groups.owners(&tenants).into_iter().map(usage).collect()
     }
 
     /// Like [`GroupMemory::group_usage`], for the transactional ids of this many coordinators.
-    pub fn transaction_usage(&self, coordinators: usize) -> Vec<(String, usize, usize)> {
+    pub fn transaction_usage(&self, coordinators: usize) -> Vec<TenantUsage> {
         let tenants = self.tenants.get();
         let ids = self.transactional_ids.lock();
         let capacity = self.limit_bytes / MEMORY_DIVISOR * 2 * coordinators;
         let usage = |tenant: &str| {
             let own = ids.bytes_of(&tenants, tenant);
-            (
-                tenant.to_owned(),
-                own,
-                tenant_limit(capacity, ids.total() - own) / 2,
-            )
+            TenantUsage {
+                tenant: tenant.to_owned(),
+                used: own,
+                limit: tenant_limit(capacity, ids.total() - own) / 2,
+            }
         };
         ids.owners(&tenants).into_iter().map(usage).collect()
     }

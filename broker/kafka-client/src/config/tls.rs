@@ -9,23 +9,27 @@ use super::properties::Properties;
 /// The keys that can provide one PEM text, in order of precedence.
 struct Keys {
     file: &'static str,
-    inline: [&'static str; 2],
+    inline: &'static str,
+    java_inline: &'static str,
     java_store: &'static str,
 }
 
 const CA: Keys = Keys {
     file: "ssl.ca.location",
-    inline: ["ssl.ca.pem", "ssl.truststore.certificates"],
+    inline: "ssl.ca.pem",
+    java_inline: "ssl.truststore.certificates",
     java_store: "ssl.truststore",
 };
 const CERTIFICATE: Keys = Keys {
     file: "ssl.certificate.location",
-    inline: ["ssl.certificate.pem", "ssl.keystore.certificate.chain"],
+    inline: "ssl.certificate.pem",
+    java_inline: "ssl.keystore.certificate.chain",
     java_store: "ssl.keystore",
 };
 const KEY: Keys = Keys {
     file: "ssl.key.location",
-    inline: ["ssl.key.pem", "ssl.keystore.key"],
+    inline: "ssl.key.pem",
+    java_inline: "ssl.keystore.key",
     java_store: "ssl.keystore",
 };
 
@@ -60,7 +64,7 @@ impl Keys {
         if let Some(path) = properties.get(self.file) {
             return read_file(self.file, &directory.join(path)).map(Some);
         }
-        for key in self.inline {
+        for key in [self.inline, self.java_inline] {
             if let Some(text) = properties.get(key) {
                 let pem = Pem::new(key, with_line_breaks(text).as_bytes());
                 return pem.map(Some).map_err(|it| it.to_string());

@@ -27,7 +27,10 @@ async fn a_bad_frame_fails_its_call_and_not_the_next() {
     check(|it| it.raw = Some(vec![0xff; 4]), "16777216 allowed").await;
     check(|it| it.raw = Some(vec![0; 4]), "4 bytes are needed").await;
     check(|it| it.header.correlation_id += 1, "correlation id").await;
-    let truncate = |it: &mut Exchange| (it.raw, it.closes) = (Some(it.frame()[..9].into()), true);
+    let truncate = |it: &mut Exchange| {
+        it.raw = Some(it.frame()[..9].into());
+        it.closes = true;
+    };
     check(truncate, "broke within a response").await;
     let repeat_name = |it: &mut Exchange| {
         if let Response::DescribeAcls(response) = &mut it.response {
@@ -42,7 +45,10 @@ async fn a_bad_frame_fails_its_call_and_not_the_next() {
 async fn memory_is_reserved_once_and_before_the_body() {
     let (cluster, source) = Cluster::start().await;
     source.fetch(0, fetch_request(&[0])).await.unwrap();
-    cluster.script(|it| (it.raw, it.closes) = (Some(vec![1, 0, 0, 0]), true));
+    cluster.script(|it| {
+        it.raw = Some(vec![1, 0, 0, 0]);
+        it.closes = true;
+    });
     assert_fails(source.fetch(0, fetch_request(&[0])).await, "broke");
     assert_eq!(cluster.reserved.lock()[1..], [32 << 20]);
 }

@@ -10,7 +10,7 @@ use headwater_kafka::messages::{ShareAcknowledgeRequest, ShareAcknowledgeRespons
 use super::partitions::{
     PartitionId, UNKNOWN_LEADER, by_topic, check_count, partition_failure, readable_key,
 };
-use super::ranges::{BatchError, RangeParser};
+use super::ranges::{Batch, BatchError, RangeParser};
 use super::{Consumer, ShareSession};
 use crate::Caller;
 use crate::error::{Failure, failure};
@@ -88,8 +88,11 @@ fn acknowledgements(request: &ShareAcknowledgeRequest) -> Acknowledgements {
     for topic in &request.topics {
         for partition in &topic.partitions {
             let batches = partition.acknowledgement_batches.iter();
-            let batches =
-                batches.map(|it| (it.first_offset, it.last_offset, &it.acknowledge_types[..]));
+            let batches = batches.map(|it| Batch {
+                first_offset: it.first_offset,
+                last_offset: it.last_offset,
+                types: &it.acknowledge_types,
+            });
             parsed.insert(
                 (topic.topic_id, partition.partition_index),
                 parser.parse(batches),

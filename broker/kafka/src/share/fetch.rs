@@ -17,7 +17,7 @@ use super::acknowledge::{self, Acknowledgements};
 use super::partitions::{
     PartitionId, UNKNOWN_LEADER, by_topic, check_count, id_of, partition_failure, readable_key,
 };
-use super::ranges::RangeParser;
+use super::ranges::{Batch, RangeParser};
 use super::session::{FINAL_EPOCH, INITIAL_EPOCH};
 use super::{Consumer, ShareSession};
 use crate::Caller;
@@ -113,8 +113,11 @@ fn acknowledgements(request: &ShareFetchRequest) -> Acknowledgements {
     for topic in &request.topics {
         for partition in &topic.partitions {
             let batches = partition.acknowledgement_batches.iter();
-            let batches =
-                batches.map(|it| (it.first_offset, it.last_offset, &it.acknowledge_types[..]));
+            let batches = batches.map(|it| Batch {
+                first_offset: it.first_offset,
+                last_offset: it.last_offset,
+                types: &it.acknowledge_types,
+            });
             parsed.insert(
                 (topic.topic_id, partition.partition_index),
                 parser.parse(batches),

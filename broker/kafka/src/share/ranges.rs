@@ -6,8 +6,13 @@ use headwater_record::Offset;
 /// Limit per request, because one byte of it can become a range.
 const RANGES_MAX: usize = 100_000;
 
-/// The first offset, the last offset, and either one type for all or a type for each.
-pub(super) type Batch<'a> = (i64, i64, &'a [i8]);
+/// An acknowledgement batch, as both ShareFetch and ShareAcknowledge carry it.
+pub(super) struct Batch<'a> {
+    pub(super) first_offset: i64,
+    pub(super) last_offset: i64,
+    /// Either one type for all offsets, or a type for each.
+    pub(super) types: &'a [i8],
+}
 
 #[derive(PartialEq, Debug, thiserror::Error)]
 pub(super) enum BatchError {
@@ -40,10 +45,15 @@ impl RangeParser {
         batches: impl Iterator<Item = Batch<'a>>,
     ) -> Result<Vec<AcknowledgedRange>, BatchError> {
         let mut ranges: Vec<AcknowledgedRange> = Vec::new();
-        for (first, last, types) in batches {
+        for Batch {
+            first_offset,
+            last_offset,
+            types,
+        } in batches
+        {
             let previous_end = ranges.last().map_or(Offset::ZERO, |it| it.offsets.end);
-            let (mut start, end) = Offset::from_i64(first)
-                .zip(last.checked_add(1).and_then(Offset::from_i64))
+            let (mut start, end) = Offset::from_i64(first_offset)
+                .zip(last_offset.checked_add(1).and_then(Offset::from_i64))
                 .filter(|(start, end)| previous_end <= *start && start < end)
                 .ok_or(BatchError::Offsets)?;
             let offsets_per_type = match types.len() as u64 {
@@ -84,9 +94,21 @@ impl RangeParser {
 mod tests {
     use super::*;
 
+    fn batch(first_offset: i64, last_offset: i64, types: &[i8]) -> Batch<'_> {
+        Batch {
+            first_offset,
+            last_offset,
+            types,
+        }
+    }
+
     #[test]
     fn adjacent_offsets_with_one_outcome_become_one_range() {
-        let batches: [Batch<'_>; 3] = [(0, 4, &[1]), (5, 7, &[0, 2, 2]), (9, 9, &[2])];
+        let batches = [
+            batch(0, 4, &[1]),
+            batch(5, 7, &[0, 2, 2]),
+            batch(9, 9, &[2]),
+        ];
         let ranges = RangeParser::new(false).parse(batches.into_iter()).unwrap();
         let ranges: Vec<_> = ranges
             .iter()
@@ -107,7 +129,10 @@ mod tests {
         let mut parser = RangeParser::new(false);
         let types = [1, 2].repeat(RANGES_MAX / 2);
         let mut count = |batch| parser.parse([batch].into_iter()).map(|it| it.len());
-        assert_eq!(count((1, RANGES_MAX as i64, &types[..])), Ok(RANGES_MAX));
-        assert_eq!(count((0, 0, &types[..1])), Err(BatchError::TooMany));
+        assert_eq!(
+            count(batch(1, RANGES_MAX as i64, &types[..])),
+            Ok(RANGES_MAX)
+        );
+        assert_eq!(count(batch(0, 0, &types[..1])), Err(BatchError::TooMany));
     }
 }

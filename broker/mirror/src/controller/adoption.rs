@@ -22,7 +22,13 @@ const ADOPTION_NOTE_PREFIX: &str = "adoption in progress: ";
 
 /// The topics that cannot be adopted, with the monotonic time of the next attempt.
 #[derive(Default)]
-pub(super) struct Adoptions(BTreeMap<(TopicId, Revision), (MirrorError, u64)>);
+pub(super) struct Adoptions(BTreeMap<(TopicId, Revision), Failure>);
+
+struct Failure {
+    error: MirrorError,
+    /// Monotonic time of the next attempt.
+    retry_at_ms: u64,
+}
 
 impl Adoptions {
     pub(super) async fn run(
@@ -43,10 +49,10 @@ impl Adoptions {
             .lock()
             .set_ignored(Duty::Adoption, self.pending(&candidates));
         self.0
-            .retain(|_, (_, until_ms)| host.now().monotonic_ms < *until_ms);
+            .retain(|_, failure| host.now().monotonic_ms < failure.retry_at_ms);
         for (candidate, topic) in &candidates {
             let key = (topic.id, topic.revision);
-            if let Some((error, _)) = self.0.get(&key) {
+            if let Some(Failure { error, .. }) = self.0.get(&key) {
                 notes.add_topic_error(candidate.name, error);
             } else if let Err(error) = adopt(context, &metadata, candidate, topic).await {
                 notes.add_topic_error(candidate.name, &error);
@@ -56,8 +62,8 @@ impl Adoptions {
                     } else {
                         0
                     };
-                    self.0
-                        .insert(key, (error, host.now().monotonic_ms + delay_ms));
+                    let retry_at_ms = host.now().monotonic_ms + delay_ms;
+                    self.0.insert(key, Failure { error, retry_at_ms });
                 }
             }
         }

@@ -22,7 +22,7 @@ use crate::limits::{
 use crate::links::{self, Linked};
 use crate::offsets::GroupOffsets;
 use crate::source::Position;
-use crate::state::{Duty, Notes, SharedState};
+use crate::state::{Duty, Notes, Problem, SharedState};
 
 #[derive(Default)]
 pub(super) struct Checkpoints {
@@ -49,7 +49,7 @@ impl Checkpoints {
         let started = host.now();
         let linked = image.linked_topics(&mirror.name);
         let mut topics: Vec<_> = linked
-            .filter(|it| links::mirroring(it.0, mirror).is_some())
+            .filter(|(topic, _)| links::mirroring(topic, mirror).is_some())
             .collect();
         if topics.is_empty() {
             return Ok(Notes::default());
@@ -85,7 +85,7 @@ impl Checkpoints {
         let problems = offsets
             .errors
             .into_iter()
-            .map(|it| (FindingReason::MirrorStalled, it));
+            .map(|it| Problem::new(FindingReason::MirrorStalled, it));
         Ok(Notes {
             problems: problems.collect(),
             ignored,
@@ -102,7 +102,7 @@ impl Checkpoints {
         let (known, new): (Vec<_>, Vec<_>) = topics
             .iter()
             .copied()
-            .partition(|it| it.1.phase.is_checkpointed());
+            .partition(|(_, link)| link.phase.is_checkpointed());
         let mut included = BTreeSet::from_iter(links::ids(&known));
         let new = links::ids(&new);
         let earlier = std::mem::take(&mut self.first_ends);

@@ -144,7 +144,10 @@ pub(crate) async fn copy_settings(
     let mut notes = Notes::default();
     let mut changed = Vec::new();
     for topics in topics.chunks(NAMES_PER_REQUEST_MAX) {
-        let names: Vec<_> = topics.iter().map(|it| it.1.source_name.clone()).collect();
+        let names: Vec<_> = topics
+            .iter()
+            .map(|(_, link)| link.source_name.clone())
+            .collect();
         for ((topic, link), settings) in topics
             .iter()
             .zip(context.source.topic_settings(&names).await?)

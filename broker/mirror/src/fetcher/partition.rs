@@ -17,7 +17,7 @@ use crate::limits::{RETRY_MS_MAX, RETRY_MS_MIN, TRUNCATION_GRACE_MS};
 use crate::overlap::Overlap;
 use crate::report::LeaderState;
 use crate::source::{Fetched, Memory, SourceError, SourcePartition};
-use crate::state::PartitionState;
+use crate::state::{MissedRecords, PartitionState};
 
 pub(super) struct PartitionCopy {
     pub(super) key: PartitionKey,
@@ -40,18 +40,28 @@ pub(super) struct PartitionCopy {
     /// The local log's end, including the pending appends.
     end: Offset,
     appends: VecDeque<BoxFuture<'static, Result<(), Rejection>>>,
-    /// The source's epoch in the last batch, and the one that caused the last overlap check.
-    source_epochs: [Option<i32>; 2],
-    /// As of the last response that passed all checks.
+    /// The source's leader epoch in the last batch that was received.
+    last_batch_epoch: Option<i32>,
+    /// The source's leader epoch that caused the last overlap check.
+    checked_epoch: Option<i32>,
+    /// The source's log start, from the last response that passed all checks.
     source_start: Offset,
     /// Monotonic time since which the source has lacked copied records.
     short_since_ms: Option<u64>,
-    /// A high watermark of the source that is not reached yet, with the time of its response.
-    target: Option<(Offset, Now)>,
+    /// The high watermark of the source that the copy is working towards. `None` once it has caught
+    /// up.
+    target: Option<Target>,
     /// An open transaction that keeps `target` out of reach for this long is an error.
     target_wait_ms_max: u64,
     retry_at_ms: u64,
     retry_ms: u64,
+}
+
+/// A high watermark of the source, and the time of the response that reported it.
+#[derive(Clone, Copy)]
+struct Target {
+    offset: Offset,
+    seen_at: Now,
 }
 
 enum Phase {
@@ -88,7 +98,8 @@ impl PartitionCopy {
             leader_epoch: LeaderEpoch::default(),
             end: Offset::ZERO,
             appends: VecDeque::new(),
-            source_epochs: [None; 2],
+            last_batch_epoch: None,
+            checked_epoch: None,
             source_start: Offset::ZERO,
             short_since_ms: None,
             retry_at_ms: 0,
@@ -176,9 +187,10 @@ impl PartitionCopy {
                 _ => self.conclude(now, connection, overlap),
             }
         } else if let Some(Ok((first, _))) = batches.peek()
-            && !self.source_epochs.contains(&Some(first.leader_epoch))
+            && self.last_batch_epoch != Some(first.leader_epoch)
+            && self.checked_epoch != Some(first.leader_epoch)
         {
-            self.source_epochs[1] = Some(first.leader_epoch);
+            self.checked_epoch = Some(first.leader_epoch);
             self.stop();
         }
         match self.phase {
@@ -193,7 +205,7 @@ impl PartitionCopy {
         }
         let batches = batches.inspect(|batch| {
             if let Ok((batch, _)) = batch {
-                self.source_epochs[0] = Some(batch.leader_epoch);
+                self.last_batch_epoch = Some(batch.leader_epoch);
             }
         });
         let converted = Converted::response(batches, self.end);
@@ -209,20 +221,25 @@ impl PartitionCopy {
 
     /// Records behind an open transaction count as not copied.
     fn track_progress(&mut self, now: Now, fetched: &Fetched, end: Offset) {
-        let latest = (fetched.high_watermark, now);
-        let (target, since) = self
+        let latest = Target {
+            offset: fetched.high_watermark,
+            seen_at: now,
+        };
+        let is_behind = end < latest.offset;
+        let target = self
             .target
-            .filter(|it| end < latest.0 && it.0 <= latest.0)
+            .filter(|it| is_behind && it.offset <= latest.offset)
             .unwrap_or(latest);
-        self.target = Some((target, since));
-        if end >= target {
-            self.state.progress.caught_up_time_ms = Some(since.wall_ms);
-            self.target = (end < latest.0).then_some(latest);
+        self.target = Some(target);
+        if end >= target.offset {
+            self.state.progress.caught_up_time_ms = Some(target.seen_at.wall_ms);
+            self.target = is_behind.then_some(latest);
         }
         if self.end < fetched.last_stable_offset || !self.appends.is_empty() {
             return;
         }
-        if end < target && since.monotonic_ms + self.target_wait_ms_max <= now.monotonic_ms {
+        let deadline_ms = target.seen_at.monotonic_ms + self.target_wait_ms_max;
+        if end < target.offset && deadline_ms <= now.monotonic_ms {
             self.state.progress.error = Some(format!(
                 "a transaction at offset {end} of the source is still open; end it"
             ));
@@ -277,7 +294,10 @@ impl PartitionCopy {
         }
         let gap = Some(self.end..offsets.start).filter(|gap| !gap.is_empty())?;
         if !self.is_first_copy {
-            self.state.missed = Some((gap.clone(), now.monotonic_ms));
+            self.state.missed = Some(MissedRecords {
+                offsets: gap.clone(),
+                noticed_ms: now.monotonic_ms,
+            });
         }
         Some(Converted::gap(gap))
     }

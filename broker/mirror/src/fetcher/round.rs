@@ -35,6 +35,12 @@ impl Round {
             // An overlap check may need only one batch, and the other partitions need theirs too.
             partition_bytes_max: bytes_max / self.copies.len().clamp(1, 4),
         };
+        // The response is matched with the copies by position.
+        assert_eq!(
+            request.partitions.len(),
+            self.copies.len(),
+            "a stopped copy is part of a fetch"
+        );
         let result = match source.fetch(self.leader, request).await {
             Ok(response) => self.apply(host, source, response).await,
             Err(error) => Err(error.into()),

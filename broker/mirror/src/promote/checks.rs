@@ -58,7 +58,7 @@ impl<'a> Checks<'a> {
         let names = unlinked
             .iter()
             .map(|it| it.name)
-            .chain(recent.map(|it| it.1.source_name.as_str()));
+            .chain(recent.map(|(_, link)| link.source_name.as_str()));
         for name in names.filter(|name| links::is_selected(patterns, name)) {
             self.blockers.push(format!(
                 "topic {name} is not copied yet; wait for it, or exclude it"
@@ -107,7 +107,7 @@ impl<'a> Checks<'a> {
                 if let Some((_, link)) = self
                     .topics
                     .iter()
-                    .find(|it| used.contains(&it.1.source_name))
+                    .find(|(_, link)| used.contains(&link.source_name))
                 {
                     self.blockers.push(format!(
                         "group {group} still has members on topic {} at the source; stop them, and wait until their sessions have ended",

@@ -13,8 +13,14 @@ pub(super) struct KeyTable {
     /// The start of the next pass. `None` if this pass is the last.
     pub(super) end: Option<u128>,
     keys_max: usize,
-    /// The offsets of the key's value in the source and in the copy. `None` after a tombstone.
-    keys: BTreeMap<u128, (Option<Offset>, Option<Offset>)>,
+    keys: BTreeMap<u128, LastValue>,
+}
+
+/// The offset of a key's last value on each side. `None` after a tombstone.
+#[derive(Default)]
+struct LastValue {
+    source: Option<Offset>,
+    copy: Option<Offset>,
 }
 
 impl KeyTable {
@@ -31,7 +37,7 @@ impl KeyTable {
         if record.key < self.start || self.end.is_some_and(|end| end <= record.key) {
             return;
         }
-        let (source, copy) = self.keys.entry(record.key).or_default();
+        let LastValue { source, copy } = self.keys.entry(record.key).or_default();
         let last = if side == Side::Source { source } else { copy };
         *last = (!record.is_removable).then_some(record.offset);
         if self.keys.len() > self.keys_max {
@@ -45,8 +51,8 @@ impl KeyTable {
 
     /// Returns the first record that is its key's last one on only one side.
     pub(super) fn first_difference(&self) -> Option<(Offset, Side)> {
-        let differing = self.keys.values().filter(|(source, copy)| source != copy);
-        let last = differing.filter_map(|(source, copy)| {
+        let differing = self.keys.values().filter(|it| it.source != it.copy);
+        let last = differing.filter_map(|LastValue { source, copy }| {
             let side = if source > copy {
                 Side::Source
             } else {

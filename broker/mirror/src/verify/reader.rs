@@ -29,8 +29,11 @@ pub(super) struct Reader<'a> {
     records: VecDeque<RecordDigest>,
 }
 
-/// Records, and the position after them.
-type Decoded = (VecDeque<RecordDigest>, Offset);
+struct Decoded {
+    records: VecDeque<RecordDigest>,
+    /// The position of the next read.
+    next: Offset,
+}
 
 impl<'a> Reader<'a> {
     pub(super) fn new(
@@ -50,7 +53,7 @@ impl<'a> Reader<'a> {
         let host = self.comparison.context.host;
         let mut deadline_ms = None;
         while self.records.is_empty() && !self.unread.is_empty() {
-            let (records, next) = self.read().await?;
+            let Decoded { records, next } = self.read().await?;
             let now_ms = host.now().monotonic_ms;
             if next > self.unread.start {
                 self.records = records;
@@ -100,7 +103,10 @@ impl<'a> Reader<'a> {
         };
         let mut response = context.source.fetch(*leader, request).await?;
         let Some(fetched) = response.partitions.pop().flatten().transpose()? else {
-            return Ok((VecDeque::new(), offset));
+            return Ok(Decoded {
+                records: VecDeque::new(),
+                next: offset,
+            });
         };
         let work = move || {
             let (batches, next) = committed_batches(fetched).map_err(malformed)?;
@@ -147,8 +153,9 @@ fn decode(batches: &[Batch], offsets: Range<Offset>, next: Offset) -> Result<Dec
             }
         })?;
         if let Some(last) = records.get(BUFFERED_RECORDS_MAX - 1).copied() {
-            return Ok((records, last.offset.plus(1)));
+            let next = last.offset.plus(1);
+            return Ok(Decoded { records, next });
         }
     }
-    Ok((records, next))
+    Ok(Decoded { records, next })
 }

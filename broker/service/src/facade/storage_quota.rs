@@ -8,7 +8,7 @@ use headwater_boxed::boxed;
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::metadata::Topic;
 use headwater_core::security::QuotaKind;
-use headwater_log::PartitionKey;
+use headwater_log::{PartitionKey, TenantUsage};
 
 use super::{Broker, blocking};
 use crate::runtime::limits::STORAGE_QUOTA_INTERVAL;
@@ -17,8 +17,8 @@ pub(super) type StorageUsage = ArcSwap<Sample>;
 
 #[derive(Default)]
 pub(super) struct Sample {
-    /// Each namespace with its bytes and its quota.
-    pub(super) namespaces: Vec<(String, usize, usize)>,
+    /// The namespaces that have a quota.
+    pub(super) namespaces: Vec<TenantUsage>,
     /// The topics that accept no records, with the quota.
     full_topics: HashMap<TopicId, usize>,
 }
@@ -57,7 +57,11 @@ impl Broker {
             if bytes >= quota {
                 sample.full_topics.extend(topics().map(|it| (it.id, quota)));
             }
-            sample.namespaces.push((namespace.to_owned(), bytes, quota));
+            sample.namespaces.push(TenantUsage {
+                tenant: namespace.to_owned(),
+                used: bytes,
+                limit: quota,
+            });
         }
         sample
     }

@@ -168,8 +168,11 @@ impl RestoreReport {
             cluster_id: restore.cluster,
             new_cluster_id: restore.new_cluster,
             adopted,
-            snapshot_revision: source.snapshot.map(|(revision, _)| revision),
-            snapshot_time: source.snapshot.and_then(|(_, ms)| ms).map(format_timestamp),
+            snapshot_revision: source.snapshot.map(|it| it.revision),
+            snapshot_time: source
+                .snapshot
+                .and_then(|it| it.written_ms)
+                .map(format_timestamp),
             topics: topics.collect(),
             vanished_topics: source.vanished_topics.clone(),
             unread_objects: [&source.unreadable_objects[..], &groups.unreadable_objects].concat(),

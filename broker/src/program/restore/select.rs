@@ -148,11 +148,16 @@ async fn describe_metadata(tier: &Tier, cluster: Uuid) -> String {
     };
     let snapshot = match source.snapshot {
         None => "no snapshot".to_owned(),
-        Some((revision, None)) => format!("newest snapshot at revision {revision}"),
-        Some((revision, Some(ms))) => format!(
-            "newest snapshot {} at revision {revision}",
-            format_timestamp(ms)
-        ),
+        Some(snapshot) => {
+            let revision = snapshot.revision;
+            match snapshot.written_ms {
+                None => format!("newest snapshot at revision {revision}"),
+                Some(ms) => format!(
+                    "newest snapshot {} at revision {revision}",
+                    format_timestamp(ms)
+                ),
+            }
+        }
     };
     format!("{} topics, {snapshot}", source.image.topics().count())
 }

@@ -15,13 +15,23 @@ const WINDOW_BYTES_MIN: u64 = 4 << 20;
 const UPLOAD_BYTES_IN_FLIGHT_MAX: u64 = 10 << 20;
 
 pub(super) struct UploadQueue<T> {
-    /// Each with the size of its segment.
-    waiting: VecDeque<(u64, T)>,
+    waiting: VecDeque<Waiting<T>>,
     running_count: usize,
     bytes_in_flight: u64,
-    /// The time and bytes of the uploads that succeeded in the last period.
-    recent: VecDeque<(u64, u64)>,
+    /// The uploads that succeeded in the last period.
+    recent: VecDeque<Finished>,
     recent_bytes: u64,
+}
+
+struct Waiting<T> {
+    segment_bytes: u64,
+    upload: T,
+}
+
+struct Finished {
+    time_ms: u64,
+    /// The part of the upload that was sent within one period.
+    bytes: u64,
 }
 
 impl<T> UploadQueue<T> {
@@ -41,25 +51,32 @@ impl<T> UploadQueue<T> {
     }
 
     pub(super) fn push(&mut self, bytes: u64, upload: T) {
-        self.waiting.push_back((bytes, upload));
+        self.waiting.push_back(Waiting {
+            segment_bytes: bytes,
+            upload,
+        });
     }
 
     /// Returns the oldest waiting upload if it may start.
     pub(super) fn pop(&mut self, now_ms: u64) -> Option<T> {
-        while let Some(&(time_ms, bytes)) = self.recent.front()
+        while let Some(&Finished { time_ms, bytes }) = self.recent.front()
             && time_ms + PERIOD_MS <= now_ms
         {
             self.recent.pop_front();
             self.recent_bytes -= bytes;
         }
-        let bytes = self.waiting.front()?.0.min(UPLOAD_BYTES_IN_FLIGHT_MAX);
+        let bytes = self
+            .waiting
+            .front()?
+            .segment_bytes
+            .min(UPLOAD_BYTES_IN_FLIGHT_MAX);
         let window_bytes = self.recent_bytes.max(WINDOW_BYTES_MIN);
         if self.running_count >= UPLOADS_MIN && self.bytes_in_flight + bytes > window_bytes {
             return None;
         }
         self.running_count += 1;
         self.bytes_in_flight += bytes;
-        self.waiting.pop_front().map(|(_, upload)| upload)
+        self.waiting.pop_front().map(|it| it.upload)
     }
 
     /// Ends a running upload. Only one that has succeeded has a duration.
@@ -68,7 +85,10 @@ impl<T> UploadQueue<T> {
         self.bytes_in_flight -= bytes.min(UPLOAD_BYTES_IN_FLIGHT_MAX);
         if let Some(duration_ms) = duration_ms {
             let bytes_in_period = bytes * PERIOD_MS / duration_ms.max(PERIOD_MS);
-            self.recent.push_back((now_ms, bytes_in_period));
+            self.recent.push_back(Finished {
+                time_ms: now_ms,
+                bytes: bytes_in_period,
+            });
             self.recent_bytes += bytes_in_period;
         }
     }

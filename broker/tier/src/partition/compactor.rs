@@ -231,7 +231,10 @@ impl Compactor {
             Ok(output) => {
                 self.uncommitted = output.rewrite.map(|it| (it, CommitState::Ready));
                 match output.next {
-                    Some(position) => (pass.position, pass.failed_attempts) = (position, 0),
+                    Some(position) => {
+                        pass.position = position;
+                        pass.failed_attempts = 0;
+                    }
                     None => self.pass = None,
                 }
             }

@@ -18,9 +18,8 @@ pub struct SourceMetadata {
     /// The old cluster's image, including the tier head of each partition. It is the newest
     /// snapshot merged with the newer topic objects.
     pub image: Image,
-    /// Revision of the snapshot used, and its modification time in milliseconds since the Unix
-    /// epoch.
-    pub snapshot: Option<(u64, Option<i64>)>,
+    /// `None` if the bucket has no readable snapshot.
+    pub snapshot: Option<SourceSnapshot>,
     pub(super) snapshot_digest: Option<Digest>,
     /// Names of the topics that were created or changed after the snapshot.
     pub newer_topics: BTreeMap<TopicId, String>,
@@ -30,6 +29,13 @@ pub struct SourceMetadata {
     pub(super) topics_without_objects: Vec<Topic>,
     /// Unreadable objects for which an older version was used.
     pub unreadable_objects: Vec<UnreadableObject>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct SourceSnapshot {
+    pub revision: u64,
+    /// The object's modification time in Unix milliseconds, if the store reports it.
+    pub written_ms: Option<i64>,
 }
 
 impl SourceMetadata {
@@ -66,7 +72,14 @@ impl SourceMetadata {
                     .await;
                 let written_ms = stat.ok().and_then(|meta| meta.modified_ms);
                 let image = decode(&snapshot, cluster)?;
-                (image, Some((snapshot.revision, written_ms)))
+                let revision = snapshot.revision;
+                (
+                    image,
+                    Some(SourceSnapshot {
+                        revision,
+                        written_ms,
+                    }),
+                )
             }
             None => {
                 // Without a snapshot, the newest topic object has the most recent cluster-wide
@@ -97,7 +110,7 @@ impl SourceMetadata {
 
     /// Merges in the topic objects that are newer than the snapshot.
     fn merge_newer_topics(&mut self, topic_images: &[(Uuid, Option<Image>)]) {
-        let revision = self.snapshot.map(|(revision, _)| revision);
+        let revision = self.snapshot.map(|it| it.revision);
         let mut newer: Vec<&Topic> = Vec::new();
         for (id, image) in topic_images {
             let topic = image
@@ -164,7 +177,7 @@ impl SourceMetadata {
 
     /// The bucket knows every topic that existed at this revision.
     pub(super) fn complete_revision(&self) -> Revision {
-        Revision(self.snapshot.map_or(0, |(revision, _)| revision))
+        Revision(self.snapshot.map_or(0, |it| it.revision))
     }
 }
 

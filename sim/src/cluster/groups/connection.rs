@@ -180,7 +180,8 @@ impl Simulation {
     ) {
         self.refresh_group_metadata();
         let key = self.groups.groups[call.group].key.clone();
-        let (sender, query) = (call.sender.map(|it| (it.0.index, it.1)), &call.query);
+        let sender = call.sender.map(|it| (it.0.index, it.1));
+        let query = &call.query;
         self.note(format_args!(
             "{key} {sender:?}: {query:?} returns {result:?}"
         ));

@@ -31,7 +31,10 @@ impl Scenario {
         }
         match rng.below(5) {
             0 | 1 => self = self.with_transactions(seed, rng),
-            2 => (self.queue_memory_bytes, self.topic_count) = (Some(SCARCE_MEMORY_BYTES), 1),
+            2 => {
+                self.queue_memory_bytes = Some(SCARCE_MEMORY_BYTES);
+                self.topic_count = 1;
+            }
             _ => {}
         }
         Scenario {

@@ -127,6 +127,7 @@ impl Partition {
                 });
             }
         }
+        assert!(!ranges.is_empty(), "no record waits for a dead letter");
         ranges
     }
 

@@ -5,7 +5,7 @@ use headwater_record::Offset;
 
 use super::dead_letters::{DeadLetterCall, DeadLetterResult};
 use super::record::StoredPartition;
-use super::state::Slot;
+use super::state::{DeferredResponse, Slot, Timer};
 use crate::group::coordinator::GroupCoordinator;
 use crate::group::messages::Output;
 use crate::group::state::Change;
@@ -14,8 +14,8 @@ use crate::step::Ticket;
 
 impl GroupCoordinator<'_> {
     pub(crate) fn on_dead_letters(&mut self, result: &DeadLetterResult) {
-        let slot = (result.call.group.clone(), result.call.partition);
-        let settings = self.queue_settings(&slot.0);
+        let slot = Slot::new(&result.call.group, result.call.partition);
+        let settings = self.queue_settings(&slot.group);
         self.change_partition(&slot, &settings, |it, now_ms| {
             it.finish_dead_letters(result, now_ms)
         });
@@ -30,22 +30,31 @@ impl GroupCoordinator<'_> {
         // Requests that change a partition are rejected meanwhile, so no response is deferred.
         if !self.context.storage_full && !self.context.lease_expired {
             let queues = &mut self.state.queues;
-            let due = queues.timers.iter().take_while(|timer| timer.0 <= now_ms);
-            queues.touched.extend(due.map(|timer| timer.1.clone()));
+            let due = queues
+                .timers
+                .iter()
+                .take_while(|timer| timer.due_ms <= now_ms);
+            queues.touched.extend(due.map(|timer| timer.slot.clone()));
             while let Some(slot) = self.state.queues.touched.first().cloned() {
-                // A deleted topic has no dead letters to write.
-                self.rebalance_if_topology_changed(&slot.0);
-                let settings = self.queue_settings(&slot.0);
+                // Remove deleted topics from the queue first, so that no dead letters are written
+                // for them.
+                self.rebalance_if_topology_changed(&slot.group);
+                let settings = self.queue_settings(&slot.group);
                 self.flush_partition(&slot, &settings);
                 self.wake_watchers(&slot, &settings);
                 self.state.queues.touched.remove(&slot);
             }
         }
-        for (ticket, key, response) in std::mem::take(&mut self.state.queues.deferred) {
+        for deferred in std::mem::take(&mut self.state.queues.deferred) {
+            let DeferredResponse {
+                ticket,
+                group,
+                response,
+            } = deferred;
             let written_end = self
                 .state
                 .groups
-                .get(&key)
+                .get(&group)
                 .map_or(self.outbox.end(), |it| it.written_end);
             let after =
                 planted::substitute(Bug::QueueRespondsBeforeCommit, written_end, Offset::ZERO);
@@ -71,13 +80,18 @@ impl GroupCoordinator<'_> {
             .into_iter()
             .chain(partition.dead_letters_due_ms())
             .min();
-        if let Some(previous_ms) = std::mem::replace(&mut partition.timer_ms, timer_ms) {
-            queues.timers.remove(&(previous_ms, slot.clone()));
+        let previous_ms = std::mem::replace(&mut partition.timer_ms, timer_ms);
+        let is_dirty = std::mem::take(&mut partition.is_dirty);
+        let stored = is_dirty.then(|| StoredPartition::of(partition, now));
+        if let Some(previous_ms) = previous_ms {
+            queues.remove_timer(previous_ms, slot);
         }
-        queues.timers.extend(timer_ms.map(|it| (it, slot.clone())));
-        if std::mem::take(&mut partition.is_dirty) {
-            let stored = StoredPartition::of(partition, now);
-            self.write(&slot.0, Change::QueuePartition(slot.1, stored));
+        if let Some(due_ms) = timer_ms {
+            let slot = slot.clone();
+            queues.timers.insert(Timer { due_ms, slot });
+        }
+        if let Some(stored) = stored {
+            self.write(&slot.group, Change::QueuePartition(slot.partition, stored));
         }
         if let Some(call) = call {
             // Otherwise a successor could deliver a record that already has a dead letter.
@@ -112,8 +126,8 @@ impl GroupCoordinator<'_> {
             }
         })??;
         Some(DeadLetterCall {
-            group: slot.0.clone(),
-            partition: slot.1,
+            group: slot.group.clone(),
+            partition: slot.partition,
             leader_epoch,
             attempt,
             ranges,
@@ -121,7 +135,7 @@ impl GroupCoordinator<'_> {
     }
 
     fn wake_watchers(&mut self, slot: &Slot, settings: &QueueSettings) {
-        let position = self.position(slot, self.unfinished_max(&slot.0, settings));
+        let position = self.position(slot, self.unfinished_max(&slot.group, settings));
         let watchers = self.state.queues.watchers.get(slot).into_iter().flatten();
         let woken = watchers.filter(|(_, known)| position.wakes(**known));
         for ticket in woken.map(|(ticket, _)| *ticket).collect::<Vec<_>>() {

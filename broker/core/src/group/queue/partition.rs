@@ -181,7 +181,8 @@ impl Partition {
         self.runs.retain(|run| run.state != RecordState::Done);
         self.runs.dedup_by(|next, run| {
             let continues = run.offsets.end == next.offsets.start
-                && (run.failures, &run.state) == (next.failures, &next.state);
+                && run.failures == next.failures
+                && run.state == next.state;
             if continues {
                 run.offsets.end = next.offsets.end;
             }
@@ -201,7 +202,12 @@ impl Partition {
         self.due_ms = None;
         self.reason_bytes = 0;
         self.holder_bytes = 0;
+        let mut previous_end = Offset::ZERO;
         for run in &self.runs {
+            assert!(!run.offsets.is_empty(), "a run is empty");
+            assert!(previous_end <= run.offsets.start, "runs overlap");
+            assert!(run.offsets.end <= status.end, "a run was never delivered");
+            previous_end = run.offsets.end;
             match &run.state {
                 RecordState::Available => {
                     status.available += run.len();

@@ -8,7 +8,7 @@ use super::fetch::{Position, are_ascending};
 use super::limits::WATCH_MS_MAX;
 use super::messages::{Acknowledgement, Acquire, Request, Response};
 use super::record::StoredPartition;
-use super::state::Slot;
+use super::state::{DeferredResponse, Slot};
 use crate::group::coordinator::GroupCoordinator;
 use crate::group::messages::{Output, Rejection, Response as GroupResponse};
 use crate::group::state::Change;
@@ -72,7 +72,7 @@ impl GroupCoordinator<'_> {
             }
             Request::Align(align) => {
                 let settings = self.queue_settings(key);
-                self.change_partition(&(key.clone(), align.partition), &settings, |it, _| {
+                self.change_partition(&Slot::new(key, align.partition), &settings, |it, _| {
                     it.align(&align)
                 });
                 let positions = self.positions(key, [align.partition]);
@@ -83,6 +83,15 @@ impl GroupCoordinator<'_> {
             Request::CloseSession(session) => self.close_session(ticket, key, session),
         }
         Ok(None)
+    }
+
+    fn defer(&mut self, ticket: Ticket, key: &GroupKey, response: GroupResponse) {
+        let group = key.clone();
+        self.state.queues.deferred.push(DeferredResponse {
+            ticket,
+            group,
+            response,
+        });
     }
 
     fn respond_after(&mut self, offset: Offset, ticket: Ticket, response: Response) {
@@ -109,7 +118,7 @@ impl GroupCoordinator<'_> {
         partitions: impl IntoIterator<Item = PartitionKey>,
     ) -> Vec<Position> {
         let unfinished_max = self.unfinished_max(key, &self.queue_settings(key));
-        let position = |partition| self.position(&(key.clone(), partition), unfinished_max);
+        let position = |partition| self.position(&Slot::new(key, partition), unfinished_max);
         partitions.into_iter().map(position).collect()
     }
 
@@ -120,7 +129,10 @@ impl GroupCoordinator<'_> {
         if let Some(partition) = self.load_partition(slot) {
             return partition.position(unfinished_max);
         }
-        let (key, partition) = slot;
+        let Slot {
+            group: key,
+            partition,
+        } = slot;
         let topic = self
             .state
             .groups
@@ -140,11 +152,11 @@ impl GroupCoordinator<'_> {
         known: &[(PartitionKey, Position)],
         wait_ms: u32,
     ) {
-        let positions = self.positions(key, known.iter().map(|it| it.0));
+        let positions = self.positions(key, known.iter().map(|(partition, _)| *partition));
         if positions
             .iter()
             .zip(known)
-            .any(|(position, known)| position.wakes(known.1))
+            .any(|(position, (_, known))| position.wakes(*known))
         {
             return self.respond_with_positions(ticket, positions);
         }
@@ -158,7 +170,7 @@ impl GroupCoordinator<'_> {
         partition: PartitionKey,
         stored: StoredPartition,
     ) -> Result<(), Rejection> {
-        let slot = (key.clone(), partition);
+        let slot = Slot::new(key, partition);
         if matches!(
             self.position(&slot, 0),
             Position::NoOffset | Position::NewPartition
@@ -179,14 +191,12 @@ impl GroupCoordinator<'_> {
         if !are_ascending(request.read.batches.iter(), &request.read.offsets) {
             return Err(QueueError::InvalidRanges);
         }
-        let slot = (key.clone(), request.partition);
+        let slot = Slot::new(key, request.partition);
         let settings = self.queue_settings(key);
         let unfinished_max = self.unfinished_max(key, &settings);
         let acquired = self.change_partition(&slot, &settings, |it, now_ms| {
-            (
-                it.acquire(request, unfinished_max, &settings, now_ms),
-                it.start_written_end,
-            )
+            let ranges = it.acquire(request, unfinished_max, &settings, now_ms);
+            (ranges, it.start_written_end)
         });
         let (ranges, after) = acquired.unwrap_or_default();
         let lock_duration_ms = settings.lock_duration_ms;
@@ -209,7 +219,7 @@ impl GroupCoordinator<'_> {
         for entries in entries.chunk_by(|a, b| a.partition == b.partition) {
             let applied = entries.first().and_then(|first| {
                 self.change_partition(
-                    &(key.clone(), first.partition),
+                    &Slot::new(key, first.partition),
                     &settings,
                     |partition, now_ms| {
                         results.extend(
@@ -233,10 +243,7 @@ impl GroupCoordinator<'_> {
             .into_iter()
             .map(|it| it.map_err(Rejection::from))
             .collect();
-        self.state
-            .queues
-            .deferred
-            .push((ticket, key.clone(), GroupResponse::Partitions(results)));
+        self.defer(ticket, key, GroupResponse::Partitions(results));
     }
 
     fn close_session(&mut self, ticket: Ticket, key: &GroupKey, session: u64) {
@@ -249,15 +256,12 @@ impl GroupCoordinator<'_> {
         for (partition, _) in statuses
             .into_iter()
             .flatten()
-            .filter(|it| it.1.acquired > 0)
+            .filter(|(_, status)| status.acquired > 0)
         {
-            self.change_partition(&(key.clone(), partition), &settings, |it, now_ms| {
+            self.change_partition(&Slot::new(key, partition), &settings, |it, now_ms| {
                 it.close_session(session, &settings, now_ms)
             });
         }
-        self.state
-            .queues
-            .deferred
-            .push((ticket, key.clone(), GroupResponse::Done));
+        self.defer(ticket, key, GroupResponse::Done);
     }
 }

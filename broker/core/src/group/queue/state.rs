@@ -18,7 +18,35 @@ use crate::names::GroupKey;
 use crate::step::Ticket;
 
 /// A partition in one queue.
-pub(super) type Slot = (GroupKey, PartitionKey);
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Slot {
+    pub(super) group: GroupKey,
+    pub(super) partition: PartitionKey,
+}
+
+impl Slot {
+    pub(super) fn new(group: &GroupKey, partition: PartitionKey) -> Slot {
+        Slot {
+            group: group.clone(),
+            partition,
+        }
+    }
+}
+
+/// The next time at which a partition must end a lock or a delay, or write dead letters. Timers
+/// sort by that time.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Timer {
+    pub(super) due_ms: u64,
+    pub(super) slot: Slot,
+}
+
+#[derive(Debug)]
+pub(super) struct DeferredResponse {
+    pub(super) ticket: Ticket,
+    pub(super) group: GroupKey,
+    pub(super) response: Response,
+}
 
 /// A waiting [`Request::Watch`](super::Request::Watch).
 #[derive(Debug)]
@@ -31,11 +59,12 @@ pub(super) struct Watch {
 #[derive(Debug, Default)]
 pub(in crate::group) struct Queues {
     pub(super) partitions: BTreeMap<Slot, Partition>,
-    pub(super) timers: BTreeSet<(u64, Slot)>,
-    /// The partitions that the end of the step visits.
+    pub(super) timers: BTreeSet<Timer>,
+    /// The partitions that this step has touched. The end of the step writes them and wakes their
+    /// watches.
     pub(super) touched: BTreeSet<Slot>,
-    /// The responses that wait for the records of the end of the step.
-    pub(super) deferred: Vec<(Ticket, GroupKey, Response)>,
+    /// Responses that must wait until the end of the step has written its records.
+    pub(super) deferred: Vec<DeferredResponse>,
     watches: BTreeMap<Ticket, Watch>,
     pub(super) watch_deadlines: BTreeSet<(u64, Ticket)>,
     /// The position that each watch knows.
@@ -49,6 +78,12 @@ impl Queues {
         self.watches.keys().copied()
     }
 
+    pub(super) fn remove_timer(&mut self, due_ms: u64, slot: &Slot) {
+        let slot = slot.clone();
+        let was_scheduled = self.timers.remove(&Timer { due_ms, slot });
+        assert!(was_scheduled, "a partition's timer is not scheduled");
+    }
+
     pub(super) fn add_watch(
         &mut self,
         ticket: Ticket,
@@ -58,12 +93,12 @@ impl Queues {
     ) {
         for (partition, position) in known {
             self.watchers
-                .entry((group.clone(), *partition))
+                .entry(Slot::new(group, *partition))
                 .or_default()
                 .insert(ticket, *position);
         }
         let group = group.clone();
-        let partitions = known.iter().map(|it| it.0).collect();
+        let partitions = known.iter().map(|(partition, _)| *partition).collect();
         self.watches.insert(
             ticket,
             Watch {
@@ -79,7 +114,7 @@ impl Queues {
         let watch = self.watches.remove(&ticket)?;
         self.watch_deadlines.remove(&(watch.deadline_ms, ticket));
         for partition in &watch.partitions {
-            let slot = (watch.group.clone(), *partition);
+            let slot = Slot::new(&watch.group, *partition);
             if let Some(watchers) = self.watchers.get_mut(&slot) {
                 watchers.remove(&ticket);
                 if watchers.is_empty() {
@@ -96,16 +131,17 @@ impl Queues {
         let partitions: Vec<_> = match change {
             Change::GroupDeleted => stored.collect(),
             Change::TopicRemoved(topic) => stored.filter(|it| it.topic == topic.0).collect(),
-            Change::Topic { topic, offsets, .. } => {
-                offsets.iter().map(|it| topic.partition(it.0)).collect()
-            }
+            Change::Topic { topic, offsets, .. } => offsets
+                .iter()
+                .map(|(index, ..)| topic.partition(*index))
+                .collect(),
             _ => return,
         };
-        for slot in partitions.into_iter().map(|it| (key.clone(), it)) {
+        for slot in partitions.into_iter().map(|it| Slot::new(key, it)) {
             if let Some(partition) = self.partitions.remove(&slot) {
                 self.ledger.change(key.as_str(), 0, partition.bytes());
-                if let Some(timer_ms) = partition.timer_ms {
-                    self.timers.remove(&(timer_ms, slot.clone()));
+                if let Some(due_ms) = partition.timer_ms {
+                    self.remove_timer(due_ms, &slot);
                 }
             }
             self.touched.insert(slot);
@@ -121,7 +157,7 @@ impl Queues {
         if group.kind != GroupKind::Queue {
             return Vec::new();
         }
-        let status = |partition, start| match self.partitions.get(&(key.clone(), partition)) {
+        let status = |partition, start| match self.partitions.get(&Slot::new(key, partition)) {
             Some(loaded) => loaded.status.clone(),
             None => PartitionStatus {
                 start,
@@ -140,6 +176,11 @@ impl Queues {
         assert!(
             self.timers.len() <= self.partitions.len(),
             "a timer has no partition"
+        );
+        assert_eq!(
+            self.watches.len(),
+            self.watch_deadlines.len(),
+            "each watch has one deadline"
         );
     }
 }
@@ -167,9 +208,12 @@ impl GroupCoordinator<'_> {
             .state
             .groups
             .after(None)
-            .filter(|it| it.1.kind == GroupKind::Queue);
-        let slots =
-            queues.flat_map(|(key, group)| group.offsets().map(move |it| (key.clone(), it.0)));
+            .filter(|(_, group)| group.kind == GroupKind::Queue);
+        let slots = queues.flat_map(|(key, group)| {
+            group
+                .offsets()
+                .map(move |(partition, _)| Slot::new(key, partition))
+        });
         for slot in slots.collect::<Vec<_>>() {
             self.load_partition(&slot);
             self.state.queues.touched.insert(slot);
@@ -179,7 +223,10 @@ impl GroupCoordinator<'_> {
     /// Returns `None` if the partition has no start offset.
     pub(super) fn load_partition(&mut self, slot: &Slot) -> Option<&mut Partition> {
         let queues = &mut self.state.queues;
-        let (key, partition) = slot;
+        let Slot {
+            group: key,
+            partition,
+        } = slot;
         if !queues.partitions.contains_key(slot) {
             let group = self
                 .state
@@ -216,7 +263,7 @@ impl GroupCoordinator<'_> {
         self.state
             .queues
             .ledger
-            .change(slot.0.as_str(), added, freed);
+            .change(slot.group.as_str(), added, freed);
         self.state.queues.touched.insert(slot.clone());
         Some(result)
     }

@@ -193,7 +193,9 @@ impl Image {
     }
 
     fn unlink(&mut self, mirror: &str, is_selected: impl Fn(&MirrorLink) -> bool) {
-        let selected = self.linked_topics(mirror).filter(|it| is_selected(it.1));
+        let selected = self
+            .linked_topics(mirror)
+            .filter(|(_, link)| is_selected(link));
         let ids: Vec<TopicId> = selected.map(|(topic, _)| topic.id).collect();
         for id in ids {
             self.edit_topic(id, |topic| topic.link = None);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use headwater_log::tenant_limit;
+use headwater_log::{TenantUsage, tenant_limit};
 
 use super::Image;
 use super::brokers::invalid;
@@ -62,26 +62,28 @@ impl Image {
         Ok(producer)
     }
 
-    /// Returns the number of producer names of each namespace, and its limit. Omits them while the
-    /// names are too few to matter, because it visits them all.
-    pub fn named_producer_usage(&self) -> BTreeMap<&str, (usize, usize)> {
+    /// Returns the number of producer names of each namespace, and its limit. Counting visits all
+    /// names, so the result is empty while they are too few for any limit to matter.
+    pub fn named_producer_usage(&self) -> Vec<TenantUsage> {
         let total = self.named_producers.len();
-        let mut usage = BTreeMap::<&str, (usize, usize)>::new();
         if total < NAMED_PRODUCERS_MAX / 4 * 3 {
-            return usage;
+            return Vec::new();
         }
+        let mut counts = BTreeMap::<&str, usize>::new();
         for (name, _) in self.named_producers.iter() {
-            usage.entry(name.namespace()).or_default().0 += 1;
+            *counts.entry(name.namespace()).or_default() += 1;
         }
         let is_shared = Tenants::new(&self.security, "").namespaces().len() > 1;
-        for (count, limit) in usage.values_mut() {
-            *limit = if is_shared {
-                tenant_limit(NAMED_PRODUCERS_MAX / 4 * 3, total - *count)
+        let usage = |(namespace, used): (&str, usize)| TenantUsage {
+            tenant: namespace.to_owned(),
+            used,
+            limit: if is_shared {
+                tenant_limit(NAMED_PRODUCERS_MAX / 4 * 3, total - used)
             } else {
-                NAMED_PRODUCERS_MAX.saturating_sub(total - *count)
-            };
-        }
-        usage
+                NAMED_PRODUCERS_MAX.saturating_sub(total - used)
+            },
+        };
+        counts.into_iter().map(usage).collect()
     }
 
     /// Returns the least recently used producer name, to be evicted for a new one, or `None` while
@@ -91,9 +93,12 @@ impl Image {
         namespace: &str,
         now_ms: i64,
     ) -> Result<Option<ProducerName>, Rejected> {
-        let all = (self.named_producers.len(), NAMED_PRODUCERS_MAX);
-        let own = self.named_producer_usage().get(namespace).copied();
-        let (count, limit) = own.filter(|_| all.0 < all.1).unwrap_or(all);
+        let total = self.named_producers.len();
+        let usage = self.named_producer_usage();
+        let (count, limit) = match usage.iter().find(|it| it.tenant == namespace) {
+            Some(own) if total < NAMED_PRODUCERS_MAX => (own.used, own.limit),
+            _ => (total, NAMED_PRODUCERS_MAX),
+        };
         if count < limit {
             return Ok(None);
         }

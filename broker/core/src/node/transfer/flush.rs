@@ -8,7 +8,7 @@ use bytes::Bytes;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-use super::index::{Extent, Object};
+use super::index::{Extent, FollowerOffer, Object};
 use super::messages::{ObjectId, ObjectRange, Offer, checksum};
 use super::packer::Packer;
 use crate::ids::BrokerId;
@@ -149,16 +149,17 @@ impl Flush {
         }
         let offers = spans.into_iter().map(|(follower, (span, extent_count))| {
             let checksum = checksum(&bytes.slice(span.clone()));
+            let offer = Offer {
+                object,
+                bytes: span,
+                checksum,
+            };
             (
                 follower,
-                (
-                    Offer {
-                        object,
-                        bytes: span,
-                        checksum,
-                    },
+                FollowerOffer {
+                    offer,
                     extent_count,
-                ),
+                },
             )
         });
         Some(Object {

@@ -22,12 +22,28 @@ pub(super) struct Index {
 
 /// The packed batches of one partition.
 pub(super) struct Tail {
-    /// The leader epoch and the log's generation. An offset has one record while both stay the same.
-    history: (Option<LeaderEpoch>, u64),
+    history: History,
     /// The next flush starts here. Earlier records that are in no extent are sent directly.
     pub(super) flushed_end: Offset,
     /// In offset order.
     pub(super) extents: VecDeque<Extent>,
+}
+
+/// The record at an offset cannot change while the leader epoch and the log's generation stay the
+/// same.
+#[derive(Debug, PartialEq, Eq)]
+struct History {
+    leader_epoch: Option<LeaderEpoch>,
+    generation: u64,
+}
+
+impl History {
+    fn of(published: &PublishedState) -> History {
+        History {
+            leader_epoch: published.leading_epoch,
+            generation: published.view.generation(),
+        }
+    }
 }
 
 /// Consecutive batches of one partition in one object.
@@ -40,8 +56,15 @@ pub(super) struct Extent {
 pub(super) struct Object {
     pub(super) flushed_ms: u64,
     pub(super) is_uploaded: bool,
-    /// Each with the number of the follower's extents.
-    pub(super) offers: BTreeMap<BrokerId, (Offer, usize)>,
+    /// The offer for each follower.
+    pub(super) offers: BTreeMap<BrokerId, FollowerOffer>,
+}
+
+#[derive(Debug)]
+pub(super) struct FollowerOffer {
+    pub(super) offer: Offer,
+    /// The number of the follower's extents in the object.
+    pub(super) extent_count: usize,
 }
 
 impl Index {
@@ -68,14 +91,14 @@ impl Index {
 impl Tail {
     pub(super) fn new(published: &PublishedState, start: Offset) -> Tail {
         Tail {
-            history: (published.leading_epoch, published.view.generation()),
+            history: History::of(published),
             flushed_end: start,
             extents: VecDeque::new(),
         }
     }
 
     pub(super) fn matches(&self, published: &PublishedState) -> bool {
-        let history = (published.leading_epoch, published.view.generation());
+        let history = History::of(published);
         planted::substitute(Bug::TransferOfEarlierEpoch, self.history == history, true)
     }
 }

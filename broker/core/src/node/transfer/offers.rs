@@ -112,11 +112,12 @@ impl Offers {
                 && !object.is_overdue(now_ms)
                 && !self.states.contains_key(sequence)
                 && state.backoffs.allows(self.follower, now_ms)
-                && let Some((offer, extent_count)) = object.offers.get(&self.follower).cloned()
+                && let Some(offered) = object.offers.get(&self.follower)
             {
+                let extent_count = offered.extent_count;
                 self.states
                     .insert(*sequence, OfferState::Downloading { extent_count });
-                notices.offers.push(offer);
+                notices.offers.push(offered.offer.clone());
             }
         }
         Some(notices)

@@ -69,8 +69,10 @@ pub(super) fn remote_followers(
 pub(super) struct RateMeter {
     window: u64,
     bytes: usize,
-    /// The last two complete windows, the later one first.
-    previous_bytes: [usize; 2],
+    /// The bytes of the last complete window.
+    last_bytes: usize,
+    /// The bytes of the window before that one.
+    earlier_bytes: usize,
 }
 
 impl RateMeter {
@@ -83,23 +85,22 @@ impl RateMeter {
     /// otherwise send its backlog and the whole next window directly.
     pub(super) fn bytes_per_flush(&mut self, now_ms: u64) -> usize {
         self.advance(now_ms);
-        let [last, earlier] = self.previous_bytes;
-        last.max(earlier) / (TRANSFER_RATE_WINDOW_MS / TRANSFER_INTERVAL_MS) as usize
+        let busiest_bytes = self.last_bytes.max(self.earlier_bytes);
+        busiest_bytes / (TRANSFER_RATE_WINDOW_MS / TRANSFER_INTERVAL_MS) as usize
     }
 
     fn advance(&mut self, now_ms: u64) {
         let window = now_ms / TRANSFER_RATE_WINDOW_MS;
         if window > self.window {
-            let previous_bytes = match window - self.window {
-                1 => [self.bytes, self.previous_bytes[0]],
-                2 => [0, self.bytes],
-                _ => [0; 2],
+            let elapsed = window - self.window;
+            self.earlier_bytes = match elapsed {
+                1 => self.last_bytes,
+                2 => self.bytes,
+                _ => 0,
             };
-            *self = RateMeter {
-                window,
-                bytes: 0,
-                previous_bytes,
-            };
+            self.last_bytes = if elapsed == 1 { self.bytes } else { 0 };
+            self.bytes = 0;
+            self.window = window;
         }
     }
 }

@@ -13,8 +13,15 @@ use crate::replica::Input;
 /// The offered objects of one replication stream.
 #[derive(Default)]
 pub struct Resolver {
-    /// By sequence number, with the bytes once they are verified.
-    objects: BTreeMap<u64, (Offer, Option<Bytes>)>,
+    /// By sequence number.
+    objects: BTreeMap<u64, OfferedObject>,
+}
+
+#[derive(Debug)]
+struct OfferedObject {
+    offer: Offer,
+    /// The downloaded bytes, once they are verified.
+    held: Option<Bytes>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -32,14 +39,17 @@ impl Resolver {
             self.objects.remove(sequence);
         }
         for offer in &notices.offers {
-            self.objects
-                .insert(offer.object.sequence, (offer.clone(), None));
+            let object = OfferedObject {
+                offer: offer.clone(),
+                held: None,
+            };
+            self.objects.insert(offer.object.sequence, object);
         }
     }
 
     /// Verifies a download. Returns the report for the leader, unless that has released the object.
     pub fn on_read(&mut self, sequence: u64, read: Result<Bytes, String>) -> Option<Download> {
-        let (offer, held) = self.objects.get_mut(&sequence)?;
+        let OfferedObject { offer, held } = self.objects.get_mut(&sequence)?;
         let is_intact = |bytes: &Bytes| {
             let matches = checksum(bytes) == offer.checksum;
             bytes.len() == offer.bytes.len()
@@ -74,7 +84,7 @@ impl Resolver {
     }
 
     fn slice(&self, reference: &ObjectRange) -> Option<Bytes> {
-        let (offer, held) = self.objects.get(&reference.sequence)?;
+        let OfferedObject { offer, held } = self.objects.get(&reference.sequence)?;
         let held = held.as_ref()?;
         let start = reference.bytes.start.checked_sub(offer.bytes.start)?;
         Some(held.slice_ref(held.get(start..)?.get(..reference.bytes.len())?))

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::security::{PrincipalName, QuotaKind};
+use headwater_log::TenantUsage;
 
 use crate::facade::Broker;
 use crate::runtime::findings::{Finding, FindingReason};
@@ -28,15 +29,15 @@ impl Broker {
         let groups = &self.memory.groups;
         let is_local = |it: &u32| self.coordinator(PartitionIdx(*it)) == Some(self.id());
         let coordinators = (0..GROUPS_TOPIC_PARTITIONS).filter(is_local).count();
-        let named = image.named_producer_usage().into_iter();
+
         let quotas = image.security().namespace_quotas(QuotaKind::Partitions);
         let partitions = quotas.map(|(namespace, quota)| {
             let topics = image.topics_of(namespace, self.default_namespace());
-            (
-                namespace.to_owned(),
-                topics.map(|it| it.partitions.len()).sum(),
-                quota as usize,
-            )
+            TenantUsage {
+                tenant: namespace.to_owned(),
+                used: topics.map(|it| it.partitions.len()).sum(),
+                limit: quota as usize,
+            }
         });
         for (what, usage) in [
             (
@@ -51,20 +52,20 @@ impl Broker {
                 "bytes for idempotent producers (memory.limit_bytes)",
                 self.producer_memory.usage(),
             ),
-            (
-                "named producers",
-                named
-                    .map(|(it, (used, limit))| (it.to_owned(), used, limit))
-                    .collect(),
-            ),
+            ("named producers", image.named_producer_usage()),
             (
                 "bytes of storage (its quota)",
                 self.shared.storage_usage.load().namespaces.clone(),
             ),
             ("partitions (its quota)", partitions.collect()),
         ] {
-            for (namespace, used, limit) in usage {
-                check(PrincipalName::of_namespace(&namespace), used, limit, what);
+            for TenantUsage {
+                tenant,
+                used,
+                limit,
+            } in usage
+            {
+                check(PrincipalName::of_namespace(&tenant), used, limit, what);
             }
         }
         let broker_max = self.limits().connections_max;

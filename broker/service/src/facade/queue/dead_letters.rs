@@ -235,7 +235,10 @@ impl Broker {
             Ok(Payload::Records(records)) => (records, fetched.next_offset),
             Ok(Payload::Batches(_)) => (Vec::new(), fetched.next_offset),
             Err(BrokerError::OffsetOutOfRange { start, .. }) if from < start => (Vec::new(), start),
-            Err(error) => (Vec::new(), error.undecodable_batch().ok_or(error)?.0.end),
+            Err(error) => {
+                let (batch, _) = error.undecodable_batch().ok_or(error)?;
+                (Vec::new(), batch.end)
+            }
         };
         if end <= from {
             return Err(BrokerError::PartitionOffline {
@@ -344,7 +347,7 @@ fn encode(
         while let Some(next) =
             letters.next_if(|it| bytes + encoded_bytes_max(&it.record) <= bytes_max)
         {
-            bytes = bytes + encoded_bytes_max(&next.record);
+            bytes += encoded_bytes_max(&next.record);
             last = next.offset;
             records.push(&next.record);
         }

@@ -9,15 +9,15 @@ use prometheus_client::metrics::gauge::Gauge;
 
 use super::{GroupLag, GroupTopic, Registrar};
 
-const STATES: [&str; 4] = ["available", "locked", "delayed", "failed"];
-
 type Labels = Vec<(&'static str, String)>;
 
 /// The sums over a queue's partitions of one topic.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct QueueCounts {
-    /// In the order of `STATES`.
-    unfinished: [u64; 4],
+    available: u64,
+    locked: u64,
+    delayed: u64,
+    failed: u64,
     redeliveries: u64,
     dead_letters: u64,
     discarded: u64,
@@ -25,18 +25,23 @@ pub struct QueueCounts {
 
 impl QueueCounts {
     pub(crate) fn add(&mut self, status: &PartitionStatus) {
-        let counts = [
-            status.available,
-            status.acquired,
-            status.delayed,
-            status.archiving,
-        ];
-        for (sum, count) in self.unfinished.iter_mut().zip(counts) {
-            *sum += count;
-        }
+        self.available += status.available;
+        self.locked += status.acquired;
+        self.delayed += status.delayed;
+        self.failed += status.archiving;
         self.redeliveries += status.redeliveries;
         self.dead_letters += status.dead_letters;
         self.discarded += status.discarded;
+    }
+
+    /// Returns each value of the label `state`, with its count.
+    fn unfinished(&self) -> [(&'static str, u64); 4] {
+        [
+            ("available", self.available),
+            ("locked", self.locked),
+            ("delayed", self.delayed),
+            ("failed", self.failed),
+        ]
     }
 }
 
@@ -77,7 +82,7 @@ impl QueueMetrics {
             }
             None => _ = self.oldest_age.remove(&labels),
         }
-        for (state, count) in STATES.into_iter().zip(counts.unfinished) {
+        for (state, count) in counts.unfinished() {
             self.unfinished
                 .get_or_create(&with_state(&labels, state))
                 .set(count as i64);
@@ -99,7 +104,7 @@ impl QueueMetrics {
         let labels = labels(name);
         self.backlog.remove(&labels);
         self.oldest_age.remove(&labels);
-        for state in STATES {
+        for (state, _) in QueueCounts::default().unfinished() {
             self.unfinished.remove(&with_state(&labels, state));
         }
         for family in [&self.redeliveries, &self.dead_letters, &self.discarded] {

@@ -127,7 +127,10 @@ impl Broker {
             ..
         } = plan;
         let takes_default = |name| replaces_settings || (is_new && before.get(name).is_none());
-        for (name, value) in DEFAULTS.into_iter().filter(|it| takes_default(it.0)) {
+        for (name, value) in DEFAULTS
+            .into_iter()
+            .filter(|(name, _)| takes_default(*name))
+        {
             settings.entry(name).or_insert_with(|| value.to_owned());
         }
         let name = QueueSettings::DEAD_LETTER_TOPIC;
@@ -186,7 +189,7 @@ impl Broker {
         let Some(topic) = image.topic_by_id(topic) else {
             return Ok(());
         };
-        let partitions: Vec<_> = topic.keyed_partitions().map(|it| it.0).collect();
+        let partitions: Vec<_> = topic.keyed_partitions().map(|(key, _)| key).collect();
         for partitions in partitions.chunks(START_CONCURRENCY) {
             let positions = match self
                 .call_queue(key, queue::Request::Positions(partitions.to_vec()))

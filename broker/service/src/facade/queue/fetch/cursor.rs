@@ -37,9 +37,15 @@ pub(super) struct Cursor {
     /// The highest position so far. Lower ones are redeliveries.
     delivered_end: Offset,
     record_bytes: usize,
-    /// With their expiry. There are at most two, so that a redelivery does not displace new records.
-    buffers: Vec<(Arc<Buffer>, Instant)>,
+    /// The results of recent reads. Two are kept, so that a read for a redelivery does not displace
+    /// the buffer of new records.
+    buffers: Vec<CachedBuffer>,
     _memory: Reservation,
+}
+
+struct CachedBuffer {
+    buffer: Arc<Buffer>,
+    expires_at: Instant,
 }
 
 pub(super) enum State {
@@ -147,7 +153,7 @@ impl Cursor {
         let State::Readable(leader, from) = &self.state else {
             return None;
         };
-        let mut buffers = self.buffers.iter().rev().map(|it| &it.0);
+        let mut buffers = self.buffers.iter().rev().map(|it| &it.buffer);
         let buffer = buffers
             .find(|it| it.leader_epoch == leader.epoch && it.contents.offsets.contains(from))?;
         let is_deleted = leader.route.bounds().is_some_and(|it| *from < it.log_start);
@@ -182,10 +188,13 @@ impl Cursor {
                 .mean_record_bytes()
                 .unwrap_or(self.record_bytes);
             let end = self.delivered_end.max(buffer.contents.offsets.end);
-            self.buffers.retain(|it| it.0.contents.offsets.end > end);
-            self.buffers.truncate(1);
             self.buffers
-                .push((Arc::new(buffer), now + QUEUE_BUFFER_TIME));
+                .retain(|it| it.buffer.contents.offsets.end > end);
+            self.buffers.truncate(1);
+            self.buffers.push(CachedBuffer {
+                buffer: Arc::new(buffer),
+                expires_at: now + QUEUE_BUFFER_TIME,
+            });
         }
     }
 
@@ -207,6 +216,6 @@ impl Cursor {
     }
 
     pub(super) fn expire_buffers(&mut self, now: Instant) {
-        self.buffers.retain(|it| now < it.1);
+        self.buffers.retain(|it| now < it.expires_at);
     }
 }

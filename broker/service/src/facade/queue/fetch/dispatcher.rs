@@ -184,7 +184,9 @@ impl Dispatcher {
             }
             Message::Released => self.cursors.values_mut().for_each(Cursor::forget_position),
             Message::QueueChanged => {
-                (self.status, self.refresh, self.refresh_at) = (Status::Loading, None, self.now)
+                self.status = Status::Loading;
+                self.refresh = None;
+                self.refresh_at = self.now;
             }
         }
     }
@@ -222,7 +224,7 @@ impl Dispatcher {
                 .filter_map(|id| self.image.topic_by_id(*id));
             topics
                 .flat_map(|it| it.keyed_partitions())
-                .map(|it| it.0)
+                .map(|(key, _)| key)
                 .for_each(mark_used);
         }
         true
@@ -296,7 +298,7 @@ impl Dispatcher {
                 for (_, cursor) in self
                     .cursors
                     .iter_mut()
-                    .filter(|it| it.1.is_idle() && fetch.includes(*it.0))
+                    .filter(|(key, cursor)| cursor.is_idle() && fetch.includes(**key))
                 {
                     cursor.bounds = None;
                     cursor.forget_position();

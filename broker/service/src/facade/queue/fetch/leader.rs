@@ -78,15 +78,17 @@ impl Leader {
         };
         let request = match step {
             Preparation::FindBounds => return Ok(update),
-            Preparation::Start { .. } => Request::Start {
-                partition,
-                offset,
-                leader_epoch,
-                epochs: broker
+            Preparation::Start { .. } => {
+                let (_, epochs) = broker
                     .epoch_end(&self.route, leader_epoch, leader_epoch)
-                    .await?
-                    .1,
-            },
+                    .await?;
+                Request::Start {
+                    partition,
+                    offset,
+                    leader_epoch,
+                    epochs,
+                }
+            }
             Preparation::Align { previous } => {
                 let epoch = previous.unwrap_or(leader_epoch);
                 let (end, epochs) = broker.epoch_end(&self.route, epoch, leader_epoch).await?;

@@ -158,12 +158,12 @@ impl Watches {
         now: Instant,
     ) -> Option<Instant> {
         let watches = &mut self.coordinator;
-        let idle = cursors.iter().filter(|it| it.1.is_idle());
+        let idle = cursors.iter().filter(|(_, cursor)| cursor.is_idle());
         let unwatched = idle
             .clone()
             .filter(|(key, it)| !is_watched(watches, key, &it.position));
         let is_urgent = unwatched
-            .map(|it| matches!(it.1.state, State::Blocked))
+            .map(|(_, cursor)| matches!(cursor.state, State::Blocked))
             .max()?;
         let (count_max, interval) = if is_urgent {
             (QUEUE_WATCHES_MAX, QUEUE_WATCH_MERGE_DELAY)

@@ -33,12 +33,12 @@ impl Dispatcher {
         let readable = self
             .cursors
             .iter()
-            .filter(|it| matches!(it.1.state, State::Readable(..)));
+            .filter(|(_, cursor)| matches!(cursor.state, State::Readable(..)));
         let mut readable: Vec<_> = readable
             .map(|(key, cursor)| (cursor.served_at, *key))
             .collect();
         readable.sort_unstable();
-        readable.retain(|it| self.start_acquisition(it.1).is_none());
+        readable.retain(|(_, key)| self.start_acquisition(*key).is_none());
         if readable.is_empty() {
             return;
         }
@@ -219,6 +219,10 @@ impl Dispatcher {
         let Some(cursor) = self.cursors.get_mut(&key) else {
             return;
         };
+        assert!(
+            matches!(cursor.state, State::Busy(..)),
+            "a job has ended that never started"
+        );
         match result {
             Ok(update) => cursor.apply(update, self.now),
             Err(error)
