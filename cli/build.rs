@@ -1,7 +1,7 @@
 //! Sets `BUILD_COMMIT`, which `--version` prints.
 //!
-//! Only the topmost package may do this: cargo recompiles the whole package, and all that depends
-//! on it, whenever its build script runs.
+//! Only the topmost package may do this. Whenever a build script runs, cargo recompiles its package
+//! and everything that depends on it.
 
 #![allow(clippy::print_stdout, reason = "cargo reads instructions from stdout")]
 

@@ -9,7 +9,8 @@ const HASH_DIGITS: usize = 12;
 pub(crate) struct Commit {
     /// An abbreviated hash, the stated name, or `unknown`.
     pub(crate) name: String,
-    /// Paths that change with the commit. All exist, because cargo takes a missing one as changed.
+    /// Paths that change with the commit. All must exist, because cargo treats a missing one as
+    /// changed.
     pub(crate) inputs: Vec<PathBuf>,
 }
 
@@ -32,7 +33,8 @@ impl Commit {
         let mut inputs = vec![path_of("HEAD")?];
         inputs.extend(path_of("reftable").filter(|path| path.exists()));
         if let Some(branch) = git(root, &["symbolic-ref", "HEAD"]) {
-            // A packed branch has no file until its next commit, so its directory is watched.
+            // A branch in `packed-refs` has no file until its next commit, so watch its directory
+            // instead.
             let file = path_of(&branch)?;
             inputs.push(file.ancestors().find(|path| path.exists())?.to_owned());
         }

@@ -105,7 +105,7 @@ fn run_cli() -> ExitCode {
     let scrolls = matches!(command, Command::Consume(_)) && std::io::stdout().is_terminal();
     let outcome = runtime.block_on(run(command, &session));
     if scrolls && outcome.is_ok() {
-        // The records may have pushed the warnings off the screen.
+        // Warn again, because the records may have pushed the warnings off the screen.
         warn();
     }
     // Leak the runtime instead of dropping it. Dropping it would wait for threads that are blocked

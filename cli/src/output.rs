@@ -14,7 +14,7 @@ use tokio::net::unix::pipe;
 use crate::failure::{Failure, Outcome};
 use crate::terminal::{self, inline};
 
-/// No event reports that a pipe has become empty.
+/// The pipe is polled, because no event reports that it has become empty.
 const PIPE_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Output format.
@@ -96,7 +96,8 @@ pub(crate) async fn stdout_closed() -> Failure {
 
 async fn reader_closed(pipe: &pipe::Sender) -> std::io::Result<()> {
     loop {
-        // Unlike epoll, kqueue reports this only to a caller that waits for writability.
+        // Also wait for writability. Unlike epoll, kqueue reports a closed pipe only to such a
+        // caller.
         let ready = pipe.ready(Interest::WRITABLE | Interest::ERROR).await?;
         if ready.is_write_closed() || ready.is_error() {
             return Ok(());

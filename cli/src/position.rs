@@ -116,7 +116,8 @@ fn is_time(text: &str) -> bool {
     text.starts_with('@') || text.get(..10).is_some_and(is_date)
 }
 
-/// Names our spelling of a position that `tail` prints, or that rpk or kcat takes.
+/// Returns our spelling of a position that is written as `tail` prints it, or as rpk or kcat takes
+/// it.
 fn respelling(text: &str) -> Option<String> {
     let is_offset = |it: &str| parse_offset(it).is_some();
     let age = text.trim_start_matches('-');

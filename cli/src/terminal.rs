@@ -4,7 +4,8 @@
 use std::io::{self, IsTerminal, Write};
 use std::sync::OnceLock;
 
-/// Stands for ESC in the program's own control sequences. It is random, so no client can imitate it.
+/// A placeholder for ESC in the program's own control sequences, which must not be escaped. It is
+/// random, so no client can imitate it.
 static INTRODUCER: OnceLock<String> = OnceLock::new();
 
 /// Returns a control sequence, such as `1m` for bold, in a form that [`write()`] passes on.
@@ -52,8 +53,8 @@ fn escape(text: &str, is_kept: impl Fn(char) -> bool) -> String {
         match character {
             _ if is_kept(character) => escaped.push(character),
             ..' ' => escaped.extend(character.escape_default()),
-            // C1 controls, separators and changes of direction. JSON contains them unescaped, and
-            // stays valid with this form.
+            // C1 controls, separators and changes of direction. JSON output contains them
+            // unescaped, so use an escape that is also valid JSON.
             '\u{7f}'..='\u{9f}'
             | '\u{61c}'
             | '\u{200e}'

@@ -34,7 +34,8 @@ struct Job {
 struct Worker {
     started_at: u64,
     last_line: u64,
-    /// For each of the next jobs, a line that precedes its request. Empty without a bounded prefetch.
+    /// For each of the worker's next jobs, the number of a line that was written before the job was
+    /// requested. Empty without a bounded prefetch.
     requested_after: VecDeque<u64>,
     confirmed: usize,
 }
@@ -52,13 +53,14 @@ pub struct History {
     pub concurrent_deliveries: usize,
 }
 
-/// Each job is in one of the first four counts, or is a violation.
+/// Each job is counted in one of the first four fields, or is a violation.
 #[derive(Debug, Default, PartialEq)]
 pub struct Totals {
     pub confirmed: usize,
     pub in_doubt: usize,
     pub failed: usize,
-    /// Dead letters of jobs that would succeed, but lost all their deliveries to faults.
+    /// Dead letters of jobs that would have succeeded, but whose deliveries were all used up by
+    /// faults.
     pub exhausted: usize,
     pub repeated_dead_letters: usize,
 }
@@ -133,7 +135,8 @@ impl History {
         workers.map(|(_, it)| it.confirmed).sum()
     }
 
-    /// The queue must have no backlog, because only then has an accept in doubt taken effect.
+    /// Checks the history. The queue must have no backlog, because only that proves that the
+    /// accepts in doubt have taken effect.
     pub fn check(&self) -> Result<Totals, Vec<String>> {
         let mut totals = Totals::default();
         let mut violations = self.violations.clone();

@@ -9,7 +9,8 @@ use headwater_wait::{Wait, observe};
 
 use crate::{Program, headwater};
 
-/// The slowest finding besides those of groups, `TIER_HELD`, is refreshed once a minute.
+/// Long enough for the slowest finding, `TIER_HELD`, which is refreshed once a minute. Only those
+/// of groups are slower.
 const WAIT: Wait = Wait::seconds(150).every_ms(200);
 
 /// The health report of one cluster.
@@ -71,7 +72,7 @@ impl Remedies {
         }
     }
 
-    /// Fails without a report, in which every finding would seem to have cleared.
+    /// Fails if there is no report. Otherwise every finding would seem to have cleared.
     fn report(&self) -> Result<String, String> {
         let mut arguments = vec!["cluster", "health"];
         arguments.extend(self.flags.iter().map(String::as_str));

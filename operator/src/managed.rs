@@ -14,7 +14,8 @@ use crate::cluster::digest;
 use crate::context::{ClusterLookup, Context};
 use crate::directory::{ClusterKey, Endpoints};
 
-/// A restarted broker lacks the list for this long. A check carries only a digest.
+/// Interval at which each broker's list is checked, by its digest. A restarted broker lacks the
+/// list for up to this long.
 const CHECK_INTERVAL: Duration = Duration::from_secs(3);
 
 pub(crate) async fn report_forever(context: &Context) {
@@ -99,7 +100,7 @@ fn qualified(resource: &impl ResourceExt) -> String {
     )
 }
 
-/// The caches have no order, but the digest needs one.
+/// Sorts the names, because the digest needs a fixed order and the caches have none.
 fn sorted(names: impl Iterator<Item = (String, String)>) -> Vec<ManagedName> {
     let mut names: Vec<_> = names.collect();
     names.sort();

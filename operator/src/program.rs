@@ -13,8 +13,8 @@ pub fn main() -> ExitCode {
     main_with_version(env!("CARGO_PKG_VERSION"))
 }
 
-/// Like [`main`], with the text for `--version`. The caller supplies the commit, so that a new one
-/// does not recompile this crate.
+/// Like [`main`], with the text for `--version`. The caller supplies it, so that a new commit does
+/// not recompile this crate.
 pub fn main_with_version(version: &'static str) -> ExitCode {
     let matches = Args::command().version(version).get_matches();
     let args = Args::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());

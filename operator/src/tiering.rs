@@ -2,7 +2,8 @@
 
 use headwater_crds::LocalRetention;
 
-/// `tiering: false` also holds in a cluster without a tier.
+/// Returns a field that cannot work without a tier. `tiering: false` is not one, because it holds
+/// there too.
 pub(crate) fn field_needing_tier(
     tiering: Option<bool>,
     local_retention: Option<&LocalRetention>,

@@ -14,7 +14,8 @@ use mimalloc::MiMalloc;
 /// The alignment of cached blocks, and the difference between two of their sizes.
 const STEP_BYTES: usize = 16;
 const CLASS_COUNT: usize = 128;
-/// Per size class. A thread that exits leaks its cached blocks, which is at most 4 MiB.
+/// Maximum cached blocks per size class. A thread that exits leaks its cached blocks, at most 4 MiB
+/// in all.
 const CACHED_BLOCKS_MAX: usize = 32;
 
 thread_local! {

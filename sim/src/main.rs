@@ -23,10 +23,11 @@ static ALLOCATOR: allocator::CachingAllocator = allocator::CachingAllocator;
 
 /// A run of this many seeds over all profiles implies `--coverage`.
 const SEEDS_WITH_FULL_COVERAGE: u64 = 2_000;
-/// New seeds are short enough to read, and two runs practically never overlap.
+/// New seeds are drawn below this number. They are then short enough to read, and two runs
+/// practically never overlap.
 const NEW_SEEDS_END: u64 = 1_000_000_000_000;
 
-/// Bounds the memory for the order of a run.
+/// Maximum seeds that are reordered, which bounds the memory for that order.
 const ORDERED_SEEDS_MAX: usize = 100_000;
 const PROGRESS_INTERVAL_SEEDS: u64 = 250;
 
@@ -98,8 +99,9 @@ impl Args {
         }
     }
 
-    /// Returns a permutation of `range` that starts with disasters and then the profiles with the most
-    /// features, because they fail most often. A run that may end early keeps its profiles mixed.
+    /// Returns a permutation of `range`. It starts with disasters and then the profiles with the
+    /// most features, because those fail most often. A run that may end early is not reordered, so
+    /// that its profiles stay mixed.
     fn order(&self, range: Range<u64>) -> impl Fn(u64) -> u64 + use<> {
         let count = self.minutes.map_or(ORDERED_SEEDS_MAX, |_| 0);
         let mut seeds: Vec<u64> = range.clone().take(count).collect();

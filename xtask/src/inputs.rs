@@ -1,7 +1,7 @@
 //! `cargo xtask inputs`: one hash over everything that a check depends on.
 //!
-//! The proofs and CI reuse a pass only for an equal hash. Too many inputs cost a needless run,
-//! but too few hide a failure, so a doubtful file counts.
+//! The proofs and CI reuse a pass only for an equal hash. Too many inputs cost a needless run, but
+//! too few hide a failure. So when in doubt, a file counts as an input.
 
 mod checkout;
 mod references;
@@ -16,7 +16,8 @@ use clap::Args;
 
 pub(crate) use self::checkout::{Checkout, git};
 
-/// The results of the proofs. It is never an input, because each pass would outdate itself.
+/// The file with the results of the proofs. It is never an input of a proof, because recording a
+/// pass would then make that pass outdated.
 pub(crate) const RESULTS_FILE: &str = "proofs.json";
 
 #[derive(Args)]

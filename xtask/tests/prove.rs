@@ -89,8 +89,8 @@ impl Repository {
     fn write(&self, file: &str, content: &str) {
         let path = self.root().join(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
-        // A script that this process writes stays open in a child that another test is starting,
-        // and cannot be executed meanwhile. Only a shell opens it here.
+        // Write the script through a shell. If this process opened it, a child that another test is
+        // starting could inherit the descriptor, and the script could not be executed meanwhile.
         let mut shell = Command::new("sh");
         shell
             .args(["-c", r#"printf %s "$1" >"$0""#])

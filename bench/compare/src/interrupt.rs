@@ -35,7 +35,8 @@ pub(crate) fn check() -> Result<()> {
     Ok(())
 }
 
-/// Tokio cannot restore a signal's default action, so the thread lives as long as the process.
+/// Starts a thread that handles a signal. Tokio cannot restore a signal's default action, so the
+/// thread lives as long as the process.
 fn handle(kind: SignalKind) -> Result<()> {
     let runtime = Builder::new_current_thread().enable_io().build()?;
     let mut signals = runtime.block_on(async { signal(kind) })?;

@@ -42,8 +42,8 @@ use tools::Tools;
 /// Benchmarks Headwater, Apache Kafka and NATS JetStream in interleaved runs.
 #[derive(Parser)]
 struct Arguments {
-    /// Scenarios to measure, by name or by its first words: failover,bulk [default: those of
-    /// `benchmarks.md`]
+    /// Scenarios to measure, each by its name or by the start of its name, such as failover,bulk
+    /// [default: those of `benchmarks.md`]
     #[arg(long, value_delimiter = ',')]
     only: Vec<String>,
     /// Measure all scenarios

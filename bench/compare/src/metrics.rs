@@ -34,7 +34,7 @@ pub(crate) enum Metric {
     JavaMibPerSecond,
     JavaLocalMibPerSecond,
     JavaLargePollMibPerSecond,
-    /// Bytes from the store per byte that a reader needs.
+    /// Bytes read from the store for each byte that a reader needs.
     FetchesPerByte,
     PeakResidentMib,
     WritesPerGib,

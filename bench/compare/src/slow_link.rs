@@ -1,4 +1,5 @@
-//! A TCP relay with a delay. Its bandwidth is unlimited, and the peers' TCP windows do not span it.
+//! A TCP relay that adds a delay. It does not limit the bandwidth: the relay acknowledges data at
+//! once, so the peers' TCP windows do not feel the delay.
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -15,7 +16,7 @@ use tokio::time::{Instant, sleep_until};
 use crate::process::move_thread_to_load_cpu;
 
 const CHUNK_BYTES: usize = 256 << 10;
-/// Chunks in flight per direction, which hold several of the largest fetch responses.
+/// Chunks in flight per direction. Together they hold several of the largest fetch responses.
 const CHUNKS_MAX: usize = 1_024;
 
 /// Runs on the load core until it is dropped.

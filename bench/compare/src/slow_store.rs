@@ -1,4 +1,4 @@
-//! An S3 server in memory with the latency of a cloud. The figures are a model, not a measurement.
+//! An S3 server in memory that adds a cloud's latency. The latencies are assumed, not measured.
 
 mod bucket;
 
@@ -72,7 +72,7 @@ impl SlowStore {
         format!("s3://tier/compare?endpoint=http://{}", self.address)
     }
 
-    /// Throttles 1% of the further requests, and delays 1%.
+    /// From now on, throttles 1% of the requests and delays another 1%.
     pub(crate) fn inject_faults(&self) {
         self.shared.has_faults.store(true, Ordering::Relaxed);
     }
@@ -104,7 +104,8 @@ impl SlowStore {
         self.shared.sent_bytes.swap(0, Ordering::Relaxed)
     }
 
-    /// Returns the MiB/s of parallel plain requests. `GET` must follow `PUT`.
+    /// Returns the MiB/s that parallel requests reach without a broker. Measure `PUT` first,
+    /// because `GET` reads its objects.
     pub(crate) fn plain_rate(&self, method: &str) -> Result<f64> {
         let started = Instant::now();
         std::thread::scope(|threads| {

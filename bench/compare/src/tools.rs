@@ -11,7 +11,8 @@ use crate::process::output_within;
 
 /// Must match `peers/kafka/pom.xml`, which determines what Maven fetches.
 pub(crate) const KAFKA_VERSION: &str = "4.4.0";
-/// Maven does not find `connect-mirror` at [`KAFKA_VERSION`].
+/// MirrorMaker has its own version, because Maven does not find `connect-mirror` at
+/// [`KAFKA_VERSION`].
 const MIRROR_MAKER_VERSION: &str = "4.3.1";
 pub(crate) const NATS_SERVER_VERSION: &str = "v2.15.2";
 pub(crate) const VERSITYGW_VERSION: &str = "v1.8.0";

@@ -74,7 +74,7 @@ pub(super) fn time(ms: i64) -> String {
 pub(super) fn parse_time(field: &str, text: &str, now_ms: i64) -> Result<i64, BrokerError> {
     let text = text.trim().trim_start_matches('@').trim_end_matches(" UTC");
     let ago = text.strip_prefix('-').and_then(|it| {
-        // `age` writes seconds with thousands separators.
+        // Accept thousands separators in seconds, because `age` prints them.
         let seconds = || parse_number(it.strip_suffix('s')?).ok()?.checked_mul(1_000);
         parse_time_ms(it).ok().or_else(seconds)
     });

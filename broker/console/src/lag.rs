@@ -55,7 +55,8 @@ impl Lag {
     }
 
     pub(super) fn trend(&self) -> Markup {
-        // Samples of so short a lag differ only by the timing of the commits.
+        // A lag this short varies between samples only because of when the group commits. That is
+        // no trend.
         let is_short = self.age_ms.is_complete()
             && u128::from(self.age_ms.known) < GROUP_SAMPLE_INTERVAL.as_millis();
         match (self.records.value(), self.growth) {

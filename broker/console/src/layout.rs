@@ -21,7 +21,7 @@ pub(super) struct Page<'a> {
 }
 
 impl Page<'_> {
-    /// Shows a form again, which has not been applied.
+    /// Shows a rejected form again.
     pub(super) fn reject(self, call: &Call) -> Reply {
         Ok((StatusCode::UNPROCESSABLE_ENTITY, self.render(call)?).into_response())
     }

@@ -169,7 +169,8 @@ impl Console {
                 .flat_map(|it| it.split(';'))
                 .filter_map(move |it| it.trim().strip_prefix(&prefix))
         });
-        // The second cookie may remain from an earlier session.
+        // The second cookie may be left over from an earlier, longer session. So try the first one
+        // alone before joining them.
         let rest = second.next();
         first.find_map(|it| {
             self.verify(it)
@@ -220,7 +221,8 @@ impl Console {
                 subjects,
             } => Proof::certificate(&authority, &subjects),
         };
-        // A group without rules has no effect.
+        // Recover the groups by hashing those that have an account. The others have no rules, and
+        // so no effect.
         let hashes: BTreeSet<&[u8]> = claims
             .group_hashes
             .as_bytes()

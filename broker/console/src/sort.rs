@@ -6,7 +6,8 @@ use maud::{Markup, html};
 use crate::call::{Call, PAGE_ROWS};
 use crate::layout::{pager, table_frame};
 
-/// A heading as [`crate::layout::table`] takes it, and the column's name, which is empty if it does not sort.
+/// A column's heading, as [`crate::layout::table`] takes it, and its name in the field `sort`. The
+/// name is empty if the list cannot be sorted by this column.
 pub(super) type Column = (&'static str, &'static str);
 
 pub(super) struct Sort<'a> {
@@ -57,8 +58,9 @@ impl<'a> Sort<'a> {
         }
     }
 
-    /// Keeps one page of sorted rows, and returns the links to the others. The field `after` is a
-    /// name in the default order, and otherwise a count, because rows then change their positions.
+    /// Keeps one page of sorted rows, and returns the links to the other pages. In the default
+    /// order, the field `after` is the name of the previous page's last row. In any other order it
+    /// is a row count, because rows change their positions between requests.
     pub(super) fn page<T>(
         &self,
         rows: &mut Vec<T>,

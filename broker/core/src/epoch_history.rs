@@ -27,9 +27,11 @@ impl EpochHistory {
         self.leader_epoch
     }
 
-    /// Whether the log of `requested` may depart from this one before the first known epoch.
+    /// Whether the tier's epochs are needed to answer for `requested`. That is so if a reader's log
+    /// may depart from this one before the first epoch that this replica knows.
     ///
-    /// `loss_epoch` alone cannot tell: it records neither a restore nor a sole replica's power failure.
+    /// `loss_epoch` alone cannot rule that out: neither a restore nor the power failure of a sole
+    /// replica is recorded in it.
     pub fn needs_tier(&self, requested: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
         let first = self.epochs.entries().first();
         let first_epoch = first.map_or(self.leader_epoch, |(epoch, _)| *epoch);

@@ -128,7 +128,8 @@ pub const DELETED_TOPICS_MAX: usize = 100_000;
 /// Upper bound of the image's counters, equal to the API's integer range. Real values stay far
 /// below it, so a higher persisted value is invalid.
 pub const COUNTER_MAX: u32 = i32::MAX as u32;
-/// Maximum groups with settings of one tenant. Every broker keeps them in memory, at most 2 KiB each.
+/// Maximum number of groups with settings per tenant. Every broker keeps them in memory, at most 2
+/// KiB each.
 pub const CONFIGURED_GROUPS_MAX: usize = 10_000;
 /// Longest delay before a queue delivers a record again. A delayed record counts as unfinished.
 pub const QUEUE_DELAY_MS_MAX: u32 = 24 * 3_600_000;
@@ -158,8 +159,9 @@ pub const RECOVERY_GAP: u64 = 1_000_000_000;
 pub const RECOVERY_LEADER_EPOCH_GAP: u32 = 100_000;
 /// The recovery gap for broker ids.
 pub const RECOVERY_BROKER_ID_GAP: u32 = 100;
-/// Time for which cleanup is paused from the first start after a restore or a recovery. It includes
-/// a working day in which to check the topics' settings, whenever the disaster happened.
+/// Time for which cleanup stays paused after a restore or a recovery, counted from the first start.
+/// Whenever the disaster happened, this includes working hours in which to check the topics'
+/// settings.
 pub const CLEANUP_PAUSE_MS: u64 = 24 * 60 * 60 * 1_000;
 /// Maximum number of unconfirmed incarnation ids in a data directory's identity file. One is added
 /// at each start and once a minute. Without a quorum the list fills in 17 hours, after which
@@ -182,7 +184,8 @@ pub const SECURITY_CHANGES_MAX: usize = 2_000;
 pub const ISSUERS_MAX: usize = 16;
 /// Maximum keys of one issuer.
 pub const ISSUER_KEYS_MAX: usize = 100;
-/// Maximum number of an issuer's audiences. With `client_id` in place of `aud`, each client is one.
+/// Maximum number of an issuer's audiences. If the claim `client_id` is used in place of `aud`,
+/// each client is an audience.
 pub const ISSUER_AUDIENCES_MAX: usize = 64;
 /// Maximum size of the PEM text with an issuer's CAs.
 pub const ISSUER_CA_BYTES_MAX: usize = 16 << 10;
@@ -314,17 +317,20 @@ pub const REPLICATION_REFETCH_DELAY_MS: u64 = 1_000;
 pub const TRANSFER_INTERVAL_MS: u64 = 100;
 /// A flush starts another object at this size, because one request has a limited bandwidth.
 pub const TRANSFER_OBJECT_BYTES: usize = 4 << 20;
-/// The traffic between zones that costs as much as a PUT on AWS: $5 per million, and $0.02 per GiB.
+/// The amount of traffic between zones that costs as much as one PUT. On AWS, a million PUTs cost
+/// $5, and a GiB of traffic costs $0.02.
 pub const TRANSFER_PUT_COST_BYTES: usize = 262 << 10;
 /// The same for a GET, at $0.40 per million.
 pub const TRANSFER_GET_COST_BYTES: usize = 21 << 10;
-/// Enough traffic in one such window lets the next two use the bucket. It spans several
-/// commits, so that producers which wait for acknowledgements do not count as idle.
+/// The window in which traffic is measured. If one window has enough traffic, the next two use the
+/// bucket. It spans several commits, so that producers that wait for acknowledgements do not count
+/// as idle.
 pub const TRANSFER_RATE_WINDOW_MS: u64 = 1_000;
 /// Time from a flush until a follower must have its object. Below [`PROBE_LAG_MS`], so that a slow
 /// store is not mistaken for a faulty network.
 pub const TRANSFER_TIMEOUT_MS: u64 = 1_000;
-/// Time from a flush until its objects are forgotten. A follower with a slow disk then fetches directly.
+/// Time from a flush until the leader forgets its objects. A follower that has not fetched them by
+/// then, as with a slow disk, gets the records directly.
 pub const TRANSFER_LIFETIME_MS: u64 = 3 * TRANSFER_TIMEOUT_MS;
 /// The bucket is avoided for this long after a failure. All transfers in flight end within it.
 pub const TRANSFER_BACKOFF_MS_MIN: u64 = 2 * TRANSFER_TIMEOUT_MS;
@@ -350,7 +356,8 @@ pub const SYNC_THREADS_PER_ROUND_MAX: usize = 8;
 /// consumers can still commit offsets. The rest of the reserve is kept for operations that free
 /// space.
 pub const GROUPS_RESERVE_DIVISOR: u64 = 4;
-/// Bounds of the free space that a truncation waits for. Between them, it is half of the reserve.
+/// A truncation waits until half of the disk's reserve is free, but at least this much, and at most
+/// [`TRUNCATION_SPACE_BYTES_MAX`].
 pub const TRUNCATION_SPACE_BYTES_MIN: u64 = 32 << 10;
 pub const TRUNCATION_SPACE_BYTES_MAX: u64 = 4 << 20;
 /// The wall clock is distrusted if it moves further than this relative to the monotonic clock.
@@ -382,7 +389,8 @@ pub const POLL_PARTITIONS_MAX: usize = 20_000;
 
 /// Maximum mirrors per cluster. Each has its own connections from every broker to its source.
 pub const MIRRORS_MAX: usize = 32;
-/// Maximum entries in each list of a mirror's configuration. Every source name is matched with each.
+/// Maximum entries in each list of a mirror's configuration. Every name at the source is matched
+/// against every entry.
 pub const MIRROR_PATTERNS_MAX: usize = 1_000;
 /// Maximum size of a pattern, a principal or a cause in a mirror. It keeps a configuration below
 /// [`COMMAND_BYTES_MAX`].

@@ -64,7 +64,8 @@ pub fn compile(pattern: &str, alphabet: Alphabet, bytes_max: usize) -> Result<Re
             return Err(PatternError::TooManyClasses);
         }
         parsed.map_err(|problem| PatternError::Syntax { problem, position })?;
-        // The parser of `regex` takes many times the size of its input.
+        // Stop early, because the parser of `regex` needs many times the size of its input in
+        // memory.
         if translator.output.len() > bytes_max / 8 {
             return Err(too_large);
         }
@@ -107,7 +108,7 @@ struct Translator<'p> {
 impl<'p> Translator<'p> {
     fn token(&mut self) -> Parsed<()> {
         let followed_repetition = self.follows_repetition;
-        // RE2/J also counts a literal brace.
+        // RE2/J treats any brace as a repetition for this purpose, even a literal one.
         self.follows_repetition = self.rest.starts_with(['*', '+', '?', '{']);
         if let Some(operator) = self.repetition()? {
             if followed_repetition || !self.has_operand {

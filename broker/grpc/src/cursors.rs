@@ -104,7 +104,8 @@ pub(super) struct Cursors {
 
 impl Cursors {
     pub(super) fn add(&mut self, mut cursor: Cursor) {
-        // The task of a cursor that was paused or moved would wake its former id.
+        // A cursor that was paused or moved gets a new id. Drop its task, which would wake the old
+        // one.
         cursor.wake_task = None;
         cursor.is_queued = true;
         self.ready.push_back(self.next_id);
@@ -144,7 +145,8 @@ impl Cursors {
         }
     }
 
-    /// If a cursor needs the tier, returns the next ones that do.
+    /// If this cursor must read from the tier, returns the ranges of the next cursors that must
+    /// too, for reading ahead.
     fn cold_after(&self, cursor_id: usize) -> Vec<ColdRange> {
         let cold_range = |id: &usize| self.cursors.get(id)?.cold_range();
         if cold_range(&cursor_id).is_none() {
@@ -160,7 +162,8 @@ impl Cursors {
     /// Returns the next cursor that has data, round-robin. A cursor without data is registered with
     /// the waiter, unless it has reached its end.
     pub(super) fn next_ready(&mut self) -> Option<usize> {
-        // A long replay of one partition must not hold back the new records of another.
+        // Queue the cursors with new records first, so that a long replay of one partition does not
+        // hold them back.
         self.enqueue(self.waiter.take_updated());
         while let Some(cursor_id) = self.ready.pop_front() {
             let cursor = self.cursors.get_mut(&cursor_id);

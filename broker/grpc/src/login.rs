@@ -208,7 +208,8 @@ impl http_body::Body for RequestBody {
     }
 }
 
-/// A response body with the end of its session and the memory of its call. `None` once the session has ended it.
+/// A response body, with a future for the end of its session, and the memory of its call. `None`
+/// once the session has ended, which also ends the body.
 struct SessionBody(Option<(Body, BoxFuture<'static, LoginError>, Reservation)>);
 
 impl http_body::Body for SessionBody {

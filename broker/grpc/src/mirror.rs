@@ -161,7 +161,8 @@ impl MirrorService for Service {
     }
 }
 
-/// An error repeats the name, and must fit into the response's headers.
+/// Limits the length of a name. An error message repeats the name, and must fit into the response's
+/// headers.
 fn bounded<'a>(field: &str, name: &'a str) -> Result<&'a str, BrokerError> {
     if name.len() <= MIRROR_TEXT_BYTES_MAX {
         return Ok(name);

@@ -4,8 +4,9 @@
 //! therefore reads each request body at once, and reserves a message's length when its prefix
 //! arrives. While it waits for that memory, the connection's socket is not read.
 //!
-//! An incomplete message holds its memory while its connection is paused. Such a connection therefore
-//! pauses only while complete messages hold most of the memory. Otherwise the call fails.
+//! An incomplete message keeps its memory while its connection is paused, and cannot finish until
+//! the pause ends. So a connection with such a message may pause only while complete messages,
+//! which will free their memory, hold most of it. Otherwise the call fails.
 
 use std::pin::Pin;
 use std::sync::{Arc, Weak};
@@ -35,8 +36,8 @@ const PREFIX_BYTES: usize = 5;
 /// Memory of a message's entry in the queue.
 const ENTRY_BYTES: usize = 256;
 
-/// Has one clone for each message of a connection that holds memory and is incomplete. The lock is
-/// held while the connection is paused.
+/// Counts a connection's incomplete messages that hold memory: each has one clone of the `Arc`. The
+/// lock is held while the connection is paused.
 pub(super) type PartialMessages = tokio::sync::Mutex<Arc<()>>;
 
 /// Counts an incomplete message for its connection and for its tenant.
@@ -81,7 +82,8 @@ pub(super) fn stalled(_: Elapsed) -> Status {
     Status::unavailable("the rest of a message did not arrive in time")
 }
 
-/// The last part of a message carries its memory. It is boxed, because a channel allocates 32 items.
+/// A part of a message. The last part carries the message's memory. That is boxed, because a
+/// channel allocates space for 32 items at once.
 type Item = (Result<Bytes, Status>, Option<Box<MessageMemory>>);
 
 pub(super) fn meter(
@@ -94,7 +96,8 @@ pub(super) fn meter(
 ) -> BodyEnd {
     let (end_sender, end) = oneshot::channel();
     let (sender, items) = mpsc::unbounded_channel();
-    // The credit of a produce stream omits the fields around its batches.
+    // Allow twice the credit, because the credit of a produce stream counts only its batches, and
+    // not the fields around them.
     let queue_bytes = 2 * broker.limits().produce_stream_credit_bytes + CALL_UNRESERVED_BYTES;
     let queue = Arc::new(Semaphore::new(queue_bytes));
     let mut reader = Reader {
@@ -139,7 +142,8 @@ struct Reader {
 }
 
 impl Reader {
-    /// The handler detects a truncated or oversized message.
+    /// Forwards the body to the handler. A truncated or oversized message is passed on too, and the
+    /// handler rejects it.
     async fn run(&mut self) -> Result<(), Status> {
         loop {
             let mut prefix = Vec::with_capacity(PREFIX_BYTES);
@@ -217,7 +221,8 @@ impl Reader {
         if reservation.is_none() && (!is_interleaved || memory.incomplete.is_half_free(tenant)) {
             let _paused = self.connection.status.pause();
             let take = timeout(MEMORY_WAIT_MAX, memory.ingest.take(tenant, bytes));
-            // The body would keep the buffers of a closed connection.
+            // Stop waiting if the connection closes. Until then, this request's body keeps the
+            // connection's buffers alive.
             let taken = self.connection.closed.run_until_cancelled(take).await;
             reservation = taken.and_then(Result::ok);
         }
@@ -238,7 +243,8 @@ impl Reader {
 
 struct MeteredBody {
     items: mpsc::UnboundedReceiver<Item>,
-    /// A stream has processed a message when it polls for the next.
+    /// The memory of the message that is being processed. It is released when the stream polls for
+    /// the next one.
     current: Option<MessageMemory>,
     handler: Weak<Mutex<Option<MessageMemory>>>,
     _task: AbortOnDropHandle<()>,

@@ -65,7 +65,8 @@ pub fn serve(
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let limits = &settings.limits;
-        // Only a client that ignores its credit can fill the window; see `request_memory`.
+        // The window can be large, because only a client that ignores its credit can fill it; see
+        // `request_memory`.
         let window = u32::try_from(settings.memory.produce_bytes / 4)
             .unwrap_or(u32::MAX)
             .clamp(
@@ -167,8 +168,9 @@ pub fn serve(
                         stopped.clone(),
                     )
             };
-        // A connection keeps a buffer of its largest frame, so only some may send large ones. The
-        // connection limit bounds the queues.
+        // A connection keeps a buffer the size of its largest frame, so only a limited number may
+        // send large frames. These channels need no limit of their own, because the connection
+        // limit bounds them.
         let (large, large_connections) = unbounded_channel();
         let (small, small_connections) = unbounded_channel();
         let buffers = Arc::new(Semaphore::new(settings.memory.large_frame_connections()));

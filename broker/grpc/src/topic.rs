@@ -363,7 +363,8 @@ fn parse_change(
         if paths.is_empty() {
             config.get(setting).is_some()
         } else {
-            // An older client that writes back `config` has not seen the extended settings.
+            // The path `config` covers the transport only if the request has extended settings. An
+            // older client that writes back `config` has never seen them, and must not reset them.
             let is_covered = extended.is_some() || setting.path != REPLICATION_TRANSPORT_PATH;
             (named("config") && is_covered) || named(setting.path)
         }

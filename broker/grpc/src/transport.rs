@@ -58,8 +58,8 @@ pub(super) fn deadline(metadata: &MetadataMap) -> Option<Duration> {
     timeout(metadata).map(|it| it.saturating_sub(DEADLINE_MARGIN.max(it / 10)))
 }
 
-/// Ends a call just before its timeout. At the timeout tonic responds with `CANCELLED`, which a
-/// simple client does not retry.
+/// Ends a call just before its timeout. At the timeout itself, tonic would respond with
+/// `CANCELLED`, which a simple client does not retry.
 pub(super) async fn before_timeout<T>(
     timeout: Option<Duration>,
     call: impl Future<Output = Result<T, Status>>,

@@ -1,5 +1,5 @@
-//! Bounds the results of one call. They can be far larger than a response, because each offset or
-//! ACL repeats a name that the response has once.
+//! Bounds the memory of one call's results. They can be far larger than the response, which has
+//! each name once, whereas each offset or ACL gets its own copy.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 

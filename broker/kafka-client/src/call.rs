@@ -8,7 +8,7 @@ use headwater_kafka::{ApiKey, Request, Response, messages};
 pub(crate) const BATCHED_LOOKUP: i16 = 4;
 /// `OffsetFetch` takes several groups from this version on (Kafka 3.0).
 pub(crate) const BATCHED_OFFSETS: i16 = 8;
-/// Headwater hides fillers from older versions.
+/// Headwater hides fillers from older versions of `Fetch`, and a mirror must see them.
 pub(crate) const FETCH_MIN: i16 = 11;
 
 /// A request with the type of its response.
@@ -71,7 +71,7 @@ calls! {
     // Version 10 replaces names with ids.
     OffsetFetch: OffsetFetchRequest, OffsetFetchResponse.throttle_time_ms,
         |it| if it.groups.is_empty() { 3..=7 } else { BATCHED_OFFSETS..=9 };
-    // Up to version 5, a group that is not classic has the state `Dead`.
+    // Up to version 5, a group that is not classic is reported as `Dead` instead of as an error.
     DescribeGroups: DescribeGroupsRequest, DescribeGroupsResponse.throttle_time_ms, |_| 1..=5;
     ConsumerGroupDescribe: ConsumerGroupDescribeRequest,
         ConsumerGroupDescribeResponse.throttle_time_ms, |_| 0..=1;

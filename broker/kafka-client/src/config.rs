@@ -45,7 +45,8 @@ impl SourceConfig {
     pub(crate) fn parse(bytes: &[u8], directory: &Path) -> Result<SourceConfig, String> {
         let properties = Properties::parse(bytes)?;
         let protocol = properties.get("security.protocol");
-        // A forgotten protocol must not turn into a connection without encryption.
+        // TLS or SASL keys without `security.protocol` are an error. A forgotten protocol must not
+        // lead to a connection without encryption.
         let has_security = properties.has_prefix("ssl.") || properties.has_prefix("sasl.");
         let (has_tls, has_login) = match protocol.map(str::to_ascii_uppercase).as_deref() {
             None if !has_security => (false, false),
@@ -90,7 +91,7 @@ fn bootstrap_servers(properties: &Properties) -> Result<Vec<String>, String> {
     let list = properties.get("bootstrap.servers").unwrap_or_default();
     let entries = list.split(',').map(str::trim).filter(|it| !it.is_empty());
     let servers = entries.zip(1..).map(|(entry, number)| {
-        // Kafka's clients ignore a listener's name in front.
+        // Kafka's clients ignore a prefix such as `SSL://`, so we do too.
         let entry = entry.split_once("://").map_or(entry, |(_, rest)| rest);
         entry
             .rsplit_once(':')

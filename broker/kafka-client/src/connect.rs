@@ -24,10 +24,11 @@ use crate::connection::Connection;
 use crate::error::{CallError, check_code, quoted};
 use crate::limits::{ADDRESSES_MAX, CONNECT_STAGGER, CONNECT_TIMEOUT};
 
-/// The first two bytes of a TLS alert, which a client without TLS reads as a length.
+/// The first two bytes of a TLS alert. A client without TLS reads them as the start of a response's
+/// length.
 const TLS_ALERT_PREFIX: usize = 0x1503;
 
-/// The metadata has brokers and no topics.
+/// Opens a connection. The returned metadata lists the brokers, but no topics.
 pub(crate) async fn connect(
     config: &SourceConfig,
     address: &str,

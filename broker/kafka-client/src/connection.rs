@@ -23,7 +23,7 @@ use crate::limits::{
     HANDSHAKE_BYTES_MAX, PARTITION_OVERHEAD_BYTES, REQUEST_TIMEOUT, THROTTLE_MAX, TIMED_READ_BYTES,
 };
 
-/// A source's quotas can name it.
+/// The source's operator can set quotas for this client id.
 const CLIENT_ID: &str = "headwater-mirror";
 
 /// Waits until this many bytes of the memory budget are free.
@@ -85,7 +85,8 @@ impl Connection {
         for call in calls {
             headers.push(self.encode(call, &mut bytes)?);
         }
-        // A broker stops reading while its responses are not read.
+        // Write and read concurrently. A broker stops reading requests while its responses are not
+        // read, so writing everything first could deadlock.
         let (mut reader, mut writer) = tokio::io::split(&mut self.stream);
         let receive = async {
             let mut frames = Vec::new();

@@ -11,7 +11,7 @@ use crate::limits::QUOTED_CHARS_MAX;
 /// A failure after which a connection is discarded.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CallError {
-    /// No response had begun. A broker does this to an idle connection.
+    /// The connection closed before a response began. Brokers close idle connections in this way.
     #[error("the connection was closed ({0})")]
     Closed(io::Error),
     #[error("the connection broke within a response ({0})")]

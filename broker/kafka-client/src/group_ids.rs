@@ -1,12 +1,13 @@
 //! Translates qualified group ids for a broker that has only plain ones, as Kafka does.
 //!
-//! This is done per connection, because a source's brokers differ during an upgrade.
+//! This is decided per connection, because a source's brokers may differ during an upgrade.
 
 use headwater_kafka::{Request, Response, Str};
 use headwater_mirror::group_id;
 use headwater_mirror::source::SourceError;
 
-/// Fails for a group outside the default namespace, which the broker would report as empty.
+/// Turns a request's group ids into plain ones. Fails for a group outside the default namespace,
+/// because the broker would wrongly report it as empty.
 pub(crate) fn unqualify(request: &mut Request) -> Result<(), SourceError> {
     let ids: Vec<&mut Str> = match request {
         Request::FindCoordinator(it) => it

@@ -28,7 +28,8 @@ use crate::limits::{
 pub(crate) enum Target {
     Any,
     Broker(NodeId),
-    /// Fetches keep their own connections, because the mirror checks the overlap on each new one.
+    /// Fetches have connections of their own, because the mirror repeats its overlap check whenever
+    /// a fetch uses another connection.
     Fetch(NodeId),
 }
 
@@ -40,7 +41,8 @@ pub(crate) struct Pool {
 
 #[derive(Default)]
 struct State {
-    /// The other fields were learned through these, and are reset when the file names others.
+    /// The other fields were learned through these servers. They are reset if the properties file
+    /// names other ones.
     bootstrap_servers: Vec<String>,
     bootstrap_count: usize,
     cluster_id: Option<String>,
@@ -165,7 +167,8 @@ impl Pool {
         };
         let config = config.map_err(|error| Unavailable(error.to_string()))?;
         let mut state = self.state.lock();
-        // The brokers of the former address must not receive the new credentials.
+        // The file now names other servers. Forget the old cluster's brokers, so that they do not
+        // receive the new credentials.
         if state.bootstrap_servers != config.bootstrap_servers {
             *state = State {
                 bootstrap_servers: config.bootstrap_servers.clone(),
@@ -175,7 +178,8 @@ impl Pool {
         Ok(config)
     }
 
-    /// Tries the bootstrap servers, each time from another one, and then the known brokers.
+    /// Tries the bootstrap servers, starting with a different one each time, and then the known
+    /// brokers.
     async fn bootstrap(&self, config: &SourceConfig) -> Result<Connection, SourceError> {
         let servers = &config.bootstrap_servers;
         let mut addresses = servers.clone();
@@ -253,7 +257,8 @@ fn is_current(brokers: &BTreeMap<NodeId, String>, target: Target, connection: &C
     }
 }
 
-/// A broker that has just started lists no brokers, and its list of topics is incomplete too.
+/// Fails if the response lists no brokers. That happens on a broker that has just started, whose
+/// list of topics is incomplete too.
 fn broker_addresses(metadata: &MetadataResponse) -> Result<BTreeMap<NodeId, String>, SourceError> {
     let count = metadata.brokers.len();
     if !(1..=BROKERS_MAX).contains(&count) {

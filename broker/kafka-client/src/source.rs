@@ -30,9 +30,9 @@ pub struct KafkaSource {
 }
 
 impl KafkaSource {
-    /// `file` is read for each new connection. Every broker must report `cluster_id`, or else the
-    /// same id as the first one. `reserve` gets twice the length of each fetch response, before the
-    /// response is read.
+    /// Creates a client. `file` is read again for each new connection. Every broker must report
+    /// `cluster_id`; without one, all must report the same id as the first. Before a fetch response
+    /// is read, `reserve` is called with twice its length.
     pub fn new(file: PathBuf, cluster_id: Option<String>, reserve: Reserve) -> KafkaSource {
         let pool = Pool::new(file, cluster_id);
         KafkaSource { pool, reserve }

@@ -1,5 +1,5 @@
-//! The ACL APIs. An ACL is a rule without a namespace. Rules with one appear under their Kafka
-//! spelling, if they have an exact one, and otherwise as `namespace/name`.
+//! The ACL APIs. An ACL corresponds to a rule without a namespace. A rule with a namespace is shown
+//! under its Kafka spelling if it has an exact one, and otherwise as `namespace/name`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,7 +38,8 @@ struct Acl {
     principal: String,
     operation: i8,
     permission: i8,
-    /// Set for a prefix in the default namespace, which applies to names without that namespace.
+    /// Set if the rule is a prefix in the default namespace. It holds the prefix without that
+    /// namespace, as it applies to Kafka names.
     default_prefix: Option<String>,
 }
 
@@ -48,7 +49,8 @@ impl Acl {
             (ResourceKind::Cluster, _) => (CLUSTER_NAME.to_owned(), false),
             (_, "") if rule.name.is_empty() => (WILDCARD.to_owned(), false),
             (kind, namespace) => {
-                // An allow rule for the groups or producers of a namespace covers no Kafka id.
+                // An allow rule for the groups or producers of another namespace matches no Kafka
+                // id, so it has no exact Kafka spelling.
                 let is_exact = kind == ResourceKind::Topic
                     || rule.is_deny
                     || ["", default_namespace].contains(&namespace);
@@ -196,7 +198,8 @@ fn parse(caller: &Caller, acl: &AclCreation) -> Result<SecurityChange, Failure> 
         permission_type: acl.permission_type,
     };
     let rule = terms.to_rule().map_err(invalid)?;
-    // `describe` prints allow rules in this form, but this rule would deny none of their names.
+    // `DescribeAcls` prints some allow rules as `namespace/name`, so a user may copy that form. As
+    // a deny rule it would match none of those names, so reject it.
     let is_qualified = |(prefix, _)| caller.broker.tenants().contains(prefix);
     if rule.is_deny && rule.name.split_once('/').is_some_and(is_qualified) {
         return Err(invalid(

@@ -42,7 +42,8 @@ const GROUP_ERROR_SINCE: i16 = 2;
 const GROUP_NOT_FOUND_SINCE: i16 = 9;
 /// In both OffsetCommit and OffsetFetch.
 const TOPIC_IDS_SINCE: i16 = 10;
-/// The groups of one OffsetFetch that are read at a time, and so share a confirmation by the quorum.
+/// The number of groups of one OffsetFetch that are read concurrently. They share one confirmation
+/// by the quorum.
 const CONCURRENT_GROUPS_MAX: usize = 64;
 
 /// Commits offsets. Each partition has its own result.

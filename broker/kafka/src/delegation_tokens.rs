@@ -1,5 +1,6 @@
-//! The APIs of delegation tokens, which respond as a Kafka broker does that has them disabled, as by
-//! default. Tools infer a broker's version from its APIs, and take one without these for Kafka 1.0.
+//! The APIs of delegation tokens. They respond like a Kafka broker that has tokens disabled, which
+//! is Kafka's default. They exist because tools infer a broker's version from its APIs, and take
+//! one without these for Kafka 1.0.
 
 use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::{

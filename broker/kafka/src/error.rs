@@ -167,7 +167,7 @@ fn field_code(error: &BrokerError) -> ErrorCode {
         (_, Some("group")) => ErrorCode::InvalidGroupId,
         (_, Some("assignments")) => ErrorCode::InvalidReplicaAssignment,
         (_, Some("topic.partitions")) => ErrorCode::PolicyViolation,
-        // Java's consumer retries ListOffsets after any other code.
+        // With any other error code, Java's consumer would keep retrying ListOffsets.
         (_, Some(offsets_topic::NAME)) => ErrorCode::TopicAuthorizationFailed,
         (_, Some("before_offset")) => ErrorCode::OffsetOutOfRange,
         _ => ErrorCode::InvalidRequest,

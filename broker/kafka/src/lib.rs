@@ -102,7 +102,8 @@ struct Caller {
     watched_transaction: Mutex<Option<TransactionalId>>,
     software: software::Software,
     drain: Arc<drain::Drain>,
-    /// The member of the last consumer heartbeat, and the revision of the rules that filtered its assignment.
+    /// The member of the last consumer heartbeat, and the revision of the permissions with which
+    /// its assignment was filtered.
     last_heartbeat: Mutex<Option<(MemberId, Revision)>>,
     fetch_session: tokio::sync::Mutex<Option<fetch::FetchSession>>,
     share_session: tokio::sync::Mutex<Option<share::ShareSession>>,

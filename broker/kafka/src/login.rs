@@ -69,7 +69,8 @@ pub(super) async fn log_in(
             respond(connection, &header, Response::ApiVersions(versions)).await?;
             continue;
         };
-        // Clients give up after a failed login, but reconnect after a disconnect.
+        // Disconnect a client that is over its quota. Clients reconnect after that, whereas they
+        // give up after a failed login.
         if sasl.is_over_quota {
             return Err(ConnectionError::Rejected);
         }

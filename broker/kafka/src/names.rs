@@ -33,7 +33,7 @@ pub(super) fn to_kafka(caller: &Caller, topic: &TopicName) -> String {
     topic.for_kafka(&caller.settings.default_namespace)
 }
 
-/// Resolves a Kafka topic name, alike for every caller.
+/// Resolves a Kafka topic name. The result is the same for every caller.
 pub(super) fn from_kafka(
     caller: &Caller,
     image: &Image,

@@ -38,8 +38,8 @@ const RETRYABLE: [ErrorCode; 8] = [
 #[derive(Default)]
 pub(super) struct Pipelines {
     hasher: RandomState,
-    /// Keyed by a hash of partition and producer, and one of the topic, so that memory use does not
-    /// depend on the client-chosen length of topic names.
+    /// The key is a hash of the partition and producer, and a hash of the topic. With hashes,
+    /// memory use does not depend on the length of topic names, which the client chooses.
     pipelines: BTreeMap<(u64, u64), Pipeline>,
     /// Number of pipelines whose last batch was rejected.
     rejected_count: usize,
@@ -60,7 +60,8 @@ impl Pipelines {
         let pipeline = self.pipelines.entry(key).or_default();
         let position = pipeline.begin(producer.base_sequence);
         // A recreated topic has a new id, so the producer's previous batch may be outstanding under
-        // any other id. A retry rules that out.
+        // another topic id. Check those too, unless this batch is a retry, which has nothing
+        // outstanding before it.
         let mut of_any_topic = self.pipelines.range((key.0, 0)..=(key.0, u64::MAX));
         match (position, topic) {
             (PipelinePosition::First, TopicRef::Id(_))

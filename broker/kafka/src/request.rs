@@ -23,7 +23,8 @@ pub(super) async fn dispatch(
     }
     let responses = &caller.broker.memory().responses;
     let tenant = caller.principal.tenant();
-    // Clients need metadata to leave a failed broker, so it does not wait behind slow lists.
+    // Metadata normally does not wait for memory behind slow lists, because clients need it to
+    // leave a failed broker.
     let is_metadata = matches!(request, Request::Metadata(_));
     let memory = if is_list(&request) || (is_metadata && responses.has_list_overdraft(tenant)) {
         responses.take_for_list(tenant).await
@@ -34,7 +35,7 @@ pub(super) async fn dispatch(
         Request::Fetch(request) => {
             return Some(fetch::fetch(caller, header.version, request).await);
         }
-        // Boxed, so that other connections need no memory for it.
+        // Boxed, so that this large future does not add to the memory of every connection.
         Request::ShareFetch(request) => return Some(Box::pin(share::fetch(caller, request)).await),
         Request::ApiVersions(_) => {
             Response::ApiVersions(features::api_versions(&caller.broker, header.version))

@@ -26,7 +26,7 @@ pub(super) use self::session::ShareSession;
 use super::Caller;
 use super::error::{Failure, coordinator_failure, failure};
 
-/// Kafka's limit, which is the length of a UUID.
+/// Maximum length of a member id. It is Kafka's limit, and the length of a UUID.
 const MEMBER_ID_BYTES_MAX: usize = 36;
 
 impl Caller {
@@ -49,7 +49,8 @@ impl Caller {
 
     /// Returns `None` if there is no such queue. Checks no permission.
     async fn queue_topics(&self, group: &GroupKey) -> Result<Option<Vec<TopicId>>, BrokerError> {
-        // The request would raise the level.
+        // A request to a queue would raise the feature level. Below that level there are no queues
+        // anyway.
         if self.broker.image().feature_level() < RECOVERY_LEVEL {
             return Ok(None);
         }
@@ -91,7 +92,7 @@ fn group_failure(caller: &Caller, error: &BrokerError) -> Failure {
     }
 }
 
-/// The sender of a request, which may read the group.
+/// The sender of a request, who is authorised to read the group.
 #[derive(PartialEq)]
 struct Consumer {
     group: GroupKey,
@@ -108,7 +109,8 @@ impl Consumer {
         let group = group
             .ok_or_else(|| failure(ErrorCode::InvalidRequest, "group_id is empty; set group.id"))?;
         let group = authorized_group(caller, Action::Read, group)?;
-        // The owners of other clients' locks start with a control character.
+        // Reject control characters. The lock owners of gRPC clients start with one, and a Kafka
+        // client must not be able to name them.
         let member =
             member.filter(|it| it.len() <= MEMBER_ID_BYTES_MAX && !it.contains(char::is_control));
         let member = member

@@ -21,7 +21,8 @@ impl Software {
         }
         let name = &request.client_software_name;
         let version = &request.client_software_version;
-        // Bindings replace librdkafka's name with their own, and some move it into the version.
+        // Language bindings replace librdkafka's name with their own. Some of them mention it in
+        // the version instead.
         if name.starts_with("confluent-kafka")
             || name.contains("rdkafka")
             || version.contains("rdkafka")

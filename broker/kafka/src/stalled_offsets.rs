@@ -1,7 +1,8 @@
 //! Wakes a librdkafka producer that waits for a former group coordinator. ADR 54 has the reasoning.
 //!
-//! Once a cached coordinator has left the Metadata response, librdkafka looks for its successor only
-//! when one of its connections opens or closes. So the broker causes such an event.
+//! Once its cached coordinator has left the Metadata response, librdkafka looks for the new one
+//! only when one of its connections opens or closes. So the broker closes a connection, or delays
+//! one.
 
 use std::time::Duration;
 
@@ -17,15 +18,16 @@ use super::software::Software;
 
 /// librdkafka ignores a wake-up within one second of its last FindCoordinator request.
 const CHECK_INTERVAL: Duration = Duration::from_millis(1_200);
-/// Outlasts the default timeout of a transaction, one minute.
+/// Together, the checks outlast the default timeout of a transaction, which is one minute.
 const CHECKS_MAX: u32 = 60;
-/// A delayed lookup holds up the other requests of its connection.
+/// Longest wait for a failover during a lookup. It is short, because the lookup holds up the other
+/// requests of its connection.
 const FAILOVER_WAIT_MAX: Duration = Duration::from_secs(5);
 const FAILOVER_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 impl Caller {
-    /// Returns `None` unless this client can stall, and may describe the id. A proxied client's only
-    /// broker never leaves the Metadata response.
+    /// Returns the id if this client can stall and may describe it. A proxied client cannot stall,
+    /// because its only broker never leaves the Metadata response.
     fn id_to_check(&self, name: &str) -> Option<TransactionalId> {
         if self.software != Software::Librdkafka || self.is_proxied() {
             return None;
@@ -43,8 +45,9 @@ impl Caller {
         }
     }
 
-    /// Delays the lookup of a transaction's coordinator, so that the client's connection to it comes
-    /// late enough to be a wake-up. Closing this connection could leave none for the next lookup.
+    /// Delays the lookup of a transaction's coordinator. The client then connects to it late enough
+    /// for that connection to count as a wake-up. Closing this connection instead could leave the
+    /// client without one for its next lookup.
     pub(super) async fn delay_coordinator_lookup(&self, name: &str) {
         let Some(id) = self.id_to_check(name) else {
             return;
@@ -71,7 +74,8 @@ impl Caller {
         }
     }
 
-    /// Resolves when a running coordinator lacks the watched transaction's offsets twice in a row.
+    /// Resolves once two checks in a row find that the watched transaction's offsets have not
+    /// reached a running coordinator.
     pub(super) async fn wait_for_stalled_offsets(&self) {
         let watched = self.watched_transaction.lock().clone();
         if let Some(id) = watched {
@@ -93,7 +97,8 @@ impl Caller {
                 Ok(None) => break,
                 Ok(serial) if serial == previous => return true,
                 Ok(serial) => serial,
-                // During a failover, the client would only find the old coordinator again.
+                // A failover is in progress. A wake-up now would only find the old coordinator
+                // again, so start counting anew.
                 Err(_) => None,
             };
         }

@@ -119,7 +119,7 @@ pub(super) async fn list(
                     .size_limit(PATTERN_COMPILED_BYTES_MAX)
                     .build()
             };
-            // Version 0.1 accepted the syntax of `regex`.
+            // Fall back to the syntax of the `regex` crate, which version 0.1 accepted.
             re2::compile(&pattern, Alphabet::Unicode, PATTERN_COMPILED_BYTES_MAX)
                 .or_else(|_| build(&pattern).and_then(|_| build(&format!("^(?:{})$", &*pattern))))
         });

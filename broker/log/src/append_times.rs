@@ -111,9 +111,11 @@ impl AppendTimes {
         self.latest_ms
     }
 
-    /// Records an append at `offset`. Returns its time (never earlier than the last marker), and
-    /// the write to perform if a marker was added. With `leader_markers`, the time is only an upper
-    /// bound, so those that the log has reached are added instead.
+    /// Records an append at `offset`. Returns its time, which is never earlier than the last
+    /// marker, and the write to perform if a marker was added.
+    ///
+    /// If there are `leader_markers`, `wall_ms` is only an upper bound of the real append time. The
+    /// leader's markers up to `offset` are then added instead.
     pub(crate) fn record_append(
         &mut self,
         offset: Offset,
@@ -196,13 +198,15 @@ impl AppendTimes {
         floor(&self.markers, offset).map(|mark| mark.ms)
     }
 
-    /// Like `earliest_at`, but closer for a recent record. Replicas may disagree on it.
+    /// Like `earliest_at`, but more precise for a recent record. Replicas may give different
+    /// results.
     pub(crate) fn estimate(&self, offset: Offset) -> Option<i64> {
         self.earliest_at(offset)
             .max(floor(&self.recent, offset).map(|mark| mark.ms))
     }
 
-    /// Returns the markers that date `offsets`, unless their upper bound does so within a minute.
+    /// Returns the markers that a follower needs to date `offsets`. It needs none if they were all
+    /// appended within a minute, because their upper bound is then precise enough.
     pub(crate) fn markers_to_copy(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
         let bounds = self
             .estimate(offsets.start)
@@ -225,8 +229,9 @@ impl AppendTimes {
         Some(self.rewrite())
     }
 
-    /// Frees an eighth of the capacity. A marker goes only if the gap that it leaves is short for
-    /// its age, so that ages keep their relative precision. The oldest and the newest stay.
+    /// Frees an eighth of the capacity. A marker is removed only if the resulting gap is short
+    /// compared with its age, so every age keeps about the same relative precision. The oldest and
+    /// the newest marker stay.
     fn downsample(&mut self) {
         let newest_ms = self.markers.last().map_or(0, |mark| mark.ms);
         let mut gaps_per_age = APPEND_MARKERS_MAX as u64;

@@ -78,7 +78,8 @@ impl Log {
         self.sync_all()?;
         self.retry_start_producers()?;
         self.active().seal_index(&self.env);
-        // Without a new snapshot, the next start finds the evicted producers again.
+        // Write no snapshot if producers were evicted. The next start then replays the log, and
+        // finds them again.
         if !self.producers.is_empty() && !self.has_evicted_producers() {
             self.write_producer_snapshot();
         }

@@ -24,7 +24,7 @@ pub(crate) const PRODUCERS: &str = "producers";
 /// Extension of an incomplete file. Such files are removed when a log is opened.
 pub(crate) const TEMPORARY: &str = "tmp";
 
-/// Holds most paths, so that building one allocates once.
+/// Initial capacity of a path. Most paths fit, so building one allocates only once.
 const PATH_CAPACITY_BYTES: usize = 96;
 const OFFSET_DIGITS: usize = 20;
 
@@ -33,7 +33,8 @@ pub(crate) fn partition_dir(key: PartitionKey) -> PathBuf {
     partition_dir_text(key).into()
 }
 
-/// Every read and append builds a path, and `format!` would take several times as long.
+/// Avoids `format!`, which would take several times as long, because every read and append builds a
+/// path.
 fn partition_dir_text(key: PartitionKey) -> String {
     let mut path = String::with_capacity(PATH_CAPACITY_BYTES);
     path.push_str(TOPICS_DIR);

@@ -35,7 +35,7 @@ const JOURNAL_DIR: &str = "journal";
 /// A journal is created only if the free disk space is at least this many times the journal's size.
 const FREE_SPACE_FACTOR: u64 = 4;
 
-/// The fixed cost of a checkpoint, as a number of segments.
+/// The fixed cost of a checkpoint, expressed as the number of segment syncs that cost as much.
 const CHECKPOINT_OVERHEAD_SEGMENTS: u64 = 4;
 
 fn block_path(shard: usize, block: usize) -> PathBuf {
@@ -63,11 +63,12 @@ pub struct JournalLimits {
     /// open until then. A checkpoint starts at half this number. Once the limit is reached, further
     /// segments bypass the journal and are synced directly.
     pub files_max: usize,
-    /// The journal leaves a block early once that has this many bytes for each waiting segment. The
-    /// checkpoint that follows is then too short to stall the syncs of appends.
+    /// The journal moves to the next block early, once the current one holds this many bytes for
+    /// each segment that awaits a sync. That keeps the following checkpoint too short to stall the
+    /// syncs of appends.
     pub checkpoint_bytes_per_segment: u64,
-    /// A block is filled with zeros ahead of its frames, in steps of this size. A sync of space that
-    /// is only preallocated also commits the file system's own journal.
+    /// A block is filled with zeros ahead of its frames, in steps of this size. Syncing space that
+    /// is only preallocated would be slower, because it also commits the file system's own journal.
     pub zero_fill_bytes: u64,
 }
 

@@ -49,7 +49,8 @@ pub const APPEND_MARKER_MS_MIN: i64 = 60 * 1000;
 /// Minimum time between two of the recent markers, which are kept only in memory.
 pub(crate) const RECENT_MARKER_MS_MIN: i64 = 1000;
 
-/// Maximum recent markers per partition (2 KiB). They date a short lag to the second.
+/// Maximum recent markers per partition (2 KiB). With them, the age of a short lag is known to the
+/// second.
 pub(crate) const RECENT_MARKERS_MAX: usize = 128;
 
 /// Maximum append time markers per partition (32 KiB). At the limit, old ones are downsampled,
@@ -75,10 +76,12 @@ pub const READ_NOWAIT_BYTES_MAX: usize = 256 * 1024;
 /// directly is just as fast.
 pub const JOURNAL_RUN_BYTES_MAX: u64 = 64 * 1024;
 
-/// A checkpoint syncs about this much in each segment. Four times as much nearly doubled the p99 of appends.
+/// A checkpoint syncs about this much in each segment. In measurements, four times as much nearly
+/// doubled the p99 latency of appends.
 pub(crate) const JOURNAL_CHECKPOINT_BYTES_PER_SEGMENT: u64 = 64 * 1024;
 
-/// One step takes 2 ms on a disk with 125 MiB/s.
+/// The step in which the journal is filled with zeros. One step takes 2 ms on a disk with 125
+/// MiB/s.
 pub(crate) const JOURNAL_ZERO_FILL_BYTES: u64 = 256 * 1024;
 
 /// Size at which a group of appends is split into several journal frames, to bound the memory used.
@@ -124,7 +127,8 @@ pub const IDLE_PARTITION_BYTES: usize = 8 << 10;
 /// A partition accepts this many producers even if their memory is full.
 pub const PRODUCERS_ADMITTED_MIN: usize = 8;
 
-/// A lack of memory leaves a producer this many batches. A Kafka client has no more in flight.
+/// The batches that are remembered for a producer even when memory is short. A Kafka client never
+/// has more in flight.
 pub(crate) const PRODUCER_BATCHES_RESERVED: usize = 5;
 
 /// Memory of one producer in one partition, with its reserved batches.
@@ -134,5 +138,6 @@ pub(crate) const PRODUCER_BATCH_BYTES: usize = 40;
 /// Memory of a producer's last marker.
 pub(crate) const LAST_MARKER_BYTES: usize = 100;
 
-/// Bounds the reads in search of the next record. A few live producers leave a run of 16 fillers each.
+/// Maximum batches that are read in search of the next record. Each live producer can leave a run
+/// of 16 fillers, so this covers a few producers.
 pub const SKIPPED_BATCHES_MAX: usize = 64;

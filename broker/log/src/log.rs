@@ -456,8 +456,8 @@ impl Log {
         LogError::io("write", &segment.log_path())(source)
     }
 
-    /// Makes appends take their markers from the leader's [`crate::LogView::copy_append_markers`],
-    /// until a second call swaps them out again.
+    /// Lends the leader's markers, from [`crate::LogView::copy_append_markers`], to the following
+    /// appends. A second call swaps them out again.
     pub fn swap_leader_markers(&mut self, markers: &mut Vec<(Offset, i64)>) {
         std::mem::swap(&mut self.leader_markers, markers);
     }

@@ -50,7 +50,7 @@ impl ProducerMemory {
         })
     }
 
-    /// Announces logs before they open, so that the first ones leave memory for the last.
+    /// Announces logs before they open, so that the first ones to open leave memory for the others.
     pub fn expect_logs(&self, count: usize) {
         self.expected_logs
             .store(self.open_logs.load(Relaxed) + count, Relaxed);
@@ -89,8 +89,9 @@ impl ProducerMemory {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the usage above which the largest tenants lose producers. It exceeds all that this
-    /// broker admits, and new partitions do not lower it, so it takes other brokers' logs to reach it.
+    /// Returns the usage above which the largest tenants lose producers. It is more than this
+    /// broker ever admits, and new partitions do not lower it. So only producers that other leaders
+    /// have admitted can push the usage this high.
     fn eviction_bytes(&self) -> usize {
         self.limit_bytes.saturating_add(self.limit_bytes / 3)
     }
@@ -113,7 +114,8 @@ impl ProducerMemory {
         let capacity = self.pool_bytes() / 4 * 3;
         let mut others = self.used_bytes.load(Relaxed).saturating_sub(tenant_bytes);
         if others > capacity {
-            // New partitions can lower the capacity below a tenant's usage. Its excess must not count.
+            // New partitions can lower the capacity below what a tenant already uses. That excess
+            // must not count against other tenants.
             let tenants = self.tenants();
             let counted = tenants.values().map(|it| it.load(Relaxed).min(capacity));
             others = counted
@@ -196,7 +198,8 @@ impl Log {
         })
     }
 
-    /// Whether the producer may have been evicted before its expiry. Its batch could be a duplicate.
+    /// Whether the producer may have been evicted before it expired. The log could then not
+    /// recognise its batch as a duplicate.
     pub(crate) fn may_have_evicted(&self, producer_id: i64, now: Now) -> bool {
         let evicted = self
             .producer_account
@@ -211,7 +214,8 @@ impl Log {
         account.is_some_and(|it| it.evicted_append_ms.is_some())
     }
 
-    /// Returns the number of producers that do not expire, if memory is scarce.
+    /// If memory is scarce, returns the reduced number of producers that are kept however long they
+    /// are idle.
     fn retained_when_scarce(&self) -> Option<usize> {
         let account = self.producer_account.as_ref()?;
         let memory = &account.share.memory;
@@ -247,7 +251,8 @@ impl Log {
         self.account_producers();
     }
 
-    /// Reports the size of the producer state, and limits the growth that no leader can reject.
+    /// Reports the size of the producer state, and shrinks it if it is over the limit. It can grow
+    /// past the limit because a follower or a replay cannot reject a producer.
     pub(crate) fn account_producers(&mut self) {
         let Some(account) = &mut self.producer_account else {
             return;
@@ -256,7 +261,8 @@ impl Log {
         let memory = &account.share.memory;
         let used = account.share.tenant_bytes.load(Relaxed);
         let limit = memory.limit_of(used);
-        // The margin stops new producers before known ones lose their older batches.
+        // Shrink only beyond a margin above the limit. New producers are then rejected before known
+        // ones lose their older batches.
         let excess = used.saturating_sub(limit + limit / 16);
         if excess == 0 {
             return;

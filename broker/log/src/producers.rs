@@ -51,8 +51,8 @@ pub enum ProducerCheck {
         /// Whether the producer could be added without evicting a recently active producer.
         has_capacity: bool,
     },
-    /// The producer is new, and their memory is full, or their number is at its limit and none has
-    /// been idle long enough to evict.
+    /// The producer is new, and there is no space for it. Either the memory for producers is full,
+    /// or their number is at its limit and none has been idle long enough to evict.
     TooManyProducers {
         /// The current number of producers.
         max: usize,
@@ -419,8 +419,8 @@ impl Producers {
         }
     }
 
-    /// Drops the unreserved batches of the least recent producers, but not of the last `spared` ones.
-    /// A retry of such a batch is then out of order.
+    /// Frees `bytes` by dropping the unreserved batches of the least recent producers. The `spared`
+    /// most recent producers keep theirs. A retry of a dropped batch is rejected as out of order.
     pub(crate) fn shrink_history_by(&mut self, bytes: usize, spared: usize) {
         let count_max = self
             .unreserved_batch_count

@@ -97,7 +97,8 @@ impl Log {
         let disk = &*self.env.disk;
         self.shared
             .write_epochs(disk, self.key, self.epochs_version, &bytes)?;
-        // After a failed write, views still verify the old records against their epochs.
+        // Clear the epochs only after the write has succeeded. If it fails, views still need them
+        // to verify the old records.
         self.epochs = Arc::default();
         Ok(())
     }

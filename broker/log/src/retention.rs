@@ -158,8 +158,9 @@ impl Log {
         self.segments.len() > 1 && first.is_some_and(|first| first.end_offset() <= start)
     }
 
-    /// Syncs the producer snapshot that replaces the reclaimable segments. The start's job has done
-    /// that, unless the start was in the active segment, which then rolled exactly there.
+    /// Syncs the producer snapshot that replaces the reclaimable segments. Moving the log start has
+    /// normally done that already. The exception is a start inside the active segment, if that
+    /// segment then rolled exactly there.
     fn sync_start_producers(&self) -> Result<(), LogError> {
         let base = self.first_base_from(self.durable_local_start());
         let pending = &self.shared.start_producers;

@@ -10,7 +10,8 @@ use headwater_record::{LeaderEpoch, Offset};
 /// A local segment that is no longer appended to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SealedSegment {
-    /// Offset of its first record, or of the first after known damage among deleted records.
+    /// The offset of its first record. If deleted records at its start are known to be damaged, it
+    /// is the first offset after the damage.
     pub base_offset: Offset,
     /// Offset after its last record.
     pub end_offset: Offset,

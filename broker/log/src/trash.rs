@@ -138,7 +138,8 @@ impl Trash {
         // but never neither.
         let topics = Path::new(TOPICS_DIR);
         disk.sync_dir(topics).map_err(io_error("sync", topics))?;
-        // At startup, the topic may have been deleted since, or have no other partition here.
+        // The topic's directory may be gone at startup: the topic may have been deleted since, or
+        // have no other partition here.
         let topic = topic_dir(key.topic);
         if disk.exists(&topic).map_err(io_error("stat", &topic))? {
             disk.sync_dir(&topic).map_err(io_error("sync", &topic))?;
@@ -157,8 +158,8 @@ impl Trash {
         Ok(name)
     }
 
-    /// Removes the journal data and the mark before a replica's directory moves. After a crash, they
-    /// must not apply to a future log of this partition.
+    /// Removes the journal data and the sync mark before a replica's directory moves. Otherwise,
+    /// after a crash, they could be applied to a future log of this partition.
     fn forget_replica(&self, key: PartitionKey) -> Result<(), LogError> {
         let env = &self.env;
         env.files.invalidate_dir(&partition_dir(key));
@@ -168,7 +169,8 @@ impl Trash {
         env.marks.sync(shard)
     }
 
-    /// An empty directory would be quarantined as unknown once the topic is deleted.
+    /// Removes an empty topic directory. If it stayed, it would be quarantined as unknown once the
+    /// topic is deleted.
     fn remove_topic_dir_if_empty(&self, topic: Uuid) -> Result<(), LogError> {
         let disk = &*self.env.disk;
         let topics = Path::new(TOPICS_DIR);

@@ -585,7 +585,8 @@ impl<'a> SegmentView<'a> {
         let start_offset = scanner.offset;
         match scanner.step()? {
             Step::Batch(position, batch) => return Ok(ScanItem::Batch(position, batch)),
-            // Recovery keeps invalid bytes after the last batch of a sealed segment. They hold no offset.
+            // Recovery may leave invalid bytes after the last batch of a sealed segment. They hold
+            // no offset, so this is a normal end.
             Step::End | Step::Invalid if start_offset >= self.end => return Ok(ScanItem::End),
             Step::End | Step::Invalid => {}
         }

@@ -18,7 +18,8 @@ pub type PrincipalRule = (PrincipalName, Rule);
 
 #[derive(Debug)]
 pub struct AclPlan {
-    /// Must be applied in order, up to the first failure. A later one may rely on a deny rule.
+    /// Apply these in order, and stop at the first failure: a later allow rule may be safe only
+    /// because of an earlier deny rule.
     pub commands: Vec<Command>,
     /// Each ACL that is not copied, with the cause.
     pub ignored: Vec<String>,
@@ -32,7 +33,8 @@ pub fn plan(
     acls: &[SourceAcl],
     time_ms: i64,
 ) -> AclPlan {
-    // A cutover denies writes at the source, and that rule must not stop the producers here.
+    // During a cutover, an operator adds an ACL at the source that denies writes. Copying it would
+    // stop the producers here too, so no ACL is copied once a topic is promoted.
     if image
         .linked_topics(&mirror.name)
         .any(|(_, link)| link.is_promoted())
@@ -74,7 +76,8 @@ pub fn plan(
             PrincipalChange::RemoveRule,
         )
     };
-    // Separate commands, so that a limit on new allow rules cannot hold back a revocation.
+    // Revocations come first, in commands of their own. Adding allow rules can fail on a limit, and
+    // that must not hold back a revocation.
     let steps = [
         remove(false),
         [add(true), remove(true)].concat(),
@@ -106,9 +109,10 @@ fn changes<'a>(
         .collect()
 }
 
-/// Returns each ACL's rule, or a line that names the ACL and the cause of its omission.
+/// Returns each ACL's rule, or a message that names the ACL and says why it is omitted.
 ///
-/// A deny ACL without a rule also costs the allow ACLs that it could overrule.
+/// If a deny ACL is omitted, the allow ACLs that it could overrule are omitted too. Otherwise the
+/// copy would grant more than the source.
 pub fn map(
     security: &Security,
     principals: &BTreeMap<String, String>,
@@ -165,8 +169,9 @@ fn to_rule(acl: &SourceAcl, default_namespace: &str) -> Result<Rule, String> {
     if rule.kind == ResourceKind::Cluster {
         return Err("ACLs of the cluster are not copied; use `headwater user`".into());
     }
-    // Headwater lists a prefix in its default namespace like this. Here, that namespace also has
-    // the copies from the source's other namespaces.
+    // A Headwater source lists a prefix in its default namespace as `NAMESPACE/PREFIX`. Here, the
+    // default namespace also holds the copies from the source's other namespaces, so the same rule
+    // could cover more topics.
     let is_default = |(namespace, _)| namespace == default_namespace;
     let is_qualified = rule.is_prefix && rule.name.split_once('/').is_some_and(is_default);
     if is_qualified || !rule.namespace.is_empty() {
@@ -176,7 +181,8 @@ fn to_rule(acl: &SourceAcl, default_namespace: &str) -> Result<Rule, String> {
     Ok(rule)
 }
 
-/// Both sides of `principals` may omit `User:`.
+/// Maps a principal of the source to a local name. The keys and values of `principals` may omit
+/// `User:`.
 fn to_principal(
     source: &str,
     principals: &BTreeMap<String, String>,
@@ -189,7 +195,8 @@ fn to_principal(
         .ok_or_else(|| "no principal can have this name; map it to another".to_owned())
 }
 
-/// Omits the principals with too many rules, which would otherwise block those of all others.
+/// Turns all rules of a principal that has too many into errors. Otherwise its command would fail,
+/// and block the rules of all other principals.
 fn reject_excess(results: &mut [Result<PrincipalRule, String>]) {
     let mut counts: BTreeMap<PrincipalName, usize> = BTreeMap::new();
     for (name, _) in results.iter().flatten() {
@@ -208,12 +215,14 @@ fn reject_excess(results: &mut [Result<PrincipalRule, String>]) {
     }
 }
 
-/// False for an allow ACL, and for an operation that Headwater lacks, such as `TWO_PHASE_COMMIT`.
+/// Whether the ACL could deny an action that Headwater has. A deny ACL for an operation that
+/// Headwater lacks, such as `TWO_PHASE_COMMIT`, cannot.
 fn may_deny(acl: &SourceAcl) -> bool {
     acl.permission_type != ALLOW && Action::VALUES.iter().any(|it| acl.operation <= *it as i8)
 }
 
-/// Another type of principal, or a group, may include any user.
+/// Returns the user to whom an ACL applies. A group or another type of principal may include any
+/// user, so the result is then the wildcard.
 fn affected_user(acl: &SourceAcl) -> &str {
     let user = acl.principal.strip_prefix(USER_PREFIX);
     user.filter(|it| !it.starts_with("group:"))

@@ -1,7 +1,7 @@
 //! Copies topics, settings, group offsets and ACLs. It runs on the quorum's leader.
 //!
-//! A former leader may run it a little longer. That is safe: commands name the revision that they
-//! expect, and offsets carry a serial.
+//! A former leader may keep running it for a moment. That is safe: each command names the revision
+//! that it expects, and each offset commit carries a serial, so outdated ones have no effect.
 
 mod adoption;
 mod checkpoint;
@@ -27,7 +27,8 @@ pub(crate) struct Context<'a> {
     pub(crate) mirror: &'a Mirror,
 }
 
-/// Returns once it has pinned the source, and never afterwards.
+/// Runs the controller's duties forever. If the mirror has not pinned its source's cluster id yet,
+/// this only pins it and returns; the caller then restarts it.
 pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
     let timers = host.timers();
     let source = host.connect(mirror);
@@ -55,7 +56,7 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
     let synchronize = async {
         loop {
             record(Duty::Acls, copy_acls(context).await);
-            // The first topics exist after this time.
+            // Give discovery one interval to create the first topics.
             host.sleep(timers.checkpoint_interval_ms).await;
             let image = host.image();
             let linked = image.linked_topics(&mirror.name);
@@ -87,7 +88,8 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
     futures::join!(discover, synchronize, adopt, checkpoint);
 }
 
-/// Each attempt connects again, so that it reads a corrected address.
+/// Stores the source's cluster id in the mirror. Each attempt uses a new client, so that an address
+/// that the operator has corrected takes effect.
 async fn pin_source(host: &dyn Host, mirror: &Mirror) -> Result<(), MirrorError> {
     let cluster = host.connect(mirror).metadata().await?.cluster_id;
     if cluster == host.cluster_id() {

@@ -16,8 +16,8 @@ use crate::error::MirrorError;
 use crate::limits::{BATCH_BYTES_MAX, DECODED_BYTES_MAX, GAP_OFFSETS_MAX};
 use crate::source::Fetched;
 
-/// Returns the stable batches of a response to a fetch at `from`, each with whether it has committed
-/// records. The caller stops at the first error.
+/// Returns the batches below the last stable offset in a response to a fetch at `from`. The flag
+/// says whether a batch has committed records. The caller must stop at the first error.
 pub(crate) fn stable_batches(
     fetched: &Fetched,
     from: Offset,
@@ -31,8 +31,9 @@ pub(crate) fn stable_batches(
     let classified = batches.map(move |batch| {
         let offset = previous_end.max(from);
         let batch = batch.map_err(|source| MirrorError::Batch { offset, source })?;
-        // The CRC does not cover the base offset. Kafka takes its watermarks before it reads, so
-        // batches may follow them, but none may jump across them.
+        // The CRC does not cover the base offset, so check that it is plausible. A response may
+        // have batches beyond its watermarks, because Kafka takes those before it reads. But no
+        // batch may jump from below the last stable offset to beyond the high watermark.
         let has_jumped =
             offset < fetched.last_stable_offset && fetched.high_watermark < batch.offsets.end;
         if batch.offsets.start < previous_end || has_jumped {
@@ -64,11 +65,11 @@ pub(crate) fn stable_batches(
 #[derive(Debug)]
 pub(crate) struct Converted {
     pub(crate) batches: Vec<Batch>,
-    /// The log's end after them.
+    /// The log's end after `batches` are appended.
     pub(crate) end: Offset,
     /// The reason why the rest of the response cannot be copied.
     pub(crate) error: Option<MirrorError>,
-    /// Offsets without a batch in the response.
+    /// The number of offsets that fillers have covered so far.
     filled_count: u64,
 }
 
@@ -140,7 +141,8 @@ impl Converted {
 }
 
 fn copy_from(batch: &SourceBatch, start: Offset) -> Result<Vec<Batch>, RecordError> {
-    // Both clusters count producer ids from about 0, so a local producer's batches would look like retries.
+    // The copy drops the producer id. Both clusters count these ids from about 0, so after a
+    // promotion a local producer with the same id would have its batches taken for retries.
     let producer = Some(batch.producer).filter(|it| it.id >= 0);
     let copy = batch.to_batch(planted::substitute(
         Bug::MirrorKeepsProducer,

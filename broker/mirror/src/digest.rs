@@ -14,7 +14,8 @@ pub(crate) struct RecordDigest {
     pub(crate) key: u128,
     /// Covers the timestamp, the value and the headers.
     contents: u64,
-    /// Whether compaction may remove it without a later record: it has no value, or no key.
+    /// Whether compaction may remove the record even if no later record has its key. That holds for
+    /// a tombstone, and for a record without a key.
     pub(crate) is_removable: bool,
 }
 

@@ -52,7 +52,8 @@ impl SourceMetadata {
     }
 }
 
-/// Returns an offset for each partition that these topics have on either side.
+/// Returns the source's offset at `position` for each partition of these topics. Fails if a
+/// partition exists only here, unless its topic is promoted.
 pub(crate) async fn source_offsets(
     source: &dyn Source,
     metadata: &SourceMetadata,
@@ -65,7 +66,7 @@ pub(crate) async fn source_offsets(
             .topic(&link.source_name, link.source_id)?
             .leaders
             .len();
-        // A promoted topic can grow on its own.
+        // A promoted topic can gain partitions that the source does not have.
         let local_count = if link.is_promoted() {
             0
         } else {

@@ -17,7 +17,7 @@ pub enum MirrorError {
     Local(String),
     #[error("the batch at offset {offset} cannot be read: {source}")]
     Batch { offset: Offset, source: RecordError },
-    /// The source does not continue the copy.
+    /// The source's records or settings do not fit the local copy.
     #[error("{0}")]
     Mismatch(String),
 }

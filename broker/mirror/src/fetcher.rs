@@ -24,7 +24,7 @@ use crate::links;
 use crate::source::{NodeId, Source, SourceError, SourceMetadata};
 use crate::state::SharedState;
 
-/// Each copy is either idle or owned by one task.
+/// Schedules the copies of partitions. Each copy is either in `idle`, or owned by one of `tasks`.
 struct Fetcher<'a> {
     host: &'a dyn Host,
     source: &'a dyn Source,
@@ -41,7 +41,7 @@ struct Fetcher<'a> {
     /// Monotonic time of the last response. `None` while a request is pending.
     metadata_at_ms: Option<u64>,
     is_metadata_stale: bool,
-    /// Monotonic time in microseconds until which the fetched bytes have used up the rate limit.
+    /// The rate limit allows no further fetch before this monotonic time, in microseconds.
     throttled_until_us: u64,
 }
 
@@ -95,7 +95,8 @@ impl Fetcher<'_> {
             ),
             Event::Metadata(result) => {
                 self.metadata_at_ms = Some(now_ms);
-                // The leaders may still respond, and one that does not will report its own error.
+                // After a failed refresh, keep the last good metadata. Its leaders may still
+                // respond, and a fetch from one that does not reports its own error.
                 if result.is_ok() || !matches!(self.metadata, Some(Ok(_))) {
                     self.metadata = Some(result);
                 }
@@ -110,7 +111,8 @@ impl Fetcher<'_> {
                 assert!(was_busy, "a fetch has ended that never started");
                 self.state.lock().fetched_bytes += round.fetched_bytes;
                 if let Some(rate) = self.mirror.config.bytes_per_second_max {
-                    // A second of unused rate is kept, which covers the time of the fetch itself.
+                    // Up to one second of unused rate counts as credit. Otherwise the duration of
+                    // each fetch would lower the rate.
                     let since_us = self
                         .throttled_until_us
                         .max(now_ms.saturating_sub(1_000) * 1_000);
@@ -235,7 +237,7 @@ impl Fetcher<'_> {
         partition.is_some_and(|it| it.leader == Some(self.host.broker_id()))
     }
 
-    /// Returns the source's broker from which the copy can fetch now.
+    /// Returns the partition's leader at the source, if the copy can fetch from it now.
     fn idle_leader(&mut self, copy: &mut PartitionCopy, now: Now) -> Option<NodeId> {
         copy.position()?;
         let metadata = self.metadata.as_ref()?.as_ref().map_err(Clone::clone);

@@ -3,11 +3,12 @@
 //! `shop/x` is group `x` of namespace `shop`. A group of the default namespace has its plain name,
 //! with a leading slash if the name contains one: `x`, `/shop/x`.
 
-/// As the client id of a connection's first `ApiVersions` request, this requests qualified ids in
-/// the APIs that read groups.
+/// A connection opts in to qualified group ids by sending this client id in its first `ApiVersions`
+/// request. The APIs that read groups then use them.
 pub const OPT_IN_CLIENT_ID: &str = "headwater-mirror.qualified-group-ids";
 
-/// A broker confirms the opt-in by listing this API key, which has no request.
+/// A broker confirms the opt-in by listing this API key in its `ApiVersions` response. No request
+/// has this key.
 pub const CONFIRMATION_API_KEY: i16 = 0x4857;
 
 /// An empty namespace selects the default one.

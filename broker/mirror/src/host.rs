@@ -17,8 +17,9 @@ use crate::report::{BrokerReport, LeaderState};
 use crate::source::{Memory, Source};
 use crate::timers::Timers;
 
-/// Clocks, metadata, replicas and groups. The broker and the simulator each implement this, without
-/// decisions of their own. Every call ends within a timeout, and may be cancelled.
+/// A mirror's access to clocks, metadata, replicas and groups. The broker and the simulator each
+/// implement it, and leave all decisions to this crate. Every call ends within a timeout, and may
+/// be cancelled.
 #[async_trait]
 pub trait Host: Send + Sync {
     fn now(&self) -> Now;
@@ -57,9 +58,9 @@ pub trait Host: Send + Sync {
     /// Returns `None` unless this broker leads the partition and serves readers.
     fn leader_state(&self, key: PartitionKey) -> Option<LeaderState>;
 
-    /// Submits each batch to this broker's replica as `Append::mirrored`, before it returns. The
-    /// future yields the first error. `memory` is dropped when the last batch completes, even if the
-    /// future is not polled.
+    /// Submits all batches to this broker's replica as `Append::mirrored` before it returns. The
+    /// future yields the first error, if any. `memory` is dropped when the last batch completes,
+    /// even if the future is not polled.
     fn append(
         &self,
         key: PartitionKey,
@@ -81,8 +82,9 @@ pub trait Host: Send + Sync {
     /// Returns [`Mirrors::report`](crate::Mirrors::report) of each broker that responds, including this one.
     async fn reports(&self, mirror: &str, topics: &[TopicId]) -> Vec<BrokerReport>;
 
-    /// Commits to the group with this [qualified id](crate::group_id). Returns for each offset whether the
-    /// group is now at it, or at one of a later checkpoint. A group with members accepts none.
+    /// Commits offsets to the group with this [qualified id](crate::group_id). Each result is
+    /// `true` if the group now has that offset, or one from a later checkpoint. A group with
+    /// members accepts no offset.
     async fn commit_offsets(
         &self,
         group: &str,

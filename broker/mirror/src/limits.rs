@@ -7,24 +7,27 @@ pub const BATCH_BYTES_MAX: usize = MESSAGE_BYTES_MAX as usize;
 /// Limit of a batch's decompressed records, where they are held in memory. The copy itself streams
 /// larger ones, with a window of this size.
 pub const DECODED_BYTES_MAX: usize = 2 * BATCH_BYTES_MAX;
-/// Largest gap that is filled. It takes 2,049 fillers, and about half as many segments.
+/// Largest gap in the source's offsets that a mirror fills. Such a gap needs 2,049 filler batches,
+/// and about half as many segments.
 pub const GAP_OFFSETS_MAX: u64 = 1 << 42;
 
 /// Size of a fetch response, which allows 160 MiB/s per pair of brokers at a round trip of 50 ms.
 pub const FETCH_BYTES_MAX: usize = 8 << 20;
 /// Size of one read of `verify`, on each side.
 pub const READ_BYTES_MAX: usize = 1 << 20;
-/// A partition that becomes ready waits at most this long for the fetch of the others.
+/// Longest wait of a fetch at the source. A partition that becomes ready during a fetch from the
+/// same broker is delayed by at most this long.
 pub const FETCH_WAIT_MS_MAX: u32 = 500;
-/// Least time between fetches without a backlog. Each names all partitions, so a fetch for every
-/// new record would cost more than the copy.
+/// Least time between fetches while there is no backlog. Each fetch lists all partitions, so
+/// fetching once per new record would cost more than copying it.
 pub const FETCH_INTERVAL_MS_MIN: u64 = 50;
 /// Interval at which tasks look for changes of the metadata and of local logs.
 pub const POLL_INTERVAL_MS: u64 = 100;
 /// First delay after an error. It doubles up to [`RETRY_MS_MAX`].
 pub const RETRY_MS_MIN: u64 = 250;
 pub const RETRY_MS_MAX: u64 = 8_000;
-/// A source may lack copied records for this long, because a new leader's high watermark can lag.
+/// A source that lacks copied records fails the topic only after this long. It may just have a new
+/// leader, whose high watermark still lags.
 pub const TRUNCATION_GRACE_MS: u64 = 60_000;
 /// Lifetime of the finding about missed records.
 pub const MISSED_FINDING_MS: u64 = 24 * 3_600_000;
@@ -32,7 +35,8 @@ pub const MISSED_FINDING_MS: u64 = 24 * 3_600_000;
 /// A checkpoint fails after this long if it waits for a partition that is not being copied. It also
 /// bounds the time between two polls of a waiting checkpoint.
 pub const CHECKPOINT_IDLE_MS_MAX: u64 = 5_000;
-/// Least time between two checkpoint times in the metadata, whose changes reach every broker and the bucket.
+/// Least time between two updates of the checkpoint time in the metadata. Each change of the
+/// metadata is sent to every broker and to the bucket.
 pub const CHECKPOINT_RECORD_INTERVAL_MS: u64 = 60_000;
 /// Unchanged offsets are written again after this long, because a group may have been deleted locally.
 pub const OFFSET_REFRESH_MS: u64 = 60_000;
@@ -55,7 +59,8 @@ pub const VERIFIED_KEYS_MAX: usize = 1 << 18;
 pub const MESSAGES_MAX: usize = 100;
 /// Least time between a fetcher's requests for the source's leaders.
 pub const METADATA_INTERVAL_MS_MIN: u64 = 500;
-/// Partitions that look for their last record at once. Each holds one batch.
+/// Maximum number of partitions that look for their last record at the same time. Each holds one
+/// batch in memory.
 pub const CONCURRENT_STARTS_MAX: usize = 8;
 /// Records that `verify` holds for each side, at 48 bytes each.
 pub const BUFFERED_RECORDS_MAX: usize = 1 << 16;

@@ -10,13 +10,15 @@ use crate::host::Host;
 use crate::limits::POLL_INTERVAL_MS;
 use crate::source::SourcePartition;
 
-/// The [`MirrorLink::complete_time_ms`] of a copy that may have diverged, or compacted records that
-/// the source keeps. No checkpoint advances it. The metadata stores it, so it must not change.
+/// The value of [`MirrorLink::complete_time_ms`] that marks a copy as in doubt: it may have
+/// diverged, or have compacted records that the source keeps. Checkpoints never replace this value.
+/// The metadata stores it, so it must not change.
 const IN_DOUBT_TIME_MS: i64 = 0;
 
 pub(crate) type Linked<'a> = (&'a Topic, &'a MirrorLink);
 
-/// Pauses or resumes the topics that match `patterns`, or without any the whole mirror.
+/// Pauses or resumes the topics that match `patterns`. Without patterns, it pauses or resumes the
+/// whole mirror.
 pub async fn set_paused(
     host: &dyn Host,
     name: &str,
@@ -42,7 +44,8 @@ pub async fn set_paused(
     }
 }
 
-/// Returns the mirror's topics that match a pattern, or all without any. Each pattern must match.
+/// Returns the mirror's topics that match a pattern, or all of them if there are no patterns. Fails
+/// if a pattern matches no topic.
 pub(crate) fn select<'a>(
     image: &'a Image,
     mirror: &'a str,

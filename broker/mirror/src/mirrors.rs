@@ -26,15 +26,18 @@ pub struct MirrorMetrics {
     pub mirror: String,
     /// Since the broker's start.
     pub fetched_bytes: u64,
-    /// Overlap checks since the broker's start whose record the source had removed.
+    /// The number of overlap checks since the broker's start that could not compare their record,
+    /// because the source had removed it.
     pub unchecked_overlaps: u64,
-    /// Over the unpromoted partitions that this broker leads. `None` if any of them is stopped.
+    /// The total lag of the unpromoted partitions that this broker leads. `None` if any of them is
+    /// stopped.
     pub lag: Option<u64>,
-    /// Those of them that are paused, failed or retrying.
+    /// The number of those partitions that are paused, failed or retrying.
     pub stopped_partitions: u64,
-    /// Unix time at which all of them had last caught up. After a restart, the last checkpoint's.
+    /// The last Unix time at which all those partitions were caught up. After a restart, it is the
+    /// time of the last checkpoint.
     pub caught_up_time_ms: Option<i64>,
-    /// Unix time. Only the controller has it.
+    /// Unix time of the last checkpoint. Only the broker that runs the controller reports it.
     pub checkpoint_time_ms: Option<i64>,
 }
 
@@ -61,7 +64,7 @@ impl Mirrors {
 
     /// Returns when the mirror is deleted.
     async fn run_mirror(&self, host: &dyn Host, first: Arc<Mirror>, state: Arc<SharedState>) {
-        // The tasks restart when this changes.
+        // The mirror without its checkpoint time. The tasks restart whenever this value changes.
         let current = || {
             let image = host.image();
             let mirror = image

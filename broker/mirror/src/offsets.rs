@@ -79,8 +79,9 @@ impl GroupOffsets {
         Ok(result)
     }
 
-    /// Commits each group for which `is_due` holds, and removes those that are not copied whole.
-    /// Returns a description of each group that keeps other offsets.
+    /// Commits the offsets of each group for which `is_due` holds. A group that does not accept all
+    /// of them is removed from `groups`. Returns a message for each group that has kept other
+    /// offsets.
     pub(crate) async fn commit(
         &mut self,
         host: &dyn Host,

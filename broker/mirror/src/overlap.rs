@@ -1,4 +1,5 @@
-//! The overlap check: before a copy continues, the source must still end it with the same record.
+//! The overlap check: before a copy continues, its last record must still be the source's record at
+//! that offset, and the source must have no further record below the copy's end.
 
 use std::ops::Range;
 
@@ -15,7 +16,7 @@ pub(crate) struct Overlap {
     /// The first offset that is not compared yet.
     pub(crate) next: Offset,
     end: Offset,
-    /// The last local record, until the source has shown it.
+    /// The last local record. `None` once the source has returned an equal one.
     pub(crate) unmatched: Option<RecordDigest>,
     /// An offset at which the two sides have different records.
     pub(crate) conflict: Option<Offset>,
@@ -44,7 +45,7 @@ impl Overlap {
             visit_records(&batch, |record| last = Some(record)).map(|()| last)
         });
         match last.await? {
-            // Such a batch can be copied, but not compared.
+            // A batch that is too large to decode can be copied, but not compared. Skip the check.
             Err(MirrorError::Batch {
                 source: RecordError::DecodedTooLarge { .. },
                 ..
@@ -59,7 +60,8 @@ impl Overlap {
         self.next >= self.end
     }
 
-    /// Returns an offset at which only one side has a record. Compaction can cause that too.
+    /// Returns an offset at which only one side has a record. That need not be a divergence,
+    /// because compaction has the same effect.
     pub(crate) fn one_sided_offset(&self) -> Option<Offset> {
         self.unmatched.map(|it| it.offset).or(self.surplus)
     }
@@ -88,8 +90,8 @@ impl Overlap {
     }
 }
 
-/// Finds the last batch with records. It steps back by doubling distances and then bisects, because
-/// billions of offsets without records may follow it.
+/// Finds the last batch with records. Billions of offsets without records may follow it, so the
+/// search steps back by doubling distances, and then bisects.
 async fn last_batch(
     host: &dyn Host,
     key: PartitionKey,

@@ -1,6 +1,6 @@
 //! Ends the mirroring of topics, and makes them writable.
 //!
-//! The topics are paused first. Once every leader has reported a committed end under that state,
+//! The topics are paused first. Once every leader has seen the pause and committed its whole log,
 //! one command promotes them all.
 
 mod checks;
@@ -61,7 +61,8 @@ pub async fn promote(
         mirror,
     };
     match promotion.run(context, &topics, request).await {
-        // A repeated call must succeed after the source is shut down.
+        // All selected topics are already promoted. Repeating the call must succeed even if the
+        // source has been shut down since.
         Err(MirrorError::Source(error)) if topics.is_empty() => {
             promotion.warnings.push(error.to_string())
         }
@@ -158,7 +159,7 @@ impl Promotion {
         if !self.blockers.is_empty() {
             return Ok(());
         }
-        // Changed settings decide which topics are verified.
+        // Copy the settings first, because they decide which topics need a verification.
         if !request.validate_only {
             topics::copy_settings(context, topics).await?;
         }
@@ -218,8 +219,9 @@ impl Promotion {
             .await
     }
 
-    /// The serial is at least the revision of the pause, and so above that of every periodic
-    /// checkpoint of these topics.
+    /// Copies the groups' final offsets. Their serial is the image's revision, which is at least
+    /// that of the pause. So a late periodic checkpoint, whose serial is lower, cannot overwrite
+    /// them.
     async fn copy_last_offsets(
         &mut self,
         context: Context<'_>,
@@ -253,7 +255,8 @@ fn unpromoted<'a>(image: &'a Image, ids: &[TopicId]) -> Vec<Linked<'a>> {
         .collect()
 }
 
-/// Waits until every leader of the read-only topics among `ids` has a final end under the returned image.
+/// Waits until the leaders of the read-only topics among `ids` have stopped appending and committed
+/// their logs. Returns their reports, and the image under which they have stopped.
 pub(crate) async fn wait_until_stopped(
     host: &dyn Host,
     mirror: &Mirror,

@@ -31,7 +31,8 @@ pub struct LeaderState {
     pub log_start: Offset,
     pub last_stable_offset: Offset,
     pub log_end: Offset,
-    /// The topic's revision, if the leader accepts no batch under it.
+    /// Set to the topic's revision once the leader has stopped accepting batches because of that
+    /// revision.
     pub stopped_revision: Option<Revision>,
 }
 

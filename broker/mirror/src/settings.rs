@@ -5,7 +5,8 @@ use headwater_settings::MIRRORED_KEYS;
 
 use crate::source::SourceSetting;
 
-/// Without these, local defaults could delete records that the source keeps.
+/// The source must report these settings. Otherwise local defaults would apply, and could delete
+/// records that the source keeps.
 const REQUIRED_KEYS: [&str; 3] = ["cleanup.policy", "retention.bytes", "retention.ms"];
 
 /// Returns `config` with the source's effective values of [`MIRRORED_KEYS`].

@@ -95,7 +95,7 @@ pub struct SourceTopic {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct SourcePartition {
     pub topic: String,
-    /// If it is set, a fetch names the topic by it where the source can.
+    /// If it is set and the source supports it, a fetch names the topic by this id.
     pub topic_id: Option<TopicId>,
     pub index: u32,
 }
@@ -112,11 +112,11 @@ pub struct FetchRequest {
 }
 
 pub struct FetchResponse {
-    /// Differs for each connection of one [`Source`].
+    /// Identifies the connection that carried the response. It is unique within one [`Source`].
     pub connection: u64,
     /// In request order. `None` if the source omitted the partition, as it does when it throttles.
     pub partitions: Vec<Option<Result<Fetched, SourceError>>>,
-    /// Covers the response and one copy of it.
+    /// The reservation for the response and for one copy of it.
     pub memory: Memory,
 }
 

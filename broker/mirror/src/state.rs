@@ -124,7 +124,8 @@ impl MirrorState {
                 } else {
                     format!("cannot {action}: {error}")
                 };
-                // Writes at the source remain a fact while it is unreachable.
+                // This run has failed, so drop the older problems. Keep those about writes to a
+                // promoted topic's source: they stay true even if the source is unreachable now.
                 state
                     .notes
                     .problems

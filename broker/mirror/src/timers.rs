@@ -8,12 +8,13 @@ pub struct Timers {
     /// Interval at which settings, ACLs and the fetchers' view of the source are refreshed. At least
     /// `checkpoint_interval_ms`.
     pub sync_interval_ms: u64,
-    /// A checkpoint that waits longer for its records is a finding. Kafka's default transaction
-    /// timeout is a minute.
+    /// A checkpoint that waits longer for its records becomes a finding. An open transaction delays
+    /// it, so this exceeds Kafka's default transaction timeout of one minute.
     pub checkpoint_wait_ms_max: u64,
-    /// Errors become findings after this long, which an election or a restart does not take.
+    /// An error becomes a finding only after this long, so that an election or a restart causes
+    /// none.
     pub error_grace_ms: u64,
-    /// A planned promotion watches the source's ends for this long.
+    /// A planned promotion requires that the source's end offsets stay unchanged for this long.
     pub quiet_ms: u64,
 }
 

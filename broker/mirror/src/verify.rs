@@ -102,7 +102,8 @@ impl<'a> Comparison<'a> {
             if result.as_ref().is_ok_and(|it| it.difference.is_none()) {
                 return result;
             }
-            // Retention may have overtaken a reader.
+            // The failure may only mean that retention deleted records during the comparison. If a
+            // log start has moved, compare again from there.
             let current = self.common_offsets(offsets.clone()).await?;
             if current.start <= offsets.start {
                 return result;
@@ -209,7 +210,8 @@ impl<'a> Comparison<'a> {
         Ok(result)
     }
 
-    /// Drops the keys that have a record after `end`, for which one side may have compacted them.
+    /// Drops the keys that have a newer record after `end`. One side may already have compacted
+    /// their older records, so a difference means nothing.
     async fn remove_rewritten_keys(
         &self,
         end: Offset,

@@ -301,7 +301,8 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
         .expect("the work does not panic and is not cancelled")
 }
 
-/// Waits for a permit first. The thread holds it, because it outlives a cancelled request.
+/// Runs blocking work once it has a permit. The thread holds the permit, because it keeps running
+/// even if the request is cancelled.
 pub async fn blocking_with_permit<T: Send + 'static>(
     permits: Arc<Semaphore>,
     work: impl FnOnce() -> T + Send + 'static,

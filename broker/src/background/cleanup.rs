@@ -6,13 +6,14 @@ use crate::metadata::MetadataHandle;
 use crate::runtime::clock::{Clock, format_timestamp};
 use crate::runtime::limits::MONITOR_INTERVAL;
 
-/// Returns once cleanup is not paused, because no command starts a pause.
+/// Ends the pause of cleanup when it is due. Returns once cleanup is not paused: no command starts
+/// a pause, so it cannot be paused again.
 pub(crate) async fn end_pause_when_due(metadata: MetadataHandle, clock: Clock) {
     while metadata.image().is_cleanup_paused() {
         let due = metadata
             .image()
             .due_cleanup_command(clock.now().wall_ms, clock.is_suspect());
-        // A failed proposal is due again in the next round.
+        // Ignore a failure. The command is then due again in the next round.
         if let Some(command) = due
             && let Ok(Applied::CleanupPauseChanged) = metadata.propose(command.clone()).await
         {

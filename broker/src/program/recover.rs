@@ -48,7 +48,7 @@ pub struct Plan {
     pub is_needed: bool,
     /// The directory that receives the old metadata files.
     pub backup_dir: PathBuf,
-    /// False if the plan rests on the survivor alone.
+    /// False if the plan uses only the survivor's disk.
     pub is_tier_read: bool,
     pub partitions: Vec<PartitionPlan>,
     /// Topics that the survivor lacked, or had with older settings.
@@ -62,7 +62,8 @@ pub struct Plan {
     pub lowered_offsets: Vec<LoweredOffset>,
     #[serde(flatten)]
     pub repeats: GroupsReport,
-    /// Whether the survivor's offsets that have no backup return to the log start.
+    /// Whether offsets that only the survivor has, without a backup, are moved back to the log
+    /// start.
     pub rewinds_other_offsets: bool,
     #[serde(flatten)]
     pub settings: SettingsReport,

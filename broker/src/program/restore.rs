@@ -87,7 +87,8 @@ pub struct RestoreOptions {
 /// The locked, empty data directory of a running broker, which the operator has asked to restore.
 pub struct ManagedTarget {
     pub(super) disk: Arc<dyn Disk>,
-    /// The operator stores the new id, so each attempt finds the fence or the holds of the earlier ones.
+    /// The search for the cluster to restore. The operator stores the new cluster's id, so each
+    /// attempt recognises the fence or the holds of earlier ones.
     pub(super) search: Search,
 }
 

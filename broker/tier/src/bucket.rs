@@ -87,8 +87,9 @@ impl Tier {
 
     /// Writes and verifies an object whose key names a revision.
     ///
-    /// A damaged object stays, and gets a numbered copy that sorts between it and the next revision.
-    /// Replacing it would need a deletion, which can take effect late and remove the replacement.
+    /// If the stored object is damaged, it stays, and a numbered copy is written that sorts between
+    /// it and the next revision. Replacing it would need a deletion, which can take effect late and
+    /// remove the replacement.
     async fn put_revision(
         &self,
         key: &str,

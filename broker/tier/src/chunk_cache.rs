@@ -1,7 +1,7 @@
 //! The cache of segment data.
 //!
-//! A chunk stays until its reader has passed it or has left. If such chunks fill the cache, a new
-//! one is not admitted: to evict one of them would fetch its bytes twice.
+//! A chunk stays until its reader has passed it or has left. If such unread chunks fill the cache,
+//! a new one is not admitted, because evicting one of them would mean fetching its bytes twice.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -84,8 +84,9 @@ impl ChunkCache {
         self.lock().bytes()
     }
 
-    /// Returns how much one reader may hold: as much as is still free. `n` readers thus settle at
-    /// `1 / (n + 1)` of the cache each, which leaves a share for the next one.
+    /// Returns how much one reader may hold: as much as is still free, but at most half of the
+    /// cache. `n` readers thus settle at `1 / (n + 1)` of the cache each, which leaves a share for
+    /// the next one.
     pub(crate) fn share_bytes(&self) -> u64 {
         (self.capacity_bytes - self.lock().unread.bytes).min(self.capacity_bytes / 2)
     }
@@ -98,7 +99,8 @@ impl ChunkCache {
     /// Returns the chunk that contains the start of `range`, or adds one that ends within `range`.
     ///
     /// # Errors
-    /// If there is no space. The chunk can be loaded all the same.
+    /// If the cache has no space, the error holds a chunk that is not cached. The caller can still
+    /// load it.
     pub(crate) fn get_or_insert(
         &self,
         object: Uuid,
@@ -126,8 +128,8 @@ impl ChunkCache {
         Ok(chunk)
     }
 
-    /// Records that a reader has passed `range`. Other readers find the chunks that end within it
-    /// until their space is needed.
+    /// Records that a reader has passed `range`. The chunks that end within it can now be evicted,
+    /// but other readers still find them until their space is needed.
     pub(crate) fn finish(&self, object: Uuid, range: Range<u64>) {
         let mut state = self.lock();
         for chunk in state.overlapping(object, &range) {

@@ -108,7 +108,8 @@ impl Tier {
                 self.seal_page(&mut manifest, &entries, page).await?;
             }
         }
-        // A new segment may begin with deleted records, which a restore must not bring back.
+        // A new segment may begin with deleted records. Advance the start past them, so that a
+        // restore does not bring them back.
         manifest.advance(job.log_start.min(manifest.end));
         let first = job.parent.map_or(1, |head| head.number + 1);
         for number in first..first + MANIFEST_NUMBERS_TRIED_MAX {

@@ -183,7 +183,8 @@ impl Driver {
             let mut timer = host
                 .sleep(due_ms.saturating_sub(self.parts.now_ms()))
                 .fuse();
-            // Completions cannot starve the timer, because only the timer creates jobs.
+            // Prefer completions. They cannot starve the timer, because only the timer creates new
+            // jobs.
             let completion = select_biased! {
                 completion = self.running_jobs.select_next_some() => Some(completion),
                 () = timer => None,
@@ -306,7 +307,8 @@ impl Driver {
         self.parts.state.set_overdue_backups(since_ms, due_ms);
     }
 
-    /// Depends on no response of the store, so it also reveals a store that hangs.
+    /// Returns the partitions that have missed the recovery point. It needs no response from the
+    /// store, so it also reveals a store that hangs.
     fn missed_recovery_point(&self) -> Option<MissedRecoveryPoint> {
         let recovery_point_ms = self.parts.settings.recovery_point_ms?;
         let due_ms = self

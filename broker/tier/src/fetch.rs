@@ -24,8 +24,8 @@ impl Tier {
     /// start at or above `limit`. Returns at most `bytes_max` but at least one batch, or nothing at
     /// `limit`. Every batch is verified against its CRC and context.
     ///
-    /// A read ends with a chunk, unless the next one was read ahead and fits. The cache thus need not
-    /// keep a remainder for each partition.
+    /// A read stops at the end of a chunk, unless the next chunk was read ahead and fits too. So
+    /// the cache need not keep a partly read chunk for each partition.
     ///
     /// # Errors
     /// [`TierError::DataLoss`] if the object that contains `from` is missing, or truncated or

@@ -59,7 +59,8 @@ pub struct GcReport {
 #[derive(Default)]
 struct References {
     objects: HashSet<Uuid>,
-    /// Successive manifests share most pages. Each is read once for each offset from which it is live.
+    /// The pages that were read, each with the offset from which it is live. Successive manifests
+    /// share most pages, and this avoids reading them again.
     read_pages: HashSet<(Uuid, Offset)>,
 }
 
@@ -172,9 +173,9 @@ impl Tier {
         Ok(())
     }
 
-    /// Adds the objects of the manifests that a restore would prefer to the head, and returns
-    /// whether there are any. Such a manifest may hold the head's own records in other objects,
-    /// after a compaction or a repeated upload.
+    /// Adds the objects of uncommitted manifests that a restore would prefer to the head, and
+    /// returns whether there are any. After a compaction or a repeated upload, such a manifest may
+    /// hold the head's own records in other objects.
     async fn add_uncommitted(
         &self,
         job: &GcJob,
@@ -202,8 +203,8 @@ impl Tier {
         Ok(is_found)
     }
 
-    /// Returns the numbers of the manifests above `head`. A listing may be stale, but writers take
-    /// consecutive numbers, so a request for the next one finds what it omits.
+    /// Returns the numbers of the manifests above `head`. A listing may be stale and omit some.
+    /// Writers take consecutive numbers, so requesting the next number finds those.
     async fn manifests_after(
         &self,
         key: PartitionKey,
@@ -285,8 +286,9 @@ impl Tier {
                 .list(&prefix, None, objects_max.min(LIST_PAGE_SIZE))
         };
         let mut listed = list().await?;
-        // An empty listing may be older than the topic, and a recovery could bring back a topic whose
-        // objects remain. A listing that has the marker is newer than the deletion.
+        // An empty listing may be stale, and older than the topic. If objects remained, a recovery
+        // could bring the topic back. So write a marker: a listing that shows it is newer than the
+        // deletion.
         if listed.is_empty() && cluster == self.cluster() {
             fence.check_deletion(self, now_ms).await?;
             self.put(&marker, Bytes::new()).await?;

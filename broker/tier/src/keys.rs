@@ -49,7 +49,8 @@ pub fn topic(cluster: Uuid, topic: Uuid, revision: u64) -> String {
     format!("{cluster}/{topic}/topic-{revision:020}")
 }
 
-/// Key of the temporary object that dates the listings of a deleted topic.
+/// Key of a temporary object that is written while a topic is deleted. A listing that shows it is
+/// newer than the deletion.
 pub fn deletion_marker(cluster: Uuid, topic: Uuid) -> String {
     format!("{cluster}/{topic}/deleted")
 }

@@ -19,7 +19,7 @@ pub const FOOTER_BYTES_MAX: u64 = 24 * 1024 * 1024;
 /// Segment bytes between two index entries: the most that a reader skips to find its batch.
 pub const INDEX_INTERVAL_BYTES: u64 = 64 * 1024;
 
-/// Size of a read-ahead request. It equals the default fetch size of a partition, in Kafka's clients
+/// Size of a read-ahead request. It equals the default fetch size per partition in Kafka's clients
 /// and in the SDK, so that one read takes one whole chunk.
 pub const CHUNK_BYTES: u64 = 1024 * 1024;
 
@@ -38,12 +38,12 @@ pub const READ_AHEADS_MAX: usize = 64;
 /// The rate for which a reader's window is sized: 1 GiB/s.
 pub const READ_AHEAD_BYTES_PER_MS: u64 = 1024 * 1024;
 
-/// A partition is read ahead by at most this multiple of what its reader has consumed in sequence,
-/// so that a look at a few records stays cheap.
+/// A partition is read ahead by at most this multiple of the bytes that its reader has read in
+/// sequence. So a look at a few records stays cheap.
 pub const READ_AHEAD_GROWTH: u64 = 4;
 
-/// Read-ahead requests that take longer share a saturated link. More of them would only delay the
-/// requests for which clients wait.
+/// If read-ahead requests take longer than this, the link is saturated. More of them would only
+/// delay the requests for which clients wait.
 pub const READ_AHEAD_CONGESTED_MS: u64 = 1_000;
 
 /// Size of the pieces in which a local segment is read, verified and written to the store.

@@ -27,7 +27,7 @@ pub struct Lineage {
     pub name: Option<String>,
     /// The cluster that it was restored from.
     pub parent: Option<Uuid>,
-    /// The clusters that it takes the place of, each with its newest snapshot revision at that time.
+    /// The clusters that this one replaces, each with its newest snapshot revision at that time.
     pub predecessors: BTreeMap<Uuid, Option<u64>>,
     pub parameters: RestoreParameters,
 }
@@ -39,7 +39,8 @@ pub struct RestoreParameters {
     pub excluded: BTreeSet<Uuid>,
     pub until_ms: Option<i64>,
     pub adopt: bool,
-    /// A drill succeeds no cluster, and is restored only by its id.
+    /// Whether the restore is a test. A drill replaces no cluster, and a later restore picks it
+    /// only if it names its id.
     pub drill: bool,
 }
 
@@ -100,7 +101,8 @@ impl Tier {
     /// Returns the newest version of `cluster`'s lineage.
     ///
     /// # Errors
-    /// [`TierError::Damaged`] if it cannot be decoded. An older version may describe another restore.
+    /// [`TierError::Damaged`] if it cannot be decoded. An older version is no substitute, because
+    /// it may describe another restore.
     pub async fn lineage(&self, cluster: Uuid) -> Result<Option<Lineage>, TierError> {
         let prefix = keys::lineage_prefix(cluster);
         let Some(number) = self.highest_number(&prefix).await? else {

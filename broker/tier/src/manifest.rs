@@ -205,7 +205,8 @@ impl Manifest {
         if self.start == self.end && self.pages.is_empty() && self.entries.is_empty() {
             self.start = self.start.max(entry.start);
             self.end = self.start;
-            // After an unclean election, the deleted records may have had later epochs than these.
+            // Forget the epochs of the deleted records. After an unclean election, they may be
+            // later than those of the new records.
             self.epochs = Epochs::default();
         }
         assert_eq!(entry.start, self.end, "entries are contiguous");

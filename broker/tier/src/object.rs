@@ -265,8 +265,8 @@ impl Indexer {
     }
 
     fn add_batch(&mut self, header: &BatchHeader, max_timestamp_ms: i64) {
-        // A large batch starts an interval. Together with the batches before it, it might exceed a
-        // fetch, and the rest of their chunk would have to stay cached.
+        // Start a new interval at a large batch. Together with the batches before it, it might
+        // exceed a fetch, and the rest of their chunk would then have to stay cached.
         let distance = self.position - self.last_entry_position;
         if distance > 0 && distance.max(header.size_bytes as u64) >= INDEX_INTERVAL_BYTES {
             let relative = header.base_offset.since(self.base_offset);

@@ -1,7 +1,7 @@
 //! Backs up committed offsets. See `docs/internals/format/groups.md`.
 //!
-//! A restore needs a backup whose records have all been uploaded, which may be a day old or older.
-//! The bucket therefore keeps a history that gets sparser with age.
+//! A restore needs a backup from a time whose records have all been uploaded. That backup may be a
+//! day old or older. The bucket therefore keeps a history of backups, which gets sparser with age.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,7 +20,8 @@ use crate::{frame, keys, wire};
 
 const MAGIC: [u8; 4] = *b"HWTG";
 
-/// One backup is kept for each window of at most its age divided by this.
+/// Backups of a given age are thinned out to one per window. A window is at most that age divided
+/// by this.
 const WINDOWS_PER_AGE: u64 = 4;
 
 /// All groups of each coordinator that responded, by partition of the groups topic.
@@ -31,7 +32,8 @@ pub type GroupListings = BTreeMap<u32, Vec<GroupOffsets>>;
 /// [`OffsetBackups::write`]. The broker must hold its lease.
 #[derive(Default)]
 pub struct OffsetBackups {
-    /// The last backup of each coordinator. Its log ends are dropped once the tier has reached them.
+    /// The last backup of each coordinator. Its log ends are forgotten once the tier has reached
+    /// them.
     written: BTreeMap<u32, Backup>,
 }
 
@@ -85,7 +87,8 @@ impl OffsetBackups {
                 written.log_ends.take_if(|old| is_uploaded(old, image));
                 continue;
             }
-            // Older brokers report no ends, and keep only two backups.
+            // Omit the log ends while any broker is older. Such a broker reports no ends, and keeps
+            // only two backups.
             let log_ends = image
                 .supports_feature_level(RECOVERY_LEVEL)
                 .then(|| log_ends.clone());
@@ -106,7 +109,7 @@ impl OffsetBackups {
     }
 }
 
-/// Whether the tier might never reach `old`, although it will reach `new`.
+/// Whether the tier might never reach the ends in `old`, although it will reach those in `new`.
 fn is_outdated(old: &LogEnds, new: &LogEnds) -> bool {
     old.partitions
         .iter()
@@ -136,7 +139,8 @@ impl Tier {
     ) -> Result<(), TierError> {
         let cluster = self.cluster();
         let earlier = self.offset_backup_times(partition).await?;
-        // The previous coordinator's clock may have been ahead.
+        // The new backup must sort last, even if the previous coordinator's clock was ahead of
+        // ours.
         let time_ms = earlier
             .last()
             .map_or(time_ms, |last| time_ms.max(last.saturating_add(1)));
@@ -148,7 +152,8 @@ impl Tier {
         let key = keys::groups(cluster, partition, time_ms);
         let bytes = frame::encode(MAGIC, &message);
         self.put(&key, bytes.clone()).await?;
-        // Unchanged offsets get no further backup, so a damaged one would stay the newest.
+        // Verify the backup. Unchanged offsets get no further backup, so a damaged one would stay
+        // the newest.
         self.verify_by_read_back(&key, &bytes).await?;
         for time_ms in surplus(&earlier, time_ms) {
             self.store()
@@ -187,8 +192,9 @@ impl Tier {
     }
 }
 
-/// Returns the backups that are neither the oldest nor the last of their window. Windows are aligned
-/// powers of two, so a backup that is kept now is the one that a later, wider window needs.
+/// Returns the backups to delete: all but the oldest, and the last of each window. Windows are
+/// aligned powers of two, so when they later merge into a wider one, the backup that it needs is
+/// still there.
 fn surplus(times_ms: &[u64], now_ms: u64) -> Vec<u64> {
     let with_next = times_ms.iter().zip(times_ms.iter().skip(1));
     let surplus = with_next.skip(1).filter(|&(time_ms, next_ms)| {

@@ -57,7 +57,7 @@ pub struct Policy {
     pub is_cleanup_paused: bool,
     /// Interval between retention checks.
     pub retain_interval_ms: u64,
-    /// Minimum time from one manifest to the next, if that only applies a deletion of records.
+    /// Minimum time between two manifests, if the second would only apply a deletion of records.
     pub trim_interval_ms: u64,
     /// Time that an unreferenced object is kept.
     pub grace_ms: u64,
@@ -393,8 +393,8 @@ impl Partition {
         let ready = self.uploads.values().take_while(is_next);
         let uploaded: Vec<UploadedSegment> =
             ready.filter_map(|upload| upload.result.clone()).collect();
-        // A restore can use an uncommitted manifest. A shorter successor would take its records away,
-        // so wait for the uploads that repeat them.
+        // A restore can use an uncommitted manifest. A newer but shorter one would hide its
+        // records, so wait until they are uploaded again.
         let mut repeated = self.uploads.range(..self.written_end);
         if repeated.any(|(_, upload)| upload.result.is_none()) {
             return;

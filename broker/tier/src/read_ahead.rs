@@ -1,7 +1,8 @@
 //! Loads what a reader is going to read next, across objects and partitions (ADR 45).
 //!
-//! A reader has one window. With few partitions, it reaches far into each. With many, it holds one
-//! read of each of those that are next in turn.
+//! A reader has one window, a number of bytes, for all its partitions. With few partitions, the
+//! window reaches far into each. With many, it holds one read for each of the partitions that are
+//! next in turn.
 
 mod pacer;
 mod positions;
@@ -62,8 +63,9 @@ impl ReadAhead {
 }
 
 impl Tier {
-    /// Returns a number if this position has entered a window and was not read since. Lower numbers
-    /// entered earlier. A reader that may choose takes them first, or its window would outgrow the cache.
+    /// Returns the turn of a position that is being read ahead, and has not been read since. Lower
+    /// turns entered the window earlier. A reader that may choose should read those first, or its
+    /// window would outgrow the cache.
     pub fn read_ahead_turn(&self, key: PartitionKey, offset: Offset) -> Option<u64> {
         self.read_ahead.positions().get(key, offset)?.turn
     }
@@ -87,7 +89,8 @@ impl Tier {
             .filter(|it| !it.offsets.is_empty())
             .take(width)
             .collect();
-        // The next partitions need the space as soon as one read has emptied it.
+        // If there are more partitions than fit into the window, load only one read of each. The
+        // next partitions need the space as soon as that is consumed.
         let depth_max = if positions.len() < width {
             window / positions.len().max(1) as u64
         } else {
@@ -128,7 +131,8 @@ impl Tier {
         let mut loads = Vec::new();
         while at < position.offsets.end.min(manifest.end) && loads.len() < objects_max {
             let entry = self.entry_at(&manifest, at).await?;
-            // Without this wait, the footers of further objects are fetched concurrently.
+            // A read from the start of an object needs no index. Not waiting for one lets the
+            // footers of further objects load concurrently.
             let mut start = 0;
             if at != entry.base_offset {
                 start = u64::from(self.footer(key, &entry).await?.locate(at).0.position);

@@ -1,9 +1,9 @@
 //! Plans a cluster's recovery from a disaster. See `docs/internals/format/tier.md`, "Rebuilding a
 //! cluster".
 //!
-//! A [`BucketScan`] finds the newest metadata and records in the bucket. A [`RestorePlan`] builds a new
-//! cluster from it. A [`QuorumRecovery`] adds a surviving disk to the same scan, and so never yields
-//! less. Both choose the groups' offsets in the same way.
+//! A [`BucketScan`] finds the newest metadata and records in the bucket. A [`RestorePlan`] builds a
+//! new cluster from it. A [`QuorumRecovery`] combines the same scan with a surviving disk, so it
+//! recovers at least as much as a restore. Both choose the groups' offsets in the same way.
 
 mod error;
 mod offsets;

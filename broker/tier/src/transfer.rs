@@ -12,7 +12,8 @@ impl Tier {
     pub async fn put_transfer(&self, upload: Upload) -> Result<(), StoreError> {
         let key = keys::transfer(self.cluster(), upload.object);
         match self.store().put_if_absent(&key, upload.bytes).await {
-            // A retry has met its own write. Followers would reject any other bytes.
+            // An earlier attempt of this request has succeeded. Even if the object had other bytes,
+            // followers would reject them by their checksum.
             Err(error) if error.kind == StoreErrorKind::Exists => Ok(()),
             result => result,
         }

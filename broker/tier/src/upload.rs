@@ -136,7 +136,7 @@ impl Tier {
         })
     }
 
-    /// Reads a new object back, unless the store's `checksum` proves its contents.
+    /// Verifies a new object. It is read back, unless the store's `checksum` proves its contents.
     pub(crate) async fn verify_upload(
         &self,
         key: PartitionKey,
@@ -145,7 +145,8 @@ impl Tier {
         throttle: Option<&Throttle<'_>>,
     ) -> Result<(), TierError> {
         let verified = if checksum == Some(crc32c_append(entry.crc, &trailer_of(entry))) {
-            // A checksum does not prove that this broker can find, read and decrypt the object.
+            // Still read the trailer, because a checksum does not prove that this broker can find,
+            // read and decrypt the object.
             self.verify_trailer(key, entry).await
         } else {
             self.read_back(key, entry, throttle).await

@@ -40,7 +40,7 @@ const HINTS: &[(&[&str], &str, &str)] = &[
     (&["group"], "--describe", "`headwater group describe GROUP`"),
     (&["group"], "--delete", "`headwater group delete GROUP`"),
     (&["group"], "--reset-offsets", "`headwater group reset GROUP --to begin`"),
-    // rpk takes a bare number for a time, where ours is an offset.
+    // To rpk, a bare number is a time. To us, it is an offset.
     (&["group"], "seek", "`headwater group reset {} --to begin`; a time starts with @"),
     (&["group list"], "--lag", "`headwater group list` always shows the lag"),
     (&["group reset"], "--to-earliest", "`headwater group reset GROUP --to begin`"),
@@ -68,7 +68,8 @@ const HINTS: &[(&[&str], &str, &str)] = &[
     (&["topic list", "topic describe", "group list", "group describe"], "--format --json", "-o json prints JSON"),
 ];
 
-/// Returns a better message than clap's, whose tip is only the most similar name. `words` excludes the program.
+/// Returns a better message than clap's, which can only suggest the most similar name. `words`
+/// excludes the program.
 pub(super) fn hint(root: &clap::Command, words: &[String], error: &clap::Error) -> Option<Failure> {
     let spelling = match error.kind() {
         ErrorKind::UnknownArgument => error.get(ContextKind::InvalidArg)?,

@@ -18,7 +18,7 @@ const OFFLINE: &[&str] = &[
     "tier check", "tier release", "context use", "context list", "context remove", "migrate check",
 ];
 
-/// Commands that no namespace limits.
+/// Commands that concern the whole cluster, so that `--namespace` has no effect.
 #[rustfmt::skip]
 const CLUSTER_WIDE: &[&str] = &[
     "broker", "quorum", "top", "console", "security", "cluster info", "cluster health", "cluster brokers",
@@ -48,7 +48,7 @@ const COUNTS: &[&str] = &[
     "connections",
 ];
 
-/// Larger numbers of minutes are unlikely to be meant as months.
+/// `6m` means minutes, but a user may mean months. Warn up to this number.
 const MONTHS_MAX: u64 = 24;
 
 /// The arguments of the innermost subcommand, as they were typed.

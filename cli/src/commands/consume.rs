@@ -319,7 +319,8 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
     Ok((outcome.and(flushed), printer))
 }
 
-/// In rpk and `tail`, `-n` is a count. The usual remedy would create a topic in that namespace.
+/// Adds a hint if `-n` got a number. In rpk and `tail` it is a count, but here it is the namespace,
+/// and the usual remedy would create a topic there.
 fn with_count_hint(failure: Failure, session: &Session) -> Failure {
     match session.namespace_flag().map(str::parse::<u64>) {
         Some(Ok(count)) if failure.exit == Exit::NotFound => failure.fix(format!(
@@ -329,7 +330,8 @@ fn with_count_hint(failure: Failure, session: &Session) -> Failure {
     }
 }
 
-/// A broker without a quorum stays readable, but cannot know whether it was deposed.
+/// Warns if the broker has no quorum. It stays readable, but cannot know whether another broker has
+/// newer records.
 async fn warn_without_quorum(client: &Client, session: &Session) {
     const TIMEOUT: Duration = Duration::from_secs(2);
     if let Ok(Ok(cluster)) = tokio::time::timeout(TIMEOUT, client.admin().cluster()).await

@@ -14,7 +14,8 @@ use crate::session::Session;
 use crate::timestamp::format_utc;
 use crate::units::pluralize;
 
-/// Anonymous clients that have called within this time are named before logins become required.
+/// Before logins become required, the command lists the anonymous clients that have called within
+/// this time.
 const RECENT_MS: i64 = 3_600_000;
 /// Just over the brokers' timeout for fetching an issuer's keys.
 const KEYS_TIMEOUT: Duration = Duration::from_secs(6);

@@ -63,7 +63,8 @@ impl PodConnection {
     /// Checks that a broker responds on its gRPC port. A broker that offers TLS waits for the client's
     /// first bytes, so this uses up the connection.
     pub(super) async fn probe_broker(mut self) -> Outcome {
-        // The read reports a closed tunnel, with a better message.
+        // Ignore a write error. If the tunnel is closed, the read reports that with a better
+        // message.
         let _ = self.stream.write_all(HTTP2_PREFACE).await;
         let why = tokio::select! {
             biased;

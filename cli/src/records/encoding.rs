@@ -40,7 +40,8 @@ pub(crate) enum Charset {
     Passthrough,
     /// JSON's encodings: UTF-8, or UTF-16 if every other byte is zero.
     Json,
-    /// Like `Json`, but without UTF-16 the bytes pass through, because they may be in a code page.
+    /// Like `Json`, but input that is not UTF-16 passes through unchanged, because it may be in a
+    /// code page.
     Csv,
     /// The encoding given with `--encoding`.
     Named(&'static Encoding),

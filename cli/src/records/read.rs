@@ -377,7 +377,8 @@ impl OffsetResolver<'_> {
     /// Resolves the range to read from each partition.
     async fn ranges(&self, plan: &ReadPlan) -> Outcome<Vec<PartitionRange>> {
         let earliest = self.offsets(Position::Earliest).await?;
-        // An isolated broker reports no end, but still serves its records.
+        // Do not request the end if it is not needed. An isolated broker reports none, but still
+        // serves its records.
         let latest = match (plan.from, plan.until) {
             (StartPosition::Begin, None) if plan.follow => vec![u64::MAX; earliest.len()],
             _ => self.offsets(Position::Latest).await?,

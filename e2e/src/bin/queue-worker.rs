@@ -8,7 +8,7 @@ use headwater_client::{Client, ClientConfig, Job};
 use headwater_wait::Wait;
 
 const PREFETCH: u32 = 50;
-/// Lets most kills find a worker with jobs that it has not acknowledged.
+/// Time spent on each job. It makes most kills hit a worker that holds unacknowledged jobs.
 const WORK_TIME: Duration = Duration::from_millis(50);
 
 #[tokio::main(flavor = "current_thread")]

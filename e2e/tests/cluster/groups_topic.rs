@@ -241,7 +241,8 @@ async fn transactional_ids_work_after_a_restore() {
             status["partitions"][0]["tier_end_offset"].as_u64() > Some(20)
         })
     });
-    // The topic's metadata is uploaded on its own, up to a second after its creation.
+    // Wait for the topic's metadata too. It is uploaded separately, up to a second after the
+    // topic's creation.
     let admin = brokers[0].client().await.admin();
     let topic_id = admin.get_topic("t").await.unwrap().topic_id;
     wait_for_file(scratch.path(), &format!("/{topic_id}/topic-"));

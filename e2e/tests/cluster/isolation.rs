@@ -35,7 +35,8 @@ pub(crate) struct Network {
     pub(crate) peers: Proxy,
     /// The third broker's Kafka port.
     pub(crate) kafka: u16,
-    /// Serves the third broker's advertised address, whose host its peers use too.
+    /// Serves the third broker's advertised address for clients. That has the same host as its
+    /// address for peers.
     _clients: Proxy,
     _secret: tempfile::TempDir,
 }
@@ -213,7 +214,7 @@ async fn a_deposed_leader_reports_no_stale_end() {
     network.peers.stall();
     wait_until_third_is_deposed(&brokers).await;
     produce("current").await;
-    // No client can turn to the new leader.
+    // Pause the other brokers, so that no client can turn to the new leader.
     brokers[0].pause();
     brokers[1].pause();
 
@@ -247,7 +248,8 @@ async fn a_deposed_leader_reports_no_stale_end() {
         "{end:?}, {kcat:?}"
     );
 
-    // The broker now cannot tell itself from a lone survivor, which stays readable.
+    // Once the others are gone, the broker cannot tell that it was deposed. Like a lone survivor,
+    // it stays readable.
     let logged = brokers[2].log().len();
     brokers[0].kill();
     brokers[1].kill();

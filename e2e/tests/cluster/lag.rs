@@ -8,7 +8,7 @@ use serde_json::Value;
 
 const WAIT: Wait = Wait::seconds(120);
 
-/// The flights have timestamps of 2013.
+/// Produces the sample flights, whose timestamps are from 2013.
 fn produce_flights(broker: &Broker, topic: &str) {
     broker.run(&format!(
         "produce {topic} --file {}",

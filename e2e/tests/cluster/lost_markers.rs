@@ -172,7 +172,7 @@ async fn damaged_markers_change_no_outcome() {
     brokers[0].stop();
     damage(&replica, BatchHeader::is_marker);
     brokers[0].restart();
-    // The recovery from this crash rebuilds the producers' state without the markers.
+    // The recovery from this crash rebuilds the producers' state, and misses the damaged markers.
     produce(&brokers[0], "plain", 1, "");
     brokers[0].kill();
     brokers[0].restart();

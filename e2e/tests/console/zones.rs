@@ -52,7 +52,7 @@ async fn bytes_between_zones_are_counted_once_by_cause() {
     let value = "x".repeat(VALUE_BYTES);
     let record = || ProducerRecord::new("t", value.clone());
 
-    // A rack alone does not change the partitioner, so one of two batches leaves it.
+    // A rack alone does not change the partitioner, so one of the two batches goes to another rack.
     let client = client_in(first, "a").await;
     let producer = client.producer(ProducerConfig::new()).unwrap();
     for _ in 0..2 {
@@ -60,7 +60,8 @@ async fn bytes_between_zones_are_counted_once_by_cause() {
     }
     assert_eq!(counts(&brokers, "cross"), [0, 0, 0, 1, 0]);
 
-    // Only the record of partition 1 leaves its rack, and the second read has an unknown one.
+    // In the first read, only the record of partition 1 crosses racks. The second read comes from
+    // an unknown rack.
     for rack in ["a", ""] {
         let consumer = client_in(first, rack)
             .await

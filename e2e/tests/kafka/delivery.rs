@@ -29,8 +29,8 @@ const CLIENTS: [&str; 15] = [
     "sarama-1.38",
 ];
 
-/// With `read_committed`, these deliver aborted records from Kafka, which leaves the filtering to its
-/// clients. Headwater does not send such records.
+/// These clients deliver aborted records from Kafka even with `read_committed`, because Kafka
+/// leaves the filtering to its clients. Headwater does not send such records.
 const IGNORE_ABORTED_TRANSACTIONS: [&str; 2] = ["kafka-go", "platformatic"];
 
 const COMPACT: &str =
@@ -76,7 +76,8 @@ impl Topic {
             (&many, &live),
             // Faust's recovery and Java 2.1 need the last record to reach the end.
             ("a=1, b=1, roll, b", "0:a=1 1:b=1? 2:b"),
-            // The first tombstone shows that the delete retention time of the second has passed.
+            // Once the first tombstone is gone, we know that the delete retention time has passed
+            // for the second too.
             ("a=1, roll, x y", "0:a=1 1:x? 2:y"),
         ];
         Topic {

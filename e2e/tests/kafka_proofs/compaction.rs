@@ -29,7 +29,8 @@ fn the_tester_passes_with_a_tier() {
 
 fn check(settings: &[&str]) {
     crate::require_installed();
-    // A coordinator lives for about a second, which the default delay would outlast.
+    // Turn off the first rebalance's delay. A coordinator lives for only about a second here, which
+    // is less than the default delay.
     let common = [
         "topics.segment_bytes=1MiB",
         "groups.first_rebalance_delay=0s",

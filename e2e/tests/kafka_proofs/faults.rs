@@ -83,7 +83,8 @@ impl FaultyCluster {
                 *brokers[0].options_mut() = options;
                 brokers[0].restart();
             } else {
-                // An isolated broker returns to this address, so it must not bypass the proxy.
+                // Join through the proxy. An isolated broker reconnects to this address, and must
+                // not bypass the isolation.
                 options.join = Some(first_address.replace("127.0.0.1", "127.0.0.2"));
                 brokers.push(Broker::start_with(options));
             }

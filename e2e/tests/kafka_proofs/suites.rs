@@ -143,7 +143,7 @@ fn librdkafka_tests() -> BTreeSet<String> {
     let mut tests: BTreeSet<String> = entries
         .filter(|entry| !is_flagged(entry) && !entry.contains("_mock,"))
         .map(|entry| entry[..4].to_owned())
-        // Those from 0155 on are in `SHARE_TESTS`, are manual, or use a mock broker.
+        // The tests from 0155 on are in `SHARE_TESTS`, are manual, or use a mock broker.
         .filter(|number| number.as_str() < "0155")
         .collect();
     for test in [
@@ -224,7 +224,8 @@ fn run_librdkafka_completely(tests: &[&str], group_protocol: &str) {
     });
 }
 
-/// A skipped part appears only in the log, and its test still passes.
+/// Whether a line of the log reports a skip. A test that skips a part still passes, so only the log
+/// shows it.
 fn reports_skip(line: &str) -> bool {
     // `-L` filters out a test's variant for a mock broker, which has the same number.
     let is_filtered = line.contains("Filtered due to negative test flags");

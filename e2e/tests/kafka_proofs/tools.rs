@@ -43,7 +43,8 @@ const STEPS: [(&str, &str, &str); 15] = [
 #[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
 fn against_headwater() {
     crate::require_installed();
-    // A higher guess needs APIs that only Kafka's brokers call.
+    // The tool guesses a version from the APIs. A higher guess would need APIs that only Kafka's
+    // brokers call.
     check(&Headwater::start(&[]).bootstrap, "between v3.5 and v3.6");
 }
 

@@ -140,7 +140,7 @@ async fn a_tenants_reset_reaches_the_group_that_exists() {
             let output = headwater(&forward.endpoint(), &arguments);
             assert!(output.status.success(), "{output:?}");
         };
-        // The group of a Kafka client with the `group.id` that a User's grant allows.
+        // Create the group of a Kafka client, with a `group.id` that a User's grant allows.
         consume(&format!("{NAMESPACE}/{shop}.{NAME}"));
         spec["reset"] =
             json!({"to": "earliest", "topics": ["orders"], "deadline": "2999-01-01T00:00:00Z"});

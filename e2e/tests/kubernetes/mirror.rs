@@ -20,7 +20,8 @@ use tokio::sync::watch;
 
 const TOPIC: &str = "payments";
 const PARTITIONS: u32 = 3;
-/// Mirrors log in over TLS, and the test's own clients need not.
+/// A spec with optional logins: mirrors log in over TLS, while the test's own clients need no
+/// login.
 const SECURED: &str = "{storage: {size: 1Gi}, security: {login: Optional}}";
 
 /// Partition, offset and value.
@@ -146,7 +147,8 @@ async fn fail_over(kube: &Kubernetes, standby: &Client) {
 async fn fail_back(kube: &Kubernetes, standby: &Client) {
     kube.start_cluster("primary", SECURED).await;
     let forward = kube.forward("primary").await;
-    // The old topic may have records that the standby lacks. Its Topic recreates it empty.
+    // Delete the old topic, because it may have records that the standby lacks. Its Topic resource
+    // recreates it empty.
     let deleted =
         headwater_e2e::headwater(&forward.endpoint(), &["topic", "delete", TOPIC, "--yes"]);
     assert!(deleted.status.success(), "{deleted:?}");

@@ -423,7 +423,8 @@ async fn a_user_reports_its_deleted_cluster_before_the_next_resync() {
     .await
     .unwrap();
     kube.await_ready::<User>(NAMESPACE, "orphan").await;
-    // The User's own status triggers one more reconciliation, which ends before that of a later User.
+    // The User's own status update triggers one more reconciliation. That has ended once a later
+    // User is reconciled.
     kube.apply(
         NAMESPACE,
         &user("later", "{clusterRef: {name: fleeting}, allow: []}"),

@@ -71,7 +71,8 @@ async fn reports_tier_unavailable(kube: &Kubernetes) {
             "the Cluster reports that its tier is unavailable",
             async || {
                 let cluster: Cluster = kube.get(NAMESPACE, "tiered").await;
-                // A growing backlog is reported while failures are still tolerated.
+                // Skip `TIER_BACKLOG`, which can appear first, while the failures are still
+                // tolerated.
                 let first = cluster.status?.findings.into_iter().next();
                 first.filter(|it| it.reason != "TIER_BACKLOG")
             },

@@ -7,7 +7,8 @@ use serde_json::Value;
 
 /// Maximum size of a JSON Web Key Set.
 pub const KEY_SET_BYTES_MAX: usize = 256 << 10;
-/// In a larger set, an RSA key without `alg` verifies only RS256, so that an issuer can store them all.
+/// An RSA key without `alg` is stored once for each algorithm. In a set of more keys than this, it
+/// is stored only for RS256, so that all keys fit into an issuer.
 const EXPANDED_KEYS_MAX: usize = 25;
 const KEY_ID_BYTES_MAX: usize = 256;
 /// The modulus of RSA with 8,192 bits.

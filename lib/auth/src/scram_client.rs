@@ -40,8 +40,9 @@ impl ScramClient {
         format!("{GS2_HEADER}{}", self.bare)
     }
 
-    /// Takes milliseconds. Fewer iterations than [`ITERATIONS`] would make the password easier to
-    /// guess from the proof, and more would let the server occupy this thread.
+    /// Computes the proof, which takes milliseconds. The server's iteration count must be within
+    /// [`ITERATIONS`]: fewer would make the password easier to guess from the proof, and more would
+    /// let the server occupy this thread.
     pub fn prove(&self, password: &str, server_first: &[u8]) -> Result<ScramProof, AuthError> {
         let server_first = text(server_first)?;
         let mut attributes = server_first.split(',');

@@ -77,7 +77,7 @@ impl<'a> Token<'a> {
         let missing = |claim: &str| AuthError::MissingClaim(claim.to_owned());
         let subject = find_claim(&self.payload, expected.name_claim).and_then(Value::as_str);
         let subject = subject.ok_or_else(|| missing(expected.name_claim))?;
-        // Many providers let a user enter any address.
+        // Reject an unverified email address, because many providers let a user enter any address.
         let is_unverified = |it: &Value| *it != true && *it != "true";
         if expected.name_claim == "email"
             && self
@@ -136,7 +136,8 @@ impl<'a> Claims<'a> {
     }
 }
 
-/// The name at each level can contain dots too, as in `kubernetes.io.namespace`.
+/// Finds a nested claim by its dotted path. A name at any level may itself contain dots, as in
+/// `kubernetes.io.namespace`.
 fn find_claim<'a>(object: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
     let nested = |(name, value): (&String, &'a Value)| {
         find_claim(

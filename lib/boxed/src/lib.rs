@@ -26,7 +26,8 @@ pub fn boxed(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expanded.unwrap_or_else(Error::into_compile_error).into()
 }
 
-/// Keeps the method as it is under another name, so that its arguments are dropped as in any `async fn`.
+/// Keeps the original method under another name, so that its arguments are dropped in the same
+/// order as in any `async fn`.
 fn box_method(mut method: ImplItemFn) -> Result<Tokens> {
     let (mut signature, arguments) = forwarding_signature(&method.sig)?;
     let future: Lifetime = parse_quote!('future);
@@ -60,7 +61,8 @@ fn box_trait_impl(mut block: ItemImpl) -> Result<Tokens> {
         if let ImplItem::Fn(method) = item
             && method.sig.asyncness.is_some()
         {
-            // One type may implement two traits that have a method of the same name.
+            // Include the trait's name, because one type may implement two traits that have a
+            // method of the same name.
             let name = format_ident!(
                 "{trait_name}_{}",
                 method.sig.ident,

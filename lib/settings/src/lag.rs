@@ -1,4 +1,4 @@
-//! Totals of a group's lag, which some partitions may be missing from.
+//! Totals of a group's lag. The lag of some partitions may be unknown.
 
 /// The sum of the partitions' lags in records, or the largest of their ages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -35,7 +35,8 @@ impl LagTotal {
         self.unknown_count == 0
     }
 
-    /// Returns the total or a positive lower bound, so that 0 always means that nothing is unread.
+    /// Returns the total, or a lower bound if that is above 0. So 0 always means that nothing is
+    /// unread.
     pub fn value(self) -> Option<u64> {
         (self.is_complete() || self.known > 0).then_some(self.known)
     }

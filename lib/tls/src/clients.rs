@@ -18,7 +18,8 @@ use crate::{Pem, TlsError, fingerprint, provider};
 pub struct ClientAuthorities {
     pem: Pem,
     pub(crate) verifier: Arc<dyn ClientCertVerifier>,
-    /// Each CA alone, with the fingerprint of its name and key, which a renewal keeps.
+    /// A verifier for each single CA, with a fingerprint of the CA's name and key. A renewed CA
+    /// keeps that fingerprint.
     single: Vec<(String, Arc<dyn ClientCertVerifier>)>,
     /// The subject of each CA.
     pub subjects: Vec<String>,
@@ -116,8 +117,9 @@ impl PartialEq for ClientAuthorities {
 /// The facts of a verified client certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientCertificate {
-    /// Its only URI name, or else its only common name, its subject if it has several, or its first DNS
-    /// name if it has none. `None` with several URI names.
+    /// The client's name. It is the certificate's only URI name, and `None` if there are several.
+    /// Without a URI name, it is the only common name, the whole subject if there are several
+    /// common names, or the first DNS name if there is none.
     pub name: Option<String>,
     /// The names that Kafka's ACLs use for it.
     pub subjects: Vec<String>,

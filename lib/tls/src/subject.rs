@@ -15,7 +15,8 @@ const KEYWORDS: [(&str, &str); 9] = [
     ("0.9.2342.19200300.100.1.25", "DC"),
 ];
 
-/// Returns the whole subject and, if that differs, its only common name as `CN=name`.
+/// Returns the names that Kafka's ACLs may use: the whole subject, and also `CN=name` if it has
+/// exactly one common name and that differs from the subject.
 pub(crate) fn kafka_names(subject: &X509Name<'_>) -> Vec<String> {
     let parts = subject
         .iter_rdn()

@@ -6,7 +6,8 @@ use tonic::Status;
 
 use super::{Connection, topic_client};
 
-/// An older broker reports no settings, so it rejects only a spec that has one.
+/// Declares the extended settings. An older broker reports none, so the call fails on it only if
+/// the spec sets one.
 pub(super) async fn declare(
     connection: Connection,
     name: String,

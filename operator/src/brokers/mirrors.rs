@@ -11,7 +11,8 @@ use super::{
     BrokerEndpoint, Connection, GrpcBrokers, RESPONSE_BYTES_MAX, ResponseFuture, with_deadline,
 };
 
-/// A planned promotion may compare whole topics with the source. Pings detect a dead broker meanwhile.
+/// Long, because a planned promotion may compare whole topics with the source. Pings detect a dead
+/// broker meanwhile.
 const PLANNED_PROMOTION_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 /// A forced promotion waits only for this cluster's leaders.
 const FORCED_PROMOTION_TIMEOUT: Duration = Duration::from_secs(120);

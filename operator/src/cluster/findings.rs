@@ -70,8 +70,8 @@ fn truncate(text: String) -> String {
     }
 }
 
-/// Returns the key that identifies and orders a finding. `kubectl get` shows only the first, so a
-/// backlog follows its possible causes.
+/// Returns the key that identifies and orders a finding. `kubectl get` shows only the first
+/// finding, so a backlog sorts after the findings that may be its cause.
 fn finding_key(finding: &Finding) -> (Severity, bool, &str, &str) {
     let is_backlog = finding.reason == "TIER_BACKLOG";
     (

@@ -133,7 +133,7 @@ pub(super) async fn reconcile_identity(
                     ),
                 }));
             };
-            // An outdated pod would search the bucket of an earlier spec.
+            // Wait for the current spec. An outdated pod would search the bucket of an earlier one.
             if cluster.spec.tier.is_some() && restart::is_updated(set, slot) != Some(true) {
                 return forming(format!("waiting until pod {pod} has the current spec.tier"));
             }

@@ -20,7 +20,8 @@ pub(super) async fn reconcile(
 ) -> Option<Readiness> {
     cluster.spec.tier.as_ref()?;
     let desired = restore::parameters(cluster).ok()?;
-    // Brokers before feature level 13 have left no other record of their restore.
+    // Use the status as a fallback, because brokers before feature level 13 left no other record of
+    // their restore.
     let restored = restore::status(observed).or_else(|| cluster.status.as_ref()?.restore.clone());
     let reported = restored.map(|restored| Origin {
         parent_cluster_id: restored.cluster_id,
@@ -38,7 +39,8 @@ pub(super) async fn reconcile(
         .name_cluster(observed.serving.first()?, request);
     let origin = match tokio::time::timeout(NAME_TIMEOUT, named).await {
         Ok(Ok(origin)) => origin,
-        // The brokers are too old, or report the tier's outage as a finding.
+        // The call has failed. Either the brokers are too old, or the tier is down, which they
+        // report as a finding.
         _ => reported.map(|origin| Origin {
             request: Some(desired.clone()),
             ..origin
@@ -55,8 +57,8 @@ pub(super) async fn reconcile(
     })
 }
 
-/// Describes the first field that has had no effect. A field may be removed after its restore,
-/// except `drill`.
+/// Describes the first field of `restoreFrom` that has had no effect. After the restore, the user
+/// may remove any field except `drill`.
 fn mismatch(desired: &RestoreClusterRequest, origin: Option<Origin>) -> Option<String> {
     let Some(Origin {
         parent_cluster_id: parent,

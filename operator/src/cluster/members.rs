@@ -131,8 +131,8 @@ pub(super) fn reclaimable_slots<'a>(
         return Vec::new();
     };
     let (remaining, surplus) = observed.split_slots_at(required_pod_count(cluster, observed));
-    // The StatefulSet would recreate a claim that is deleted before it shrinks. An empty volume
-    // cannot wait for that, because only its running broker proves that it is empty.
+    // Delete a claim only after the StatefulSet has shrunk, or it would recreate the claim. An
+    // empty volume cannot wait for that, because only its running broker proves that it is empty.
     let surplus = surplus.iter().filter(|slot| {
         has_left(slot, quorum) && !is_in_stateful_set(slot, observed) || is_empty(slot)
     });

@@ -1,5 +1,5 @@
-//! The check that an omitted topic default deletes no records. The retention time is the only one
-//! whose built-in value can: that of the retention size is unlimited.
+//! Checks that omitting a topic default deletes no records. Only the retention time matters,
+//! because the built-in retention size is unlimited.
 
 use headwater_crds::{Cluster, ClusterSpec, Readiness, Reason};
 use headwater_settings::TOPIC_SETTINGS;
@@ -24,7 +24,7 @@ pub(super) fn rejection(cluster: &Cluster, observed: &ObservedState) -> Option<R
     let setting = TOPIC_SETTINGS
         .iter()
         .find(|setting| setting.name == "retention_ms")?;
-    // `forever` is negative.
+    // `forever` parses as a negative number.
     let parse_ms = |text: &str| {
         setting
             .form

@@ -15,8 +15,8 @@ use crate::context::{ALL_NAMESPACES, Context};
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 const WATCH_RETRY_AFTER: Duration = Duration::from_secs(2);
 
-/// A constant delay after a watch error. The watches of a namespace share one backoff, so the default
-/// of up to a minute per error would delay a restore long after the Role has returned.
+/// A constant delay after a watch error. The default backoff grows to a minute per error, and all
+/// watches of a namespace share it. That would delay a restore long after the Role has returned.
 pub(super) struct WatchBackoff;
 
 impl Iterator for WatchBackoff {
@@ -31,8 +31,8 @@ impl Backoff for WatchBackoff {
     fn reset(&mut self) {}
 }
 
-/// Returns a `Readiness` if the Role is missing. It tries a read, because quotas and admission rules
-/// reject writes with the same status code.
+/// Returns a `Readiness` if the Role is missing. It tests with a read, because a quota or an
+/// admission rule can reject a write with the same status code.
 pub(super) async fn check(context: &Context, namespace: &str) -> Option<Readiness> {
     let pods: Api<Pod> = Api::namespaced(context.client.clone(), namespace);
     let listed = pods.list_metadata(&ListParams::default().limit(1)).await;

@@ -20,7 +20,8 @@ pub(super) const RETENTION_ANNOTATION: &str = "headwater.dev/default-retention";
 
 /// Annotation with the fingerprints of the first CAs that clients trust, separated by commas.
 pub(super) const CA_ANNOTATION: &str = "headwater.dev/ca";
-/// The operator's own CAs are among the first, and a provided bundle may have hundreds.
+/// Only the first CAs are recorded, because a provided bundle may have hundreds. The operator's own
+/// CAs are among the first.
 const RECORDED_CAS_MAX: usize = 8;
 
 /// Returns the values of an annotation on the claims, where a recreated Cluster finds them too.

@@ -71,7 +71,8 @@ pub(super) struct ValidCluster {
     /// operator get it only with their next image change, because upgrading the operator must not
     /// restart brokers.
     pub(super) omits_anti_affinity: bool,
-    /// Whether to leave out the volume with the sources of mirrors, for the same reason.
+    /// Whether to leave out the volume with the sources of mirrors. As with the anti-affinity,
+    /// older pods get it only with their next image change.
     pub(super) omits_mirror_sources: bool,
     /// `None` without `spec.security`, and until the brokers can take its first step.
     pub(super) security: Option<PodSecurity>,
@@ -394,8 +395,8 @@ fn resolve_image(
     let pinned = observed.pinned_image(status);
     if spec.version.is_some() {
         let tagged = with_version_tag(&settings.default_image, &version);
-        // An operator of that version may have chosen a more specific tag or a digest. An upgrade
-        // of the operator must not replace it.
+        // Keep the pinned image if the version is unchanged. An earlier operator may have chosen a
+        // more specific tag or a digest, and upgrading the operator must not replace it.
         let is_unchanged = status.is_some_and(|status| status.version == spec.version);
         let kept =
             pinned.filter(|image| is_unchanged && with_version_tag(image, &version) == tagged);

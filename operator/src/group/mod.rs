@@ -222,7 +222,8 @@ async fn converge(
     let mut queue = queue::converge(context, queues, group, target).await;
     let mut observed = describe(context, target).await;
     let mut reset = Ok(None);
-    // A reset of a missing queue would create a consumer group with its name.
+    // Reset only once the queue exists. A reset of a missing queue would create a consumer group
+    // with its name.
     if let (Ok(_), Ok(before)) = (&queue, &observed) {
         reset = reset::apply(context, group, target, before, now).await;
     }

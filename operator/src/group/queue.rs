@@ -1,5 +1,7 @@
-//! Applies `spec.queue`. The brokers allow the operator everything, and dead letters copy records
-//! between topics. So all topics of the queue must be in the resource's own namespace.
+//! Applies `spec.queue`.
+//!
+//! All topics of the queue must be in the resource's own namespace. The brokers allow the operator
+//! everything, so dead letters could otherwise copy records between namespaces.
 
 #[cfg(test)]
 mod tests;
@@ -44,7 +46,8 @@ pub(super) async fn converge(
             check_namespaces(group, &actual)?;
             let has_topics = desired.topics.iter().all(|it| actual.topics.contains(it));
             if has_topics && actual.settings == desired.settings {
-                // A declaration recreates a deleted dead-letter topic.
+                // Declare again if dead letters fail, because that recreates a deleted dead-letter
+                // topic.
                 if actual
                     .partitions
                     .iter()
@@ -69,8 +72,9 @@ pub(super) async fn converge(
     Ok(Some(declared))
 }
 
-/// Sets every setting, so that a comparison finds all drift. The brokers' default for the
-/// dead-letter topic of a `kafkaGroupId` would also be in the Cluster's namespace.
+/// Builds the declaration. It sets every setting, so that a comparison finds all drift. That
+/// includes the dead-letter topic: for a `kafkaGroupId`, the brokers' default would be in the
+/// Cluster's namespace.
 fn request(
     group: &ConsumerGroup,
     spec: &QueueSpec,
@@ -134,7 +138,8 @@ fn own_topic(group: &ConsumerGroup, field: &str, name: &str) -> Result<String, S
     Ok(format!("{namespace}/{name}"))
 }
 
-/// Clients can add topics to a queue.
+/// Checks that all topics of the queue are in the resource's namespace. Clients can add topics that
+/// the spec does not list.
 fn check_namespaces(group: &ConsumerGroup, actual: &v1::Queue) -> Result<(), Readiness> {
     let prefix = format!("{}/", group.namespace().unwrap_or_default());
     if actual.topics.iter().all(|it| it.starts_with(&prefix)) {
@@ -147,7 +152,8 @@ fn check_namespaces(group: &ConsumerGroup, actual: &v1::Queue) -> Result<(), Rea
     ))
 }
 
-/// The oldest resource wins, because two would revert each other's settings.
+/// Fails if an older resource declares the same queue. The oldest wins, because two would revert
+/// each other's settings.
 fn check_conflict(
     context: &Context,
     group: &ConsumerGroup,
@@ -164,7 +170,8 @@ fn check_conflict(
         other.spec.queue.is_some()
             && other.cluster() == group.cluster()
             && other.status.as_ref().is_some_and(|it| it.group_name == name)
-            // A status from a third namespace cannot claim the queue.
+            // Count only resources in this namespace or the queue's. A status in any other cannot
+            // claim the queue.
             && [group.namespace(), Some(target.namespace.clone())].contains(&other.namespace())
             && rank(other) < rank(group)
     });
@@ -186,7 +193,7 @@ fn readiness(error: BrokerError) -> Readiness {
             reason: Reason::TopicNotFound,
             message: format!("the queue waits for the topics of spec.queue.topics: {error}"),
         },
-        // An unknown service has no reason.
+        // An error without a reason means that the broker does not know the service.
         BrokerError::Rejected { reason, .. } if reason.is_empty() => Readiness::Stalled {
             reason: Reason::VersionTooOld,
             message: "the brokers' version has no queues; set a newer spec.version in the Cluster"

@@ -40,8 +40,8 @@ impl From<Readiness> for Outcome {
 }
 
 impl Target<'_> {
-    /// No problem of the source or the configuration holds back a promotion, because a disaster may
-    /// have deleted the source's Secrets.
+    /// Converges one mirror. A promotion goes ahead even if the source or the configuration has a
+    /// problem, because a disaster may have deleted the source's Secrets.
     pub(super) async fn converge(
         &self,
         mirror: &Mirror,
@@ -90,7 +90,8 @@ impl Target<'_> {
 
     async fn create(&self, mirror: &Mirror) -> Result<v1::Mirror, Readiness> {
         if mirror.spec.promote.is_some() {
-            // A manifest that is left over from a failover would promote empty topics.
+            // Do not create the mirror. The manifest may be left over from a failover, and would
+            // then promote empty topics.
             return Err(invalid(
                 "spec.promote is set, but the cluster has no such mirror; remove the field to start one",
             ));
@@ -136,7 +137,7 @@ impl Target<'_> {
         }
         if !mirror.spec.paused && actual.paused {
             self.change(mirror, MirrorChange::Resume).await?;
-            // The topics in `actual` are still paused.
+            // Report the status next time, because `actual` still shows the topics as paused.
             return Err(Readiness::Reconciling {
                 reason: Reason::Applying,
                 message: "resuming".to_owned(),
@@ -149,7 +150,7 @@ impl Target<'_> {
         let Some(request) = mirror.spec.promote.as_ref().filter(|_| promotion.is_due()) else {
             return Ok(());
         };
-        // The brokers read an empty list as all topics.
+        // Reject an empty list, which the brokers would read as all topics.
         if request.topics.is_empty() {
             return Err(invalid(
                 "spec.promote.topics is empty; name the topics, or * for all",
@@ -177,7 +178,7 @@ impl Target<'_> {
             .change(self.endpoint, mirror.name_any(), change)
             .await;
         changed.map_err(|error| match &error {
-            // An unknown service has no reason.
+            // An error without a reason means that the broker does not know the service.
             BrokerError::Rejected { reason, .. } if reason.is_empty() => too_old(
                 "the brokers' version has no mirrors; set a newer spec.version in the Cluster",
             ),
@@ -189,7 +190,8 @@ impl Target<'_> {
     }
 }
 
-/// The mirror of a resource has the name of its source. Any other was created through the API.
+/// Whether a resource has created the mirror. Such a mirror has the same name as its source; any
+/// other was created through the API.
 fn has_own_source(actual: &v1::Mirror) -> bool {
     actual
         .config
@@ -204,7 +206,7 @@ fn config(mirror: &Mirror) -> Result<v1::MirrorConfig, Readiness> {
     let rate = spec
         .bytes_per_second
         .map(|ConfigText(text)| match parse_size(&text) {
-            // The brokers read 0 as no limit.
+            // Reject 0, which the brokers would read as no limit.
             Ok(0) => Err(invalid(
                 "spec.bytesPerSecond is 0; give a positive rate, or set spec.paused",
             )),

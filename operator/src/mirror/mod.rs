@@ -47,7 +47,7 @@ pub(crate) async fn run(context: &Context) {
 
 /// Reconciles Clusters concurrently, so that a lost cluster cannot delay the failover to another.
 async fn schedule(context: &Context, store: Store<Mirror>) {
-    // Before the first list, every Mirror would count as deleted.
+    // Wait for the first list. Before it, every Mirror would count as deleted.
     if store.wait_until_ready().await.is_err() {
         return;
     }
@@ -75,8 +75,9 @@ async fn schedule(context: &Context, store: Store<Mirror>) {
     }
 }
 
-/// Includes the Clusters without Mirrors, whose last one may have been deleted. A Mirror is listed
-/// under its own namespace, whichever it refers to.
+/// Groups the Mirrors by Cluster. Clusters without Mirrors are included, because their last one may
+/// just have been deleted. A Mirror is listed under its own namespace, even if it refers to
+/// another.
 fn mirrors_by_cluster(
     context: &Context,
     store: &Store<Mirror>,

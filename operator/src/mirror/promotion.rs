@@ -14,7 +14,7 @@ use crate::brokers::{BrokerError, ResponseFuture};
 /// Pause after a blocked attempt. Each one sends requests to all brokers of the source.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 
-/// Dropping it cancels the attempt in flight.
+/// The state of a promotion. Dropping it cancels the attempt in flight.
 pub(super) struct Promotion {
     request: Option<Promote>,
     /// Has at most one task.
@@ -37,7 +37,8 @@ impl Promotion {
         self.request == mirror.spec.promote
     }
 
-    /// A completed promotion is not repeated, so that its patterns do not catch later topics.
+    /// Whether to start an attempt. A completed promotion is not repeated, because its patterns
+    /// could match topics that were added later.
     pub(super) fn is_due(&self) -> bool {
         self.attempt.is_empty()
             && self
@@ -65,7 +66,8 @@ impl Promotion {
             Ok(Err(error)) => (vec![error.to_string()], Vec::new()),
             Err(error) => (vec![error.to_string()], Vec::new()),
         };
-        // The API server stores whole seconds, and an unchanged status must equal the stored one.
+        // Drop fractions of a second. The API server stores whole seconds, and an unchanged status
+        // must equal the stored one.
         let now = Timestamp::from_second(Timestamp::now().as_second()).unwrap_or_default();
         self.result = Some(PromotionStatus {
             request: request.clone(),

@@ -18,7 +18,8 @@ use crate::brokers::MirrorService;
 use crate::context::{ClusterLookup, Context, cluster_not_ready};
 use crate::directory::{ClusterKey, Endpoints};
 
-/// Brokers publish no changes of the lag, and Secrets are not watched.
+/// Polling is needed because brokers do not publish changes of the lag, and Secrets are not
+/// watched.
 const POLL_INTERVAL: Duration = Duration::from_secs(15);
 const RETRY_AFTER: Duration = Duration::from_secs(3);
 
@@ -29,7 +30,8 @@ pub(super) struct Reconciler {
     cluster: ClusterKey,
     service: Arc<dyn MirrorService>,
     versions: Versions,
-    /// `None` while the Cluster has neither Mirrors nor anything left of them.
+    /// `None` while there is nothing to do: the Cluster has no Mirrors, and none is left to clean
+    /// up.
     due_at: Option<Instant>,
     /// By the UID of the Mirror.
     promotions: BTreeMap<Option<String>, Promotion>,
@@ -109,7 +111,8 @@ impl Reconciler {
         let mut accepted = Vec::new();
         for mirror in mirrors {
             match foreign_namespace(mirror).or(serving.as_ref().err().cloned()) {
-                // Another operator may manage the namespace and write this status.
+                // Leave an existing status alone. Another operator may manage the namespace, and
+                // have written it.
                 Some(_) if !is_managed && mirror.status.is_some() => {}
                 Some(cause) => drop(status::report(context, mirror, Outcome::from(cause)).await?),
                 None => accepted.push(&**mirror),
@@ -163,7 +166,8 @@ async fn publish_sources(
     let stored = SourcesSecret::read(target.context, cluster).await?;
     let mut secret = stored.clone();
     for name in stored.deleted_mirrors(mirrors) {
-        // The Secret is the only record of a pending deletion, so it changes last.
+        // Delete the mirror before its entry in the Secret, because that entry is the only record
+        // that the deletion is pending.
         target.delete(&name).await.map_err(|it| it.readiness())?;
         secret.remove(&name);
     }
@@ -180,7 +184,8 @@ async fn publish_sources(
     Ok(problems)
 }
 
-/// A Mirror directs the brokers to any address, and writes topics of the Cluster's namespace.
+/// Rejects a Mirror outside its Cluster's namespace. A Mirror can direct the brokers to any
+/// address, and it writes topics of the Cluster's namespace.
 fn foreign_namespace(mirror: &Mirror) -> Option<Readiness> {
     let (namespace, _) = mirror.cluster();
     (mirror.metadata.namespace.as_deref() != Some(namespace)).then(|| Readiness::Stalled {

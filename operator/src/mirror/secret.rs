@@ -11,7 +11,7 @@ use crate::apply::{self, ApplyOutcome, Ownership};
 use crate::cluster::{mirror_secret_name, owned_secret};
 use crate::context::Context;
 
-/// Ends the key with the UID of a source's Mirror.
+/// The suffix of the key that holds the UID of a source's Mirror.
 const UID_SUFFIX: &str = ".uid";
 
 /// Each key starts with the name of its Mirror and a dot. That name has no dot itself.

@@ -9,7 +9,8 @@ use kube::{Api, ResourceExt as _};
 use crate::context::Context;
 use crate::secrets::{self, escape_property, parse_password};
 
-/// Fits a bundle of all public CAs. The sources of a Cluster share a Secret of at most 1 MiB.
+/// Maximum size of a PEM file. A bundle of all public CAs fits. All sources of a Cluster share one
+/// Secret, which holds at most 1 MiB.
 const PEM_BYTES_MAX: usize = 256 << 10;
 
 /// Texts by file name.
@@ -55,7 +56,7 @@ pub(super) async fn render(context: &Context, mirror: &Mirror) -> Result<Files, 
 }
 
 fn property(key: &str, value: &str) -> String {
-    // A reader drops the spaces at the start of a value.
+    // Escape spaces, because a reader of properties drops those at the start of a value.
     format!("{key}={}\n", escape_property(value).replace(' ', "\\u0020"))
 }
 

@@ -173,7 +173,8 @@ fn readiness(mirror: &Mirror, status: &MirrorStatus, counts: TopicCounts) -> Rea
     let share = |count: i32| format!("{count} of {} topics", counts.total);
     let problem = status.problems.first();
     if counts.total > 0 && counts.promoted == counts.total {
-        // The source is no longer needed, and may be gone.
+        // A problem no longer affects readiness: the source is not needed any more, and may be
+        // gone.
         let problem = problem.map(|it| format!("; {it}")).unwrap_or_default();
         Readiness::Ready {
             message: format!("all topics are promoted{problem}"),

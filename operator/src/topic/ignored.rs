@@ -6,7 +6,8 @@ use super::dereference::ObservedState;
 use crate::context::{ClusterLookup, cluster_not_ready};
 use crate::tiering::field_needing_tier;
 
-/// Replaces `Ready` if a field is ignored. Any other state stays, because it determines the retry.
+/// Replaces `Ready` if a field is ignored. Any other state is kept, because it decides when to
+/// retry.
 pub(super) fn check(topic: &Topic, observed: &ObservedState, applied: Readiness) -> Readiness {
     match (&applied, first_cause(topic, observed)) {
         (Readiness::Ready { message }, Some(cause)) => {

@@ -167,7 +167,8 @@ async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Err
             ..
         } => Action::requeue(RETRY_AFTER),
         _ if matches!(granted, Err(BrokerError::Unreachable(_))) => Action::requeue(RETRY_AFTER),
-        // A full disk, an exceeded limit or a topic default may change without triggering an event.
+        // Retry on a timer. A full disk, an exceeded limit or a topic default may change without
+        // triggering an event.
         Readiness::Stalled {
             reason: Reason::Refused | Reason::FieldRequired,
             ..

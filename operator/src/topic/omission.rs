@@ -1,5 +1,5 @@
-//! Finds the omitted fields whose defaults would delete records. An omission may be an oversight, so
-//! only a value in the spec deletes.
+//! Finds the omitted fields whose defaults would delete records. An omission may be an oversight,
+//! so only a value that the spec states may delete records.
 
 use headwater_crds::{Readiness, Reason};
 use headwater_proto::v1;
@@ -11,8 +11,8 @@ use super::plan::{self, Step};
 use super::validate::ValidTopic;
 use crate::brokers::{BrokerError, Brokers};
 
-/// Returns the cleanup settings as skipped, if the reset of one would delete records. Only the
-/// brokers know the defaults, so this takes a dry run.
+/// Checks whether resetting an omitted cleanup setting would delete records, and if so returns the
+/// cleanup settings as skipped. Only the brokers know the defaults, so this needs a dry run.
 pub(super) async fn check(
     brokers: &dyn Brokers,
     valid: &ValidTopic,
@@ -55,7 +55,8 @@ pub(super) async fn check(
     Ok((!problems.is_empty()).then(|| skipped(stalled)))
 }
 
-/// Compares the update with one that keeps `setting`, so that the specified fields do not count.
+/// Describes the records that resetting `setting` would delete. It compares the update with one
+/// that keeps `setting`, so that deletions caused by the specified fields do not count.
 fn describe_deletion(
     setting: &Setting,
     before: &v1::TopicConfig,

@@ -9,7 +9,8 @@ use crate::encode::write_header;
 use crate::header::{CONTROL, CRC_RANGE_START, MAGIC, TRANSACTIONAL, size_from_length};
 use crate::{Batch, BatchBuilder, BatchHeader, Decoding, Offset, ProducerIdentity, RecordError};
 
-/// The base timestamp is the time at which tombstones expire. The deltas still refer to it.
+/// An attribute bit. If it is set, the base timestamp is the time at which tombstones expire. The
+/// records' deltas are still relative to it.
 const DELETE_HORIZON: u16 = 1 << 6;
 const ATTRIBUTES: Range<usize> = 21..23;
 /// Id, epoch and base sequence.

@@ -31,10 +31,10 @@ impl Batch {
     /// Returns the offset and timestamp of the first record in `offsets` whose timestamp is at or
     /// after `timestamp_ms`. Malformed records are skipped.
     ///
-    /// A large batch is decompressed as a stream. Only if a zstd window or a snappy block exceeds
-    /// `decoded_bytes_max` are its records not examined. If its maximum timestamp matches, the
-    /// result is then its first offset in `offsets` and that timestamp. A reader may start too
-    /// early, but misses no record.
+    /// A large batch is decompressed as a stream. If a zstd window or a snappy block exceeds
+    /// `decoded_bytes_max`, the records cannot be examined. If the batch's maximum timestamp
+    /// matches, the result is then its first offset in `offsets`, with that timestamp. So a reader
+    /// may start too early, but misses no record.
     pub fn find_time(
         &self,
         timestamp_ms: i64,

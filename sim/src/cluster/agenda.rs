@@ -33,7 +33,7 @@ impl<T> Agenda<T> {
 }
 
 impl<T> Entry<T> {
-    /// One number, so that a comparison needs no branch.
+    /// Packs the time and the rank into one number, so that a comparison needs no branch.
     fn position(&self) -> u128 {
         u128::from(self.at_ms) << 64 | u128::from(self.rank)
     }

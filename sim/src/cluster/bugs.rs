@@ -6,8 +6,8 @@ use super::Profile::{
     self, Compaction, Disasters, Mirrors, Queues, Replication, Tier, Transactions, Transfers,
 };
 
-/// The bugs that the simulator must find, each with a profile and a seed that has found it. The seed
-/// is only a hint, because any change of timing alters its run.
+/// The bugs that the simulator must find, each with a profile and a seed that has found it. The
+/// seed is only a hint, because any change of timing alters what it simulates.
 pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::HighWatermarkAhead, Replication, 546_850_269_338),
     (Bug::DivergenceIgnored, Replication, 446_349_148_808),

@@ -20,7 +20,7 @@ use super::admin::{Action, CommandKind};
 use super::faults::Fault;
 use crate::rng::Rng;
 
-/// Each multiple of this number is a seed with [`Scenario::with_churn`].
+/// Seeds that are multiples of this number use [`Scenario::with_churn`].
 const CHURN_SEED_INTERVAL: u64 = 8;
 
 /// One in this many seeds of [`Profile::Mixed`] has disasters.

@@ -30,7 +30,7 @@ use crate::trace::Trace;
 /// Producers continue for this long after the last fault.
 const SETTLE_MS: u64 = 3_000;
 const SUPERVISION_INTERVAL_MS: u64 = 500;
-/// The other seeds keep partitions idle for longer.
+/// Only some seeds have unary clients, so that the others keep partitions idle for longer.
 const SEEDS_WITH_UNARY_CLIENTS_PER_MILLE: u64 = 300;
 
 pub(super) enum Event {
@@ -76,7 +76,7 @@ pub(super) struct Simulation {
     /// `now_ms`, for the machines' clocks.
     pub(super) shared_now_ms: Rc<Cell<u64>>,
     pub(super) rng: Rng,
-    /// Events are large, and the queue moves its items.
+    /// The events are boxed, because they are large and the queue moves its items.
     queue: Agenda<Box<Event>>,
     event_count: u64,
     keeps_trace: bool,
@@ -200,7 +200,7 @@ impl Simulation {
         self.network = Network::default();
         self.streams = Streams::default();
         self.scenario.messages = MessageFaults::default();
-        // Their indexes identify their batches.
+        // Keep the producers themselves, because their indexes identify their batches.
         self.producers
             .iter_mut()
             .for_each(Producer::abandon_batches);
@@ -274,7 +274,8 @@ impl Simulation {
 
     /// Schedules an event. Events of the same millisecond run in random order.
     pub(super) fn schedule(&mut self, delay_ms: u64, event: Event) {
-        // A run has fewer than 2^32 ids, so the id only breaks ties.
+        // Put the id in the low bits. A run has fewer than 2^32 ids, so the id only breaks ties
+        // between random ranks.
         let rank = self.rng.bits() << 32 | self.next_id();
         self.queue
             .push(self.now_ms + delay_ms, rank, Box::new(event));

@@ -14,8 +14,8 @@ use tonic::transport::Channel;
 use crate::cluster::has_finding;
 use crate::{Harness, earliest, offset, record};
 
-/// The timers of each broker in these tests. A planned promotion needs the copy to catch up within
-/// the quiet period, so that must suffice on a busy machine.
+/// The timers of each broker in these tests. The quiet period must be long enough on a busy
+/// machine, because a planned promotion needs the copy to catch up within it.
 pub(crate) fn short_timers() -> Timers {
     Timers {
         checkpoint_interval_ms: 500,
@@ -52,7 +52,8 @@ impl Sources {
     }
 }
 
-/// Its port is reserved, so that a mirror reaches no other test's broker after this one has stopped.
+/// Starts a source on a reserved port, so that a mirror cannot reach another test's broker after
+/// this one has stopped.
 pub async fn start_source(settings: &[(&str, &str)]) -> (Harness, Sources) {
     let address = format!("127.0.0.1:{}", free_port());
     let source = Harness::start_with(&[&[("listen.kafka", &*address)], settings].concat()).await;

@@ -122,7 +122,8 @@ impl Harness {
         self.settle_if(topic, |_| true).await
     }
 
-    /// Tiers a new topic, and returns its id. Any upload that was due before has had its turn by then.
+    /// Tiers a new topic, and returns its id. By the time it returns, any upload that was due
+    /// earlier has had its turn.
     pub async fn tier_control_topic(&mut self) -> String {
         let topic = self.create_with("control", 1, small_segments()).await;
         self.fill("control", 0, 0..100).await;
@@ -130,7 +131,8 @@ impl Harness {
         topic.unwrap().topic_id
     }
 
-    /// Waits until retention has deleted records of a new topic, with a partition for each shard.
+    /// Waits until retention has run on every shard. To see that, it creates a topic with a
+    /// partition on each, and waits for records to be deleted.
     pub async fn await_retention_check(&mut self) {
         let config = v1::TopicConfig {
             segment_bytes: Some(SEGMENT_BYTES),

@@ -21,7 +21,8 @@ pub fn unpack(fixtures: &Path, name: &str, to: &Path) {
             continue;
         };
         is_found = true;
-        // `Entry::unpack` would also apply the archive's fixed modification time.
+        // Write the entries by hand, because `Entry::unpack` would also apply the archive's fixed
+        // modification time.
         if entry.header().entry_type().is_dir() {
             fs::create_dir_all(target).unwrap();
         } else {

@@ -21,7 +21,8 @@ pub fn free_port() -> u16 {
     BLOCKS.lock().expect("the lock is not poisoned").next_port()
 }
 
-/// A block of TCP ports belongs to the process that has bound its first number for UDP.
+/// Divides TCP ports among test processes. A process claims a block by binding the block's first
+/// port number for UDP.
 struct Blocks {
     claims: Vec<UdpSocket>,
     unused: Range<u16>,

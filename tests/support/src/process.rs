@@ -85,7 +85,7 @@ impl Process {
     /// Sends SIGSTOP, and waits until all threads of the process have stopped.
     pub fn pause(&self) {
         self.send(Signal::STOP);
-        // `NOWAIT` leaves the status of a process that has exited to `Child`.
+        // With `NOWAIT`, the status of a process that has exited is left for `Child` to collect.
         let options = WaitIdOptions::STOPPED | WaitIdOptions::EXITED | WaitIdOptions::NOWAIT;
         let status = waitid(WaitId::Pid(Pid::from_child(&self.0)), options);
         let status = status.expect("the process can be waited for");

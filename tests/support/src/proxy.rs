@@ -148,7 +148,8 @@ async fn serve<F: Future<Output = io::Result<()>>>(
             Some(Request { command, executed }) = requests.recv() => {
                 let mut disconnect_all = || {
                     connections.clear();
-                    // For its client, a connection is already open while it waits to be accepted.
+                    // Also close the connections that wait to be accepted. To their clients, they
+                    // are already open.
                     while backlog.accept().is_ok() {}
                 };
                 match command {

@@ -77,7 +77,8 @@ fn write_directory(
         }
     }
     for (name, content) in &files {
-        // A new modification time would make Cargo rebuild the crate.
+        // Write only a changed file, because a new modification time would make Cargo rebuild the
+        // crate.
         if !fs::read(output.join(name)).is_ok_and(|it| it == *content) {
             fs::write(output.join(name), content)?;
         }

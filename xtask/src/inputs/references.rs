@@ -4,13 +4,14 @@ use std::path::{Component, Path, PathBuf};
 
 use super::Checkout;
 
-/// The code before a literal that names a file for the compiler.
+/// The code that precedes a string literal if that literal names a file for the compiler to read.
 const INCLUDES: [&str; 4] = ["include!(", "include_str!(", "include_bytes!(", "#[path ="];
 
 pub(super) struct Reference {
     /// A file or directory that exists.
     pub(super) path: PathBuf,
-    /// Whether the compiler reads it. Otherwise only a test can, because programs run without the repository.
+    /// Whether the compiler reads the file. If not, only a test can read it, because shipped
+    /// programs run without the repository.
     pub(super) is_compiled: bool,
 }
 
@@ -21,7 +22,8 @@ pub(super) fn find(checkout: &Checkout, file: &Path, content: &[u8]) -> Vec<Refe
     let directory = file.parent().unwrap_or(file);
     let bases = [directory, checkout.owner(file), Path::new("")];
     let content = String::from_utf8_lossy(content);
-    // The text between any two quotes is a candidate, so that a quote in a comment cannot hide a literal.
+    // Treat the text between any two quotes as a possible literal. Pairing the quotes would let one
+    // in a comment hide a real literal.
     let pieces: Vec<&str> = content.split('"').collect();
     let mut references = Vec::new();
     for pair in pieces.windows(2) {
@@ -38,8 +40,9 @@ pub(super) fn find(checkout: &Checkout, file: &Path, content: &[u8]) -> Vec<Refe
     references
 }
 
-/// Returns the part of a literal that is a path. Of a format string, that is the directory before
-/// the first placeholder. A leading `{}/` or `/` follows the package's directory.
+/// Returns the part of a literal that is a path. For a format string, that is the directory before
+/// the first placeholder. After a leading `{}/` or `/`, the path is relative to the package's
+/// directory.
 fn fixed_part(literal: &str) -> Option<&str> {
     if literal.contains(char::is_whitespace) || !literal.contains(['/', '.']) {
         return None;
@@ -51,7 +54,8 @@ fn fixed_part(literal: &str) -> Option<&str> {
     }
 }
 
-/// A top-level directory does not count, because many texts start with a word such as `broker/`.
+/// Whether a path is specific enough to count as a reference. A top-level directory is not, because
+/// many texts merely start with a word such as `broker/`.
 fn is_specific(checkout: &Checkout, path: &Path) -> bool {
     let is_nested = path.components().count() > 1;
     checkout.files.contains(path) || (is_nested && checkout.files_under(path).next().is_some())

@@ -102,7 +102,7 @@ impl<'a> Scope<'a> {
             for reference in &checkout.content(&file)?.references {
                 let mut path = reference.path.clone();
                 if reference.is_compiled {
-                    // A module's own modules are in its directory.
+                    // A `mod.rs` stands for its whole directory, which holds its submodules.
                     if path.ends_with("mod.rs") {
                         path.pop();
                     } else if path.extension().is_some_and(|extension| extension == "rs") {

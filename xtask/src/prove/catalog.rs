@@ -10,7 +10,7 @@ mod tests;
 use super::suite::{Suite, Target};
 use super::unit::{Features, Unit};
 
-/// In the order of a run. The first ones need the smaller build.
+/// The proofs, in the order in which they run. The first ones need only the smaller build.
 const PROOFS: [(&str, &str); 37] = [
     (
         "cluster-simulation",

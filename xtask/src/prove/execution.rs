@@ -14,8 +14,8 @@ use crate::execute;
 use crate::inputs::Checkout;
 use crate::programs::{self, static_cargo};
 
-/// These locate prerequisites. Any other `HEADWATER_` variable of the caller could shorten a test
-/// or replace a program without changing the hash, so it is removed.
+/// The `HEADWATER_` variables that a unit inherits, because they locate prerequisites. All others
+/// are removed: they could shorten a test or replace a program without changing the hash.
 const INHERITED_VARIABLES: [&str; 7] = [
     "HEADWATER_COMMIT",
     "HEADWATER_E2E_API_START",
@@ -66,7 +66,8 @@ pub(super) fn prepare(
             }
         });
     }
-    // `cargo test` may write programs too. These builds come last, so that theirs are tested.
+    // `cargo test` may write programs of the same names. Run these builds last, so that their
+    // programs are the ones tested.
     for build in &unit.builds {
         execute(&mut execution.command(build))?;
     }
@@ -111,8 +112,9 @@ impl Execution<'_> {
         command.env("PATH", &self.path);
     }
 
-    /// Starts the test program directly. Cargo would run that target of all selected packages, and
-    /// a narrower selection has other features.
+    /// Builds a test program, and returns a command that starts it directly. Through cargo, it
+    /// would run the targets of that name in all selected packages, and a narrower selection has
+    /// other features.
     fn build_tests(&self, tests: &Tests) -> Result<Command> {
         let manifest = &self.checkout.package(tests.package)?.manifest_path;
         let messages = output(&mut self.command(&tests.build()))?;

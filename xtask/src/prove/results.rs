@@ -40,10 +40,12 @@ pub(super) struct Run {
     pub(super) seconds: u64,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) seeds: Vec<Seeds>,
-    /// The commit of a failure with the same inputs before this pass.
+    /// Set if the unit had failed with the same inputs before this pass: the commit of that
+    /// failure.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) failed_before: Option<String>,
-    /// The commit of a failure with the same inputs after this pass, which therefore does not count.
+    /// Set if the unit has failed with the same inputs since this pass: the commit of that failure.
+    /// The pass then does not count.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) failed_after: Option<String>,
 }
@@ -80,7 +82,7 @@ impl Results {
 
     /// Changes one unit's record, and replaces the file atomically. Several runs may do so at once.
     pub(super) fn update(root: &Path, unit: &Unit, change: impl FnOnce(&mut Record)) -> Result<()> {
-        // The rename replaces the file, so the lock is on its directory.
+        // Lock the directory and not the file, because the rename replaces the file.
         let directory = File::open(root)?;
         directory.lock()?;
         let mut results = Results::read(root)?;

@@ -13,7 +13,8 @@ use super::{Prove, execution};
 use crate::execute;
 use crate::inputs::{Checkout, git};
 
-/// New seeds are short enough to read, and two runs practically never overlap.
+/// New seeds are drawn below this number. They are then short enough to read, and two runs
+/// practically never overlap.
 const NEW_SEEDS_END: u64 = 1_000_000_000_000;
 
 pub(super) struct Runner<'a> {
@@ -118,7 +119,8 @@ impl<'a> Runner<'a> {
 
     /// Returns `None` if `--seeds` leaves too few.
     fn choose_seeds(&self, goal: SeedGoal, record: &Record, inputs: &str) -> Option<Seeds> {
-        // The simulator is deterministic, and most new seeds pass. They would hide the failure.
+        // Repeat the seeds that have failed. The simulator is deterministic and most seeds pass, so
+        // new ones would hide the failure.
         let seeds = record.failed_seeds(inputs).unwrap_or_else(|| {
             let missing = goal.count.saturating_sub(record.partial_seed_count(inputs));
             let limit = if goal.is_divisible {

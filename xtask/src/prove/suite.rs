@@ -105,7 +105,8 @@ impl Tests {
         arguments
     }
 
-    /// Checks the program's `--list` for [`Tests::arguments`]. The program itself succeeds without a test.
+    /// Checks the output of the program's `--list` for [`Tests::arguments`]. This is needed because
+    /// the program succeeds even if no test matches.
     pub(super) fn check_listing(&self, listing: &str) -> Result<()> {
         let names: Vec<_> = listing
             .lines()

@@ -12,14 +12,16 @@ pub(super) const SECONDS_MAX: u64 = 20 * 60;
 /// In a command, the directory with the release programs.
 pub(super) const PROGRAMS: &str = "{programs}";
 
-/// Each selection of packages has its own features, and so its own optimised build of `core`.
+/// The selection of packages for a build. Each selection has its own features, and so its own
+/// optimised build of `core`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Features {
     /// Those of the image.
     Shipped,
     /// With the planted bugs and the model's access to private state.
     Planted,
-    /// The unoptimised build of `cargo test --workspace`, for a package that neither selects.
+    /// The unoptimised build of `cargo test --workspace`, for a package that the other two do not
+    /// select.
     Workspace,
 }
 

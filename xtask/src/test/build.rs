@@ -23,7 +23,8 @@ impl Built {
         command
             .current_dir(&self.program.directory)
             .env("CARGO_MANIFEST_DIR", &self.program.directory)
-            // End-to-end tests build the broker themselves, and then share this build.
+            // End-to-end tests build the broker themselves. With the same setting, they reuse this
+            // build.
             .env("CARGO_INCREMENTAL", "1");
         command
     }

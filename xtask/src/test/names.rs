@@ -50,7 +50,8 @@ fn names_in(program: &Program) -> Result<BTreeSet<String>> {
         let text = read(&path)?;
         names.extend(declared(&text, "mod"));
         names.extend(macro_arguments(&text));
-        // Production code has many functions, and only the end of some of its files has tests.
+        // Take only the functions from a file's first test on. Those before it are production code,
+        // and would match too many filters.
         if let Some(start) = first_test(&text) {
             names.extend(declared(&text[start..], "fn"));
         }

@@ -89,7 +89,8 @@ fn run_one(name: String, mut command: Command, is_alone: bool) -> Result<Outcome
     let mut child = command
         .spawn()
         .with_context(|| format!("cannot start {name}"))?;
-    // The command holds the pipe's writing end, which would keep the reader waiting.
+    // Drop the command first. It holds the pipe's writing end, so the reader would never see the
+    // end.
     drop(command);
 
     let mut output = String::new();

@@ -70,7 +70,8 @@ pub(super) fn all(workspace: &Metadata) -> Vec<Program> {
 }
 
 fn programs_of(package: &Package) -> impl Iterator<Item = Program> {
-    // The model's feature `search` adds stateright, which changes the features of other libraries.
+    // Leave out the programs that need other features. The model's feature `search` adds
+    // stateright, which changes the features of other libraries.
     let targets = package.targets.iter();
     targets
         .filter(|target| target.test && !requires(target, "search"))

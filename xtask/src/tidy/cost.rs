@@ -14,7 +14,7 @@ const VCPU_HOUR: f64 = 0.0408;
 
 const MONTH_HOURS: f64 = 730.0;
 const MONTH_SECONDS: f64 = MONTH_HOURS * 3600.0;
-/// Also the number of zones and of replicas.
+/// The number of brokers, which is also the number of zones and of replicas.
 const BROKERS: f64 = 3.0;
 const FOLLOWERS: f64 = BROKERS - 1.0;
 const GROUPS: f64 = 3.0;

@@ -49,7 +49,7 @@ fn the_broker_imports_only_lower_layers() {
     expect_none("layers of the broker", &findings);
 }
 
-/// Unlike the table of dependencies, this includes those of tests.
+/// Unlike the table of dependencies, this also covers dev-dependencies.
 #[test]
 fn no_protocol_imports_another() {
     let metadata = MetadataCommand::new()

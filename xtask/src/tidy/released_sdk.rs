@@ -1,4 +1,5 @@
-//! The SDK's compatibility tests are frozen, and whatever they do not name can grow (ADR 44).
+//! Checks that the SDK's compatibility tests are unchanged, and that every public type that they do
+//! not name can grow (ADR 44).
 
 use std::collections::BTreeSet;
 use std::fs;

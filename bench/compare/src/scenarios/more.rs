@@ -36,8 +36,8 @@ const END_TO_END: PacedLoad = PacedLoad {
     linger_ms: 1,
 };
 
-/// The targets of a steady load, with the given labels: Kafka's p50 and p99, and NATS's p99, are no
-/// lower than Headwater's.
+/// Returns the targets of a steady load: Headwater's latency is no higher than Kafka's p50, Kafka's
+/// p99 and NATS's p99. `labels` has their names.
 const fn latency_targets(labels: [&'static str; 3]) -> [Target; 3] {
     let [kafka_p50, kafka_p99, nats_p99] = labels;
     [

@@ -1,5 +1,5 @@
-//! As much of S3 as a broker needs, with no work per byte: it neither copies nor verifies bodies. A
-//! real store does not run on the broker's machine.
+//! The part of S3 that a broker needs. It neither copies nor verifies bodies, because a real store
+//! would not take that CPU time from the broker's machine.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

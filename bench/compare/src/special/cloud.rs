@@ -123,9 +123,9 @@ fn measure_floor(rounds: &mut Rounds) {
     });
 }
 
-/// A new JVM spends half of its time on compiling.
+/// Warms up the Java client, because a new JVM spends half of its time on compiling.
 fn warm_up(java: &mut JavaClient, bench: &Bench) {
-    // A failure recurs in the measurements, which report it.
+    // Ignore a failure here. It would recur in the measurements, which report it.
     drop(catch_panic(|| {
         let broker = TieredBroker::start("2GiB")?;
         let records = broker.fill(COLD, bench.scaled_count(48), bench.scaled_count(1 << 28))?;

@@ -27,7 +27,7 @@ const FLOOR: &str = "floor: write and sync";
 const WITH_INTERVAL: &str = "Headwater, fsync, sync_interval_min 5ms";
 const PREVIOUS_SYNCED: &str = "Previous release, fsync";
 
-/// Kafka is first, because its warm-up also warms the client.
+/// The systems to measure, in order. Kafka is first, because its warm-up also warms the client.
 const SUBJECTS: [(SystemKind, DurabilityClass, Option<&str>); 5] = [
     (SystemKind::Kafka, DurabilityClass::Unsynced, None),
     (SystemKind::Headwater, DurabilityClass::Fsynced, None),
@@ -145,7 +145,7 @@ fn run_on_disks(bench: &mut Bench, rounds: &mut Rounds) -> Result<()> {
             if !bench.has(kind) || interrupt::check().is_err() {
                 continue;
             }
-            // A failure stops the cluster, because its state is unknown.
+            // After a failure the cluster's state is unknown, so it is stopped.
             rounds.measure(
                 setting.map_or(kind.subject(class), |_| WITH_INTERVAL),
                 || {
@@ -166,7 +166,8 @@ fn run_on_disks(bench: &mut Bench, rounds: &mut Rounds) -> Result<()> {
     Ok(())
 }
 
-/// The warm-up also excludes the first use of Headwater's journal from the measurements.
+/// Starts a cluster and warms it up. That also keeps the first use of Headwater's journal out of
+/// the measurements.
 fn start_warm<'a>(
     bench: &mut Bench,
     throttle: &'a Throttle,

@@ -163,7 +163,8 @@ impl Copier {
         Ok(copier)
     }
 
-    /// Both subjects read only committed records, so writing the backlog is not measured.
+    /// Writes a backlog, and measures its copy. Both subjects read only committed records, so they
+    /// cannot start before the whole backlog is written.
     #[tokio::main(flavor = "current_thread")]
     async fn measure(&mut self, source: &mut Source) -> Outcome {
         let records = source.records_per_partition * u64::from(source.partitions);
@@ -175,9 +176,10 @@ impl Copier {
         source
             .kafka
             .load("write-backlog", &self.topic, &arguments)?;
-        // Kafka's dirty pages would delay the broker's syncs.
+        // Flush Kafka's dirty pages now, or they would delay the broker's syncs.
         rustix::fs::sync();
-        // Only a mirror keeps the offset of the commit marker.
+        // A mirror keeps the source's offsets, so the commit marker takes one. MirrorMaker 2
+        // renumbers the records.
         self.end_offset += source.records_per_partition + u64::from(self.mirror_maker.is_none());
         let admin = self.headwater.broker.client().await.admin();
         let mut pids = self.headwater.pids();

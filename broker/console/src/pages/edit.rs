@@ -25,7 +25,7 @@ const UNITS: Units = Units {
 fn editable_topic(call: &Call) -> Result<Topic, BrokerError> {
     let broker = call.broker();
     let image = call.broker().image();
-    // The form shows the settings.
+    // The form shows the topic's settings, so the user must be allowed to describe them.
     broker.topic(
         &image,
         &call.principal,
@@ -42,7 +42,8 @@ fn editable_topic(call: &Call) -> Result<Topic, BrokerError> {
     Ok(topic.clone())
 }
 
-/// The form has every setting, so it carries the revision. It would otherwise undo a concurrent change.
+/// Parses the form. It submits every setting, so it would undo a change that was made since it was
+/// opened. It therefore carries the topic's revision, which must still match.
 fn parse(call: &Call, topic: &Topic) -> Result<TopicChange, BrokerError> {
     if call.required_number::<u64>("revision")? != topic.revision.0 {
         let message = "it has changed since this form was opened; start again from its settings";

@@ -36,7 +36,8 @@ const LOOKUPS_MAX: usize = 8;
 
 pub(super) fn state(group: &GroupSummary) -> Markup {
     match group.state {
-        // A queue without members may have any number of gRPC workers.
+        // Do not call a queue empty. Its gRPC workers are not members, so it may be busy without
+        // any.
         _ if group.kind == GroupKind::Queue => badge("info", "queue"),
         GroupState::Empty => badge("", "empty"),
         GroupState::Stable => badge("good", "stable"),

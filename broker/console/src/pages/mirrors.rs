@@ -139,7 +139,8 @@ fn states(mirror: &Mirror) -> Markup {
     } }
 }
 
-/// Unknown if that of any unpromoted topic is, or the mirror has found no topic.
+/// Returns the lag of all unpromoted topics. It is unknown if the lag of any of them is unknown, or
+/// if the mirror has found no topic.
 fn total_lag(mirror: &Mirror) -> String {
     let topics = mirror.topics.iter();
     topics

@@ -16,7 +16,7 @@ use crate::layout::{Page, empty, qualified};
 /// A request starts no further page of dead letters after this time.
 const DURATION_MAX: Duration = Duration::from_secs(10);
 
-/// The result has a token if dead letters may remain.
+/// Redrives page by page. The result has a page token if dead letters may remain.
 async fn redrive(
     call: &Call,
     key: &GroupKey,

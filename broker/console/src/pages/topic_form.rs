@@ -18,7 +18,8 @@ const COMMON: [&str; 4] = [
     "min_in_sync_replicas",
 ];
 
-/// The operator would revert a change, but not the deletions that it has caused by then.
+/// Rejects a change to a topic that a Kubernetes resource manages. The operator would revert the
+/// change, but could not bring back records that it has deleted by then.
 pub(super) fn check_unmanaged(call: &Call, name: &TopicName) -> Result<(), BrokerError> {
     match call.broker().managed_resources().topics.get(name.as_str()) {
         Some(resource) => Err(BrokerError::invalid(

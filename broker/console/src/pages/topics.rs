@@ -207,7 +207,8 @@ pub(crate) async fn show(call: &Call) -> Reply {
         sort.apply(&mut rows, |it| it.value(sort.column));
         (sort.page(&mut rows, |it| it.topic.name.as_str())?, rows)
     };
-    // The permission depends on the name, so only the form can check it.
+    // The link is shown to everyone. Permission to create a topic depends on its name, so only the
+    // form can check it.
     let create = html! { @if !call.console.settings.is_read_only { a .button href="/create" { "Create a topic…" } } };
     let body = html! {
         (list_heading(call, "Topics", &total, create))

@@ -34,7 +34,7 @@ impl Field {
     pub(super) fn parse(text: &str) -> Result<Field, BrokerError> {
         let invalid = |problem| BrokerError::invalid("field", problem);
         let (path, rest) = parse_path(text.trim()).ok_or_else(|| invalid(SYNTAX))?;
-        // The record's page shows a field as `"item": "Tea",`.
+        // Also accept `"item": "Tea",`, so that a user can paste a line from a record's page.
         let (operator, literal) = match rest.strip_prefix(':') {
             Some(literal) => ("=", literal.trim_end_matches(',')),
             None => rest.split_at(rest.len() - rest.trim_start_matches(OPERATOR_CHARS).len()),
@@ -51,7 +51,8 @@ impl Field {
         let literal = literal.trim();
         let (value, number) = match parse_quoted(literal) {
             Some((value, "")) => (value, None),
-            // Base64 ends in `=`.
+            // A second operator in the value is a mistake. A trailing `=` is allowed, because
+            // Base64 ends with it.
             _ if literal.trim_end_matches('=').contains(['=', '<', '>']) => {
                 return Err(invalid(
                     "write one comparison; put a value with = < or > in quotes",
@@ -114,7 +115,8 @@ impl Field {
         let string = serde_json::from_str::<String>(raw).ok();
         let text = string.as_deref().unwrap_or(raw);
         match &self.number {
-            // Protobuf's JSON has 64-bit numbers in strings.
+            // Also compare a number inside a string, because Protobuf's JSON writes 64-bit numbers
+            // as strings.
             Some((number, _)) if self.is_ordered() => Some(Decimal::parse(text)?.cmp(number)),
             None if self.is_ordered() => Some(string?.cmp(&self.value)),
             Some((number, _)) if Decimal::parse(raw).as_ref() == Some(number) => {

@@ -103,13 +103,15 @@ impl Query {
     }
 }
 
-/// Returns the selected partition too, because the list writes a position as `partition:offset`.
+/// Parses the start of the list. It also returns a partition, because the list shows positions as
+/// `partition:offset`, and a user may paste one.
 fn parse_start(call: &Call) -> Result<(Option<i32>, Option<Position>), BrokerError> {
     let mut partition = call.number("partition")?;
     let text = call.get("at").trim();
     let invalid = |problem| BrokerError::invalid("at", format!("{text:?} {problem}"));
     let (index, offset) = match text.split_once(':').map(|(index, it)| (index.parse(), it)) {
-        // 12:05 is a time of day.
+        // If the second part has a leading zero, as in 12:05, this is a time of day and not
+        // `partition:offset`.
         Some((Ok(index), it)) if it == "0" || !it.starts_with('0') => {
             (Some(index), parse_integer(it))
         }

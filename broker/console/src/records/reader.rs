@@ -23,7 +23,8 @@ use crate::call::{Call, record_link};
 use crate::format::time;
 use crate::text::Preview;
 
-/// The limits of one tenant. The pools are a third larger.
+/// The concurrent searches and tails of one tenant. The pools that all tenants share are a third
+/// larger.
 const SEARCHES_MAX: usize = 2;
 const TAILS_MAX: usize = 8;
 /// A search holds its permit for at most this long, so another waits as long.
@@ -79,7 +80,8 @@ impl Call {
         ))
     }
 
-    /// The limits apply without principals too, because they protect the broker's CPU.
+    /// Returns the tenant whose limits apply. They apply even if the cluster has no principals,
+    /// because they protect the broker's CPU.
     fn tenant(&self) -> Tenant {
         self.principal.usage().last().map(|(name, _)| name.clone())
     }

@@ -1,4 +1,5 @@
-//! Memory by the prefixes of names. It needs no recount when the tenants change.
+//! Counts memory by the prefixes of names, instead of by tenant. A tenant's usage is derived from
+//! these, so nothing is counted again when the tenants change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -9,9 +10,10 @@ use crate::security::Tenants;
 #[derive(Debug, Default)]
 pub(crate) struct Ledger {
     total: usize,
-    /// A name counts under `namespace/`, and under `namespace/label.` if it starts with a DNS label.
+    /// A name counts under `namespace/`. If it starts with a DNS label and a dot, it also counts
+    /// under `namespace/label.`, because that label may be a tenant.
     by_prefix: BTreeMap<Box<str>, usize>,
-    /// Includes this ledger until it is dropped.
+    /// The broker's total, which includes this ledger until it is dropped.
     parent: Option<SharedLedger>,
 }
 

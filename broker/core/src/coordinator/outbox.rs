@@ -8,8 +8,8 @@ use headwater_record::{Batch, BatchBuilder, Compression, Offset, Record};
 
 use super::limits::BATCH_BYTES;
 
-/// The outbox as one of its state machines sees it. `O` is that state machine's own output, so it
-/// need not know the others.
+/// The outbox, as one state machine sees it. `O` is that state machine's own output type, so it
+/// need not know the outputs of the others.
 pub(crate) trait Writer<O> {
     /// Appends a record and returns the offset after it.
     fn write(&mut self, value: Vec<u8>, wall_ms: i64) -> Offset;

@@ -1,4 +1,4 @@
-//! Reads the records of the log, and notes the positions at which committed ones are missing.
+//! Reads the records of the log, and notes where committed records are missing.
 
 use std::ops::Range;
 
@@ -48,7 +48,8 @@ pub enum LoadError {
 pub struct ReplayContext {
     /// Records may be missing before the first batch of this leader epoch.
     pub loss_epoch: LeaderEpoch,
-    /// Whether no other replica is complete and intact. Only then is damage skipped.
+    /// Whether no other replica is complete and intact. Only then does the replay skip damaged
+    /// records.
     pub is_last_copy: bool,
 }
 
@@ -66,7 +67,8 @@ impl ReplayContext {
     }
 }
 
-/// The place of missing records. The state that precedes it may be outdated.
+/// The position at which records are missing. State that was last written before it may be
+/// outdated.
 #[derive(Debug, Default)]
 pub(crate) struct Loss {
     /// The end of the records that precede the last gap.
@@ -82,7 +84,8 @@ pub(crate) struct Replayer {
     pub(crate) end: Offset,
     pub(crate) log_bytes: u64,
     pub(crate) loss: Loss,
-    /// The offset at which an election has lost records, until it is reached.
+    /// The offset at which an unclean election has lost records. `None` once the replay has reached
+    /// it.
     election_loss: Option<Offset>,
 }
 

@@ -18,7 +18,8 @@ impl Generation {
             .flat_map(|it| &it.assignment.partitions)
     }
 
-    /// A subscription is empty if the broker could not parse it.
+    /// Whether the broker knows every member's topics. A subscription that it could not parse is
+    /// stored as empty.
     fn has_known_subscriptions(&self) -> bool {
         let mut members = self.members.values();
         self.protocol_type == CONSUMER_PROTOCOL_TYPE
@@ -27,7 +28,7 @@ impl Generation {
 }
 
 impl Group {
-    /// Ends the abandonment of the topics of assigned partitions.
+    /// Marks the topics of assigned partitions as in use again.
     pub(super) fn resume_topics<'a>(&mut self, assigned: impl Iterator<Item = &'a PartitionKey>) {
         for partition in assigned {
             if let Some(topic) = self.topics.get_mut(&TopicId(partition.topic)) {

@@ -37,7 +37,7 @@ pub(crate) struct Config {
 
 /// The memory outside this coordinator's groups.
 pub(crate) struct Admission<'a> {
-    /// Its `other_bytes` include this partition's other state machines.
+    /// `context.other_bytes` also counts the other state machines of this partition.
     pub(crate) context: MemoryContext,
     pub(crate) tenants: &'a TenantCache,
     /// The groups of all coordinators.

@@ -1,5 +1,5 @@
-//! The ends of a cluster's tiered partitions, which tie a backup of offsets to the records that
-//! the groups had written by then.
+//! The log ends of a cluster's tiered partitions. A backup of offsets includes them, so that a
+//! restore can tell which records the groups may have written by then.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,8 @@ use crate::pb::group as pb;
 pub struct PartitionEnd {
     /// 0 if the log has no records.
     pub offset: Offset,
-    /// A later leader may have other records below `offset`.
+    /// The epoch of the leader that reported `offset`. A later leader may have other records below
+    /// that offset.
     pub leader_epoch: LeaderEpoch,
 }
 
@@ -48,7 +49,8 @@ impl LogEnds {
         }
     }
 
-    /// Adds another broker's report. Of two leaders, the later one counts.
+    /// Adds another broker's report. If both report a partition, the one from the later leader
+    /// counts.
     pub fn merge(&mut self, other: LogEnds) {
         self.revision = self.revision.max(other.revision);
         for (key, reported) in other.partitions {

@@ -1,7 +1,8 @@
 //! Continues after the log has lost committed records, by an election or by damage.
 //!
-//! The remaining records may describe an older state than clients have seen. Offsets
-//! are kept. Memberships are not, because their epochs would repeat.
+//! The remaining records may describe an older state than clients have seen. Offsets are kept.
+//! Members are removed, because the group would otherwise issue epochs that clients have already
+//! seen.
 
 use super::coordinator::GroupCoordinator;
 use super::key::GroupEpoch;
@@ -9,14 +10,15 @@ use super::state::Change;
 use crate::coordinator::Loss;
 
 impl GroupCoordinator<'_> {
-    /// Removes the members that a loss may have affected. The records of this step follow the loss, so a
-    /// successor does not repeat it.
+    /// Removes the members that a loss may have affected. These removals are written after the
+    /// point of the loss, so the next coordinator does not repeat them.
     pub(crate) fn recover_from(&mut self, loss: &Loss) {
         let epoch = GroupEpoch(self.outbox.end().get());
         let empty_since_ms = Some(self.context.now.wall_ms);
         let mut changes = Vec::new();
         for (key, group) in self.state.groups.after(None) {
-            // A group's records after damage may depend on a skipped revocation.
+            // A group is affected if its last record precedes the loss. After damage, every group
+            // is: even its later records may depend on a revocation that was skipped.
             if loss.damage.is_some() || group.written_end <= loss.end {
                 let removals = group.members.keys().cloned().map(Change::MemberRemoved);
                 let emptied = removals.chain([Change::group(group.kind, epoch, empty_since_ms)]);

@@ -65,7 +65,8 @@ impl GroupCoordinator<'_> {
             return Ok(());
         }
         let tenants = self.memory.tenants.get();
-        // Transactional ids have a limit of their own, so those of others do not lower this one.
+        // Other tenants' groups lower this tenant's limit. Their transactional ids do not, because
+        // those have a limit of their own.
         let [other_groups, other_ids] =
             [self.memory.groups, self.memory.transactional_ids].map(|it| {
                 it.lock()

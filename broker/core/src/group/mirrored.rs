@@ -13,13 +13,15 @@ use super::state::CommittedOffset;
 use crate::ids::Revision;
 use crate::names::GroupKey;
 
-/// The serial of a restored offset. Every checkpoint replaces it, also if the revision was set back.
+/// The serial of a mirrored offset after a restore. It is the lowest, so that every checkpoint
+/// replaces the offset, even though the restore may have set the revision back.
 pub(super) const LOWEST_SERIAL: NonZeroU64 = NonZeroU64::MIN;
 
 /// One group's part of a checkpoint. The group must be empty, and is created if missing.
 #[derive(Clone, Debug)]
 pub struct CommitMirrored {
-    /// The metadata revision at which the checkpoint started. It fences a former controller.
+    /// The metadata revision at which the checkpoint started. A former controller has a lower one,
+    /// and so cannot overwrite newer offsets.
     pub serial: Revision,
     pub offsets: Vec<MirroredOffset>,
 }
@@ -29,15 +31,17 @@ pub struct MirroredOffset {
     pub partition: PartitionKey,
     pub offset: Offset,
     pub metadata: String,
-    /// Set for an adopted topic. A client's own commit then stays only if it is higher.
+    /// Whether this offset replaces a lower one that a local client has committed. Set for an
+    /// adopted topic.
     pub replaces_own: bool,
 }
 
 impl CommitMirrored {
-    /// Returns for each offset whether the group is now at it, or at one of a later checkpoint.
+    /// Returns, for each offset, whether the group now has it or one from a later checkpoint.
     ///
     /// # Errors
-    /// Fails if a retry may store more, as when the coordinator does not know a new partition yet.
+    /// Fails if a retry could store more offsets, as when the coordinator does not know a new
+    /// partition yet.
     pub fn accepted(response: Response) -> Result<Vec<bool>, Rejection> {
         let Response::Partitions(results) = response else {
             return Err(Rejection::NotCoordinator);

@@ -76,7 +76,8 @@ impl GroupCoordinator<'_> {
                 self.renew_session(key, caller)?;
                 Committer::Consumer(&caller.member, caller.epoch, condition)
             }
-            // A survivor's log still lists the members from before the recovery.
+            // During a restore, do not require an empty group. A survivor's log still lists the
+            // members from before the recovery.
             None if self.memory.context.is_restoring => Committer::NonMember,
             None => {
                 self.check_empty(key)?;
@@ -180,7 +181,9 @@ impl GroupCoordinator<'_> {
     /// Returns the topic's partition count when the group first used it, or the current count if
     /// the topic is new to the group.
     fn initial_partitions(&self, key: &GroupKey, topic: TopicId) -> u32 {
-        // A backup lacks the count. With `latest`, the jobs in an added partition would be skipped.
+        // A backup does not have this count. Treat all partitions of a restored queue as new, so
+        // that they start at the log start. Otherwise `latest` would skip the jobs in a partition
+        // that was added later.
         if self.memory.context.is_restoring && self.is_queue(key) {
             return 0;
         }
@@ -328,7 +331,7 @@ impl GroupCoordinator<'_> {
                     .get(&topic)
                     .is_some_and(|it| it.offsets.is_empty())
             {
-                // A queue's workers read a topic that has no offsets, too.
+                // A topic belongs to a queue even before it has any offsets, so keep its entry.
                 topics.entry(topic).or_default();
             }
         }

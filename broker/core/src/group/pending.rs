@@ -58,7 +58,8 @@ struct Pending {
     groups: BTreeMap<GroupKey, BTreeMap<PartitionKey, PendingOffset>>,
     /// End offset of its first record.
     first_end: Offset,
-    /// Whether the producer has reached this coordinator. False if all offsets were replayed.
+    /// Whether the producer has sent offsets to this coordinator itself. False if all its offsets
+    /// come from the replay of the log.
     is_received: bool,
     bytes: usize,
 }

@@ -21,10 +21,11 @@ use crate::pb::group as pb;
 pub struct RestoredOffsets {
     /// They replace the stored offsets.
     pub groups: Vec<GroupOffsets>,
-    /// The revision of the recovered metadata. Older metadata means that the recovery was abandoned.
+    /// The revision of the recovered metadata. If the broker starts with older metadata, the
+    /// recovery was abandoned, and these offsets do not apply.
     pub revision: Revision,
-    /// Whether stored offsets that `groups` lacks return to the log start, because their output may
-    /// be lost.
+    /// Whether stored offsets that are not in `groups` are moved back to the log start, because the
+    /// output of their records may be lost.
     pub rewinds_others: bool,
 }
 
@@ -54,17 +55,17 @@ impl RestoredOffsets {
         Ok((restored.revision <= image.revision()).then_some(restored))
     }
 
-    /// Removes the file durably. If it returned after a crash, it would undo later commits.
+    /// Removes the file durably. If it reappeared after a crash, it would undo later commits.
     pub fn remove(disk: &dyn Disk) -> io::Result<()> {
         disk.remove_file(Path::new(Self::FILE))?;
         disk.sync_dir(Path::new(""))
     }
 
-    /// Returns the commits to make before any client connects. `stored` are the groups in the
+    /// Returns the commits to make before any client connects. `stored` has the groups in the
     /// survivor's log, and `logs` the offsets of each open partition.
     ///
-    /// No offset stays beyond its log's end, where it would skip the records that reuse lost offsets.
-    /// None is set below the start, where a client would follow its reset policy, often to the end.
+    /// Each offset is kept within its log. Beyond the end, it would skip new records that reuse
+    /// lost offsets. Below the start, a client would follow its reset policy, often to the end.
     /// Mirrored offsets get the lowest serial. A queue keeps only its start offsets.
     pub fn into_commits(
         self,

@@ -193,7 +193,8 @@ pub(super) struct GroupTopic {
     /// consumed from their first record.
     pub(super) initial_partitions: u32,
     pub(super) offsets: BTreeMap<PartitionIdx, CommittedOffset>,
-    /// Queues only. A partition that has only an offset was not read since its reset.
+    /// The state of a queue's partitions. A partition that has an offset but no entry here has not
+    /// been read since its reset.
     pub(super) queue: BTreeMap<PartitionIdx, StoredPartition>,
     /// Wall-clock time at which a check found that no member uses the topic. A commit or an
     /// assignment clears it.
@@ -378,7 +379,8 @@ impl Group {
     pub(super) fn changes(&self) -> Vec<Change> {
         let mut changes = vec![Change::group(self.kind, self.epoch, self.empty_since_ms)];
         for (&topic, state) in &self.topics {
-            // An offset would drop a queue's state, and the log can end between the two records.
+            // Omit the plain offsets of partitions that have queue state. Replaying such an offset
+            // drops that state, and the log could end before the record that restores it.
             let offsets: Vec<_> = state
                 .offsets
                 .iter()

@@ -171,7 +171,8 @@ fn compile_native(pattern: &str) -> Result<Regex, regex::Error> {
             .size_limit(PATTERN_COMPILED_BYTES_MAX)
             .build()
     };
-    // A pattern such as `a)|(b` is invalid, but would compile inside the parentheses.
+    // Compile the bare pattern first. One such as `a)|(b` is invalid, but would compile inside our
+    // parentheses.
     compile(pattern)?;
     compile(&format!("^(?:{pattern})$"))
 }

@@ -35,7 +35,8 @@ impl GroupCoordinator<'_> {
             .classic
             .get(key)
             .map(|group| group.next_deadline_ms(self.state.sessions_start_ms));
-        // A queue never expires: it may have unfinished records, and workers that are no members.
+        // A queue never expires, even without members: it may have unfinished records, and gRPC
+        // workers are not members.
         let has_deadline = |it: &&Group| it.kind != GroupKind::Queue || it.empty_since_ms.is_none();
         let Some(group) = self.state.groups.get(key).filter(has_deadline) else {
             return;

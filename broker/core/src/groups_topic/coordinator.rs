@@ -240,7 +240,8 @@ impl Coordinator {
             .step(&mut self.outbox, log_bytes, state_bytes, write_part);
     }
 
-    /// Runs in every build, and visits no group. The conditions hold for any replayed log.
+    /// Asserts the invariants, in every build. It visits no group, so it is cheap. No replayed log
+    /// can violate them.
     fn check_invariants(&self, end_before: Offset) {
         let end = self.outbox.end();
         assert!(

@@ -37,7 +37,7 @@ use crate::ids::PartitionIdx;
 use crate::replica;
 use crate::step::Ticket;
 
-/// Log filters name this target, so it does not follow the module's path.
+/// Users' log filters name this target, so it stays the same although the module has moved.
 const LOG_TARGET: &str = "headwater_core::group::driver";
 
 /// Starts, steps and abandons the coordinators of one partition. A broker has one driver for each

@@ -227,7 +227,8 @@ fn replication_findings(image: &Image) -> impl Iterator<Item = Finding> {
     findings.into_iter().flatten()
 }
 
-/// Raised only while enough brokers accept replicas for the remedy to work.
+/// Reports topics with one replica, but only if enough brokers accept replicas for the remedy to
+/// work.
 fn unreplicated_finding(image: &Image) -> Option<Finding> {
     let hosts = image.brokers().filter(|broker| broker.accepts_replicas());
     let factor = hosts.take(RECOMMENDED_REPLICAS).count() as u32;

@@ -53,7 +53,8 @@ impl Finding {
         }
     }
 
-    /// Overrides the default remedy, which must name the same commands: only those have a test.
+    /// Overrides the default remedy. It may name only the commands that the default names, because
+    /// only those are tested.
     pub fn with_remedy(self, remedy: impl Into<String>) -> Finding {
         let remedy = remedy.into();
         let is_declared = |command: &str| {

@@ -6,7 +6,8 @@ use crate::ids::BrokerId;
 use crate::metadata::{Image, Partition, Topic};
 use crate::placement::default_replacement;
 
-/// Keeps a remedy readable. Once these commands have run, the finding shows the next ones.
+/// Maximum number of commands in a remedy, which keeps it readable. Once these commands have run,
+/// the finding shows the next ones.
 const COMMANDS_MAX: usize = 8;
 
 fn list(mut commands: impl Iterator<Item = String>) -> String {
@@ -39,7 +40,7 @@ pub(super) fn for_fenced_broker(image: &Image, broker: BrokerId) -> String {
     format!("{start}; only if its disk is lost, {replace}. On Kubernetes the operator does that")
 }
 
-/// Names only the first broker, because each needs its own replacement.
+/// Returns a remedy for the first awaited broker only, because each one needs its own replacement.
 pub(super) fn for_unverified_leader(image: &Image, awaited: &BTreeSet<BrokerId>) -> Option<String> {
     let old = *awaited.first()?;
     Some(format!(
@@ -71,7 +72,8 @@ pub(super) fn for_leaderless_partitions(image: &Image) -> String {
              lack with {elections}"
         );
     }
-    // One that is not leaving yet comes first: its copy keeps the others' from being the last.
+    // Name a broker that is not being replaced yet first. As long as it has a copy, the others do
+    // not hold the last one.
     let holders = leaderless().flat_map(|(_, _, partition)| &partition.replicas);
     let down = holders
         .filter_map(|id| image.broker(*id))
@@ -85,7 +87,8 @@ pub(super) fn for_leaderless_partitions(image: &Image) -> String {
     }
 }
 
-/// Any live replica will do, because the election prefers a better copy to the named one.
+/// Returns a replica to name in an unclean election. Any live one will do, because the election
+/// picks the best copy even if another was named.
 fn unclean_candidate(image: &Image, partition: &Partition) -> Option<BrokerId> {
     let mut replicas = partition.replicas.iter().copied();
     replicas.find(|id| image.broker(*id).is_some_and(|broker| !broker.fenced))

@@ -84,7 +84,7 @@ pub enum Applied {
     /// The disruption token was taken or returned.
     DisruptionTokenChanged,
     SecurityChanged,
-    /// The pause of cleanup has an end time now, or has ended.
+    /// The pause of cleanup has been given an end time, or has ended.
     CleanupPauseChanged,
     GroupSettingsChanged,
     /// A mirror, a link or a read-only flag changed.

@@ -159,7 +159,7 @@ pub enum Command {
     ElectLeaders(ElectLeaders),
     /// Changes users, rules, quotas, issuers or the login switch. Idempotent.
     ChangeSecurity(ChangeSecurity),
-    /// Sets the end of a [`super::CleanupPause`]. Has no effect if it has one.
+    /// Sets the end of a [`super::CleanupPause`]. Has no effect if the pause already has an end.
     ScheduleCleanup {
         /// Unix milliseconds.
         time_ms: i64,

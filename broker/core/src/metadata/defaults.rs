@@ -20,9 +20,10 @@ pub struct ConfiguredDefaults {
 impl ConfiguredDefaults {
     /// Returns the defaults that this broker proposes.
     ///
-    /// An omitted setting never shortens retention. After a restore or a recovery it changes nothing,
-    /// because the configuration may have been lost with the cluster. While cleanup is paused, a stated
-    /// setting does not shorten retention either: a survivor's configuration may be stale.
+    /// A setting that the configuration omits never shortens retention. After a restore or a
+    /// recovery it changes nothing at all, because the old configuration may have been lost with
+    /// the cluster. While cleanup is paused, not even an explicit setting shortens retention,
+    /// because a survivor's configuration may be stale.
     pub fn proposal(&self, image: &Image) -> TopicDefaults {
         let mut proposal = self.values.clone();
         let Some(stored) = image.topic_defaults() else {
@@ -36,7 +37,7 @@ impl ConfiguredDefaults {
             let (Some(key), Some(old)) = (setting.key, stored.config.get(setting)) else {
                 continue;
             };
-            // -1 means no limit, and is the largest unsigned number.
+            // Compare as unsigned numbers, so that -1, which means no limit, is the largest.
             let is_lower = |new: i64| new.cast_unsigned() < old.cast_unsigned();
             let shortens_retention = matches!(setting.name, "retention_ms" | "retention_bytes")
                 && proposal.config.get(setting).is_some_and(is_lower);
@@ -56,8 +57,8 @@ impl ConfiguredDefaults {
 }
 
 impl TopicDefaults {
-    /// Stands in for the defaults of a cluster whose bucket does not have them. Its retention may
-    /// have been unlimited.
+    /// Returns the defaults to assume if a cluster's bucket does not have them. Retention is
+    /// unlimited, because the real one may have been.
     pub fn unknown() -> TopicDefaults {
         let config = TopicConfig {
             retention_ms: Some(Retention::Unbounded),

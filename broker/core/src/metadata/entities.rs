@@ -257,8 +257,9 @@ impl Partition {
     }
 }
 
-/// The end of a replica's log. A log with a greater `LogEnd` has the other's committed records,
-/// except those that a still later leader has committed without appending any.
+/// The end of a replica's log. Of two logs, the one with the greater `LogEnd` has the other's
+/// committed records. The exception is records that a still later leader has committed without
+/// appending any of its own.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LogEnd {
     /// The last leader epoch in the log, or `None` if nothing was ever written.

@@ -280,8 +280,8 @@ impl Image {
         self.topics.get(name).map(Arc::as_ref)
     }
 
-    /// Resolves a Kafka topic name. A missing `a.b` is in the namespace `a` if that is a tenant, and
-    /// otherwise in the default one.
+    /// Resolves a Kafka topic name. If no topic matches `a.b`, the name is placed in the namespace
+    /// `a` if that is a tenant, and otherwise in the default namespace.
     pub fn resolve_kafka_name(
         &self,
         name: &str,

@@ -16,7 +16,8 @@ pub struct Mirror {
     /// The revision of its creation, which distinguishes it from a deleted mirror of the same name.
     pub id: Revision,
     pub config: MirrorConfig,
-    /// Pinned at the first contact.
+    /// The source's cluster id, stored at the first contact. Later connections must report the
+    /// same.
     pub source_cluster: Option<String>,
     pub is_paused: bool,
     /// Unix time at which a completed checkpoint read the source. Later ones may not be recorded yet.
@@ -35,7 +36,8 @@ impl Mirror {
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct MirrorConfig {
-    /// Names a file on the brokers. Address and credentials thus stay out of the metadata.
+    /// The name of a properties file on the brokers. The source's address and credentials are in
+    /// that file, so they stay out of the metadata.
     pub source: String,
     pub topics: NameFilter,
     pub groups: NameFilter,
@@ -84,8 +86,8 @@ pub struct MirrorLink {
     pub source_id: Option<TopicId>,
     pub state: LinkState,
     pub phase: CopyPhase,
-    /// No tombstone that the source had by this Unix time was missed. 0 if only a verification can
-    /// show that the copy is whole.
+    /// The copy has every tombstone that the source had at this Unix time. 0 if the copy is in
+    /// doubt, so that only a verification can show that it is complete.
     pub complete_time_ms: i64,
 }
 
@@ -101,7 +103,7 @@ pub enum LinkState {
     Paused,
     /// The source was recreated, truncated or has diverged. Only a promotion can follow.
     Failed(String),
-    /// Final. Has the log end of each partition at the promotion.
+    /// The final state. It has the log end of each partition at the promotion.
     Promoted {
         ends: Vec<Offset>,
     },
@@ -111,7 +113,8 @@ pub enum LinkState {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CopyPhase {
     FirstCopy,
-    /// The topic had records before the link. Checkpoints advance clients' own offsets too.
+    /// The topic already had records when it was linked. Checkpoints then also advance offsets that
+    /// local clients have committed.
     Adopted,
     Checkpointed,
     AdoptedAndCheckpointed,
@@ -146,7 +149,7 @@ pub struct ChangeMirror {
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum MirrorChange {
-    /// Unlinks the topics that no longer match.
+    /// Replaces the configuration, and unlinks the topics that no longer match.
     Configure(MirrorConfig),
     SetPaused(bool),
     /// Sets [`Mirror::source_cluster`], once.
@@ -179,7 +182,8 @@ impl Topic {
         self.link.as_deref().filter(|link| !link.is_promoted())
     }
 
-    /// Returns the limits on age and size. A mirrored log's start follows the source's instead.
+    /// Returns the limits on age and size. A mirrored topic has none, because its log start follows
+    /// the source's.
     pub fn retention_limits(&self, effective: &EffectiveConfig) -> (Option<u64>, Option<u64>) {
         match self.unpromoted_link() {
             Some(_) => (None, None),

@@ -388,8 +388,9 @@ impl TopicConfig {
             && !self.kafka.has_empty_policy()
     }
 
-    /// Returns the settings that a cluster stores as its topic defaults. Those from
-    /// [`COMPACTION_LEVEL`] on have no configurable default, and storing them would raise the level.
+    /// Returns the settings that a cluster stores as its topic defaults. It omits those that need
+    /// [`COMPACTION_LEVEL`] or higher: they have no configurable default, and storing them would
+    /// raise the feature level.
     pub fn from_defaults(defaults: EffectiveConfig) -> TopicConfig {
         let mut config = TopicConfig::from(defaults);
         let recent = TOPIC_SETTINGS

@@ -290,8 +290,9 @@ impl Storage {
         }
     }
 
-    /// Returns whether the small files of a truncation fit, and releases the reserve if they need it.
-    /// A truncation cannot be retried after a failed write. Blocks.
+    /// Returns whether the disk has space for the small files that a truncation writes, and
+    /// releases the reserve if they need it. This is checked first, because a truncation cannot be
+    /// retried after a failed write. Blocks.
     pub(super) fn make_space_for_truncation(&self) -> bool {
         let bytes = (self.limits.reserve_bytes / 2)
             .clamp(TRUNCATION_SPACE_BYTES_MIN, TRUNCATION_SPACE_BYTES_MAX);

@@ -15,7 +15,8 @@ use crate::metadata::{Image, LogEnd, RECOVERY_LEVEL};
 /// The log of a replica or a former replica.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LogCopy {
-    /// Has the epoch of the last record. A deposed leader's log may end with an empty epoch.
+    /// The log's end, with the epoch of its last record. That may not be its last epoch: a deposed
+    /// leader's log may end with an epoch that has no records.
     pub end: LogEnd,
     /// The first offset of that epoch.
     pub epoch_start: Offset,
@@ -44,7 +45,8 @@ impl LogCopy {
         }
     }
 
-    /// Whether this log ends before `committed`, or has a later epoch's record in place of its last.
+    /// Whether this log lacks the last record of `committed`. Either it ends before that record, or
+    /// it has a record of a later epoch at that offset.
     fn lacks(&self, committed: LogEnd) -> bool {
         self.end.offset < committed.offset
             || (self.end.leader_epoch > committed.leader_epoch
@@ -57,8 +59,8 @@ impl LogCopy {
 pub struct Copies(BTreeMap<PartitionKey, BTreeMap<BrokerId, LogCopy>>);
 
 impl Copies {
-    /// Returns the brokers that must all report. Empty if one is too old for that, because its copy
-    /// could not be compared.
+    /// Returns the live brokers, which must all report their copies. Returns none if one of them is
+    /// too old to report, because its copy could not be compared.
     pub fn brokers_to_query(image: &Image) -> Vec<BrokerId> {
         let live = || image.brokers().filter(|broker| !broker.fenced);
         if live().any(|broker| broker.feature_level_max < RECOVERY_LEVEL) {
@@ -79,9 +81,10 @@ impl Copies {
 
     /// Returns the broker with the best copy: `preferred`, unless another one's is better.
     ///
-    /// The commit marks count first: a leader commits records of earlier epochs without writing any
-    /// of its own, so a higher epoch does not imply them. The end counts next. A shorter leader would
-    /// truncate the other copy, whereas a damaged leader is repaired from its followers.
+    /// Commit marks are compared first. A higher epoch does not imply more committed records,
+    /// because a leader commits records of earlier epochs without writing any of its own. Log ends
+    /// are compared next, before damage: a shorter leader would truncate the other copy, whereas a
+    /// damaged leader is repaired from its followers.
     pub fn best(&self, key: PartitionKey, preferred: Option<BrokerId>) -> Option<BrokerId> {
         let copies = planted::substitute(Bug::LiveCopiesIgnored, self.0.get(&key), None);
         let copies = copies.into_iter().flatten();

@@ -45,7 +45,8 @@ pub enum Operation {
     /// Elects the best live copy of a leaderless partition. Records that it lacks are lost.
     ElectUncleanLeader {
         partition: PartitionKey,
-        /// Must hold a copy of the partition. Leads unless another one's is better.
+        /// This broker must hold a copy of the partition. It becomes the leader unless another
+        /// broker's copy is better.
         broker: BrokerId,
     },
 }
@@ -57,7 +58,7 @@ pub enum LastCopies {
     Reject,
     /// They stay on that broker, without a leader. All other replicas move.
     Keep,
-    /// They continue with the best copy on a live disk.
+    /// The partitions continue with the best copy on a live disk.
     Abandon,
 }
 

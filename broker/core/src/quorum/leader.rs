@@ -121,8 +121,8 @@ impl Quorum {
             return;
         }
         if !is_rejected {
-            // A follower reports its own commit index for a snapshot. That exceeds this log if a
-            // majority of the disks was restored from old copies.
+            // In response to a snapshot, a follower reports its own commit index. That can be
+            // beyond this log, if a majority of the disks was restored from old copies. Ignore it.
             if match_index > self.log.last().index {
                 return;
             }

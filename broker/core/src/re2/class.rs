@@ -86,7 +86,7 @@ impl Translator<'_> {
         let (name, has_caret) = strip_negation(self.argument(1).unwrap_or_default());
         let is_negated = is_negated != has_caret;
         let class = match name {
-            // RE2/J does not add the upper case to this category.
+            // When it ignores case, RE2/J does not add upper-case letters to this category.
             "Ll" => return Ok(look_up(r"\p{Ll}").map(|it| negate_if(is_negated, it))),
             "C" => r"[\p{Cc}\p{Cf}\p{Co}]".to_owned(),
             // UTF-8 has no surrogates.
@@ -113,7 +113,7 @@ impl Translator<'_> {
     fn escape(&mut self) -> Option<u32> {
         let octal = self.rest.chars().take(3).take_while(|it| it.is_digit(8));
         let digits = octal.count();
-        // A single other digit would be a backreference.
+        // Octal needs a leading 0 or a second digit. A single other digit would be a backreference.
         if digits > 1 || self.rest.starts_with('0') {
             return u32::from_str_radix(self.take(digits)?, 8).ok();
         }
@@ -153,7 +153,7 @@ impl Translator<'_> {
         static UNICODE: LazyLock<ClassUnicode> =
             LazyLock::new(|| table(r"\p{Changes_When_Casemapped}"));
         if self.flags.ignores_case {
-            // Folding visits each character, so it gets only those that matter.
+            // Case folding visits each character of a class, so fold only those that have a case.
             let mut cased = class.clone();
             cased.intersect(match self.alphabet {
                 Alphabet::Ascii => &ASCII,

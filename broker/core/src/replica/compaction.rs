@@ -77,9 +77,11 @@ impl LocalLog {
         }
     }
 
-    /// Applies the leader's tombstone removal offset on a follower. Returns `false` if the leader
-    /// may have removed tombstones that this log has yet to copy, for values that it holds. That
-    /// happens only to a log that the leader did not count, such as an old disk.
+    /// Applies the leader's tombstone removal offset on a follower.
+    ///
+    /// Returns `false` if this log may hold values whose tombstones the leader removed before this
+    /// log copied them. That happens only to a log that the leader did not wait for, such as an old
+    /// disk.
     pub(super) fn follow_tombstone_removal_offset(
         &mut self,
         tombstone_removal_offset: Offset,
@@ -101,9 +103,11 @@ impl LocalLog {
         true
     }
 
-    /// Drops the local copies of the records that the tier has compacted, so that no reader gets a
-    /// value from the disk and then misses its tombstone in the tier. Also drops those whose marker
-    /// is lost, because an abort here must not hide records that the tier has as committed.
+    /// Drops the local copies of the records that the tier has compacted. Otherwise a reader could
+    /// get a value from the disk, and then miss its tombstone in the tier.
+    ///
+    /// Also drops the copies of records whose transaction marker is lost. An abort here must not
+    /// hide records that the tier has as committed.
     pub(super) fn drop_superseded_copies(&mut self, outputs: &mut Vec<Output>) {
         let to = self.tier_first_dirty_offset.max(self.tier_outcomes.end);
         if self.failed

@@ -27,7 +27,8 @@ pub struct ReplicaConfig {
     /// Whether appends are accepted even while the disk counts as full. Set if the writer does its
     /// own check for free disk space.
     pub uses_reserve: bool,
-    /// Whether the log start advances because later records repeat the state of the earlier ones.
+    /// Whether the log starts at a snapshot: its start advances only once later records repeat the
+    /// state of the earlier ones.
     pub starts_at_snapshot: bool,
     /// Whether records must reach the tier within a set time.
     pub has_recovery_point: bool,
@@ -50,8 +51,8 @@ pub struct ReplicaConfig {
 pub struct ReadOnly {
     /// The mirror that owns the topic, or empty.
     pub mirror: String,
-    /// The topic's revision if no mirror may append either. A log end that is reported with this
-    /// revision is final, once no transaction is open.
+    /// Set to the topic's revision if not even a mirror may append. A log end that is reported with
+    /// this revision is final, once no transaction is open.
     pub stopped_revision: Option<Revision>,
 }
 

@@ -12,7 +12,7 @@ pub enum Disposal {
     Keep,
     /// The replica was removed, and its records are safe on other brokers.
     Delete,
-    /// The replica was removed, but no other broker may have some of its records.
+    /// The replica was removed, but it may hold the only copy of some records.
     Quarantine,
     /// Replace the files with an empty log, which then replicates from the leader.
     Reset,

@@ -116,7 +116,8 @@ pub struct FetchedRecords {
     pub batches: VecDeque<Batch>,
     /// Upper bound on the batches' append times, by the leader's wall clock.
     pub append_time_ms: i64,
-    /// The leader's append time markers for the batches, if that bound is too coarse.
+    /// The leader's append time markers for the batches. They are sent only if the upper bound of
+    /// the append time would be too coarse.
     pub append_markers: Vec<(Offset, i64)>,
     /// The leader's high watermark.
     pub high_watermark: Offset,

@@ -46,7 +46,8 @@ impl Follower {
             epoch,
             loss_epoch,
             is_leaving,
-            // An electable replica has led or followed since the loss.
+            // An electable replica needs no check, because it has already led or followed since the
+            // loss.
             is_checked_since_loss: is_electable,
             has_leader_producers: false,
             log_match: LogMatch::Unknown,
@@ -65,7 +66,8 @@ impl Follower {
 
     /// Returns the fetch to send to the leader now, if any.
     pub(super) fn fetch(&self, local: &LocalLog) -> Option<Fetch> {
-        // A new last epoch changes the fetch, so the leader would send the waiting records again.
+        // Do not fetch while records wait for their epoch to be stored. The new epoch would change
+        // the fetch, and the leader would send those records again.
         let is_ready = self.pending_truncation.is_none()
             && self.records_awaiting_epoch.is_none()
             && !local.failed
@@ -82,8 +84,9 @@ impl Follower {
             leader_epoch: self.epoch,
             fetch_offset: local.log.end(),
             last_epoch: local.log.last_epoch(),
-            // A leaving replica's files are about to be deleted, so it reports nothing as stored.
-            // The leader must not count its copy towards a commit, nor one that will be truncated.
+            // Report nothing as stored if the replica is leaving or its log is in doubt. Its
+            // records are about to be deleted or truncated, so the leader must not count them
+            // towards a commit.
             stored_end: if self.is_leaving || is_in_doubt {
                 Offset::ZERO
             } else {
@@ -91,7 +94,8 @@ impl Follower {
             },
             log_start: Some(local.durable_log_start),
             rejected_truncation,
-            // A leader of any version responds to such a fetch, but does not resign for it.
+            // A log in doubt fetches as if it were leaving. A leader of any version then responds,
+            // but does not resign in its favour.
             is_leaving: self.is_leaving || (is_in_doubt && rejected_truncation.is_none()),
             local_tombstone_removal_offset: local.local_tombstone_removal_offset,
         })
@@ -112,23 +116,25 @@ impl Follower {
         if !self.predates_loss(local) || self.has_leader_producers {
             return None;
         }
-        // The leader that confirmed this log may since have resigned in favour of a longer one.
+        // Even a log that a leader has confirmed can be in doubt, because that leader may since
+        // have resigned in favour of a longer log.
         let may_be_compacted =
             local.config.log.compaction.is_some() || log.referenced_end() > Offset::ZERO;
         let oldest = log.transactions().oldest_first().next()?;
         (local.committed.is_reset() || may_be_compacted).then_some(oldest.first_offset)
     }
 
-    /// Whether the log may start at a snapshot that a recorded loss has cut short. It would then lack
-    /// state that the leader still has in earlier records.
+    /// Whether the log may start at a snapshot that a recorded loss has cut short. The log would
+    /// then lack state that the leader still has in earlier records.
     fn is_start_in_doubt(&self, local: &LocalLog) -> bool {
         local.config.starts_at_snapshot
             && self.predates_loss(local)
             && local.log.log_start() > Offset::ZERO
     }
 
-    /// Whether the log is empty, and may have been reset before a recorded loss. It has no epoch that
-    /// would show a divergence, but its start and its producers may come from lost records.
+    /// Whether the log is empty, and may have been reset before a recorded loss. Its start and its
+    /// producers may then come from lost records, and it has no epoch that would reveal the
+    /// divergence.
     fn is_reset_in_doubt(&self, local: &LocalLog) -> bool {
         self.predates_loss(local)
             && !self.has_leader_producers
@@ -283,7 +289,8 @@ impl Follower {
             self.log_match = LogMatch::HoldsLostRecords;
             return;
         }
-        // A reset never lowers the log start, which may come from a deletion of lost records.
+        // Our log start may come from a deletion of records that are now lost. A reset cannot fix
+        // that, because it never lowers the start.
         let keeps_lost_start = diverged.epoch.is_none()
             && self.predates_loss(local)
             && diverged.log_start < local.log.log_start();
@@ -312,7 +319,8 @@ impl Follower {
             Some(Truncation::Diverged(diverged, end)) => truncation::apply(local, &diverged, end)
                 .map(|was_reset| self.has_leader_producers |= was_reset),
             Some(Truncation::InDoubt(end)) => {
-                // This may reopen earlier transactions, but the leader has their markers.
+                // The truncation may reopen earlier transactions. That is harmless, because the
+                // leader has their markers.
                 let result = local.log.truncate(end);
                 self.is_checked_since_loss = result.is_ok();
                 result

@@ -14,7 +14,7 @@ pub(super) struct Watermarks {
     local_start: Offset,
     synced_end: Offset,
     end: Offset,
-    /// A new epoch resets this and `commit_mark` after a recorded loss.
+    /// After a recorded loss, a new epoch resets this and `commit_mark`.
     high_watermark: Offset,
     commit_mark: Offset,
 }

@@ -103,7 +103,8 @@ impl Leader {
         successors: Option<Vec<BrokerId>>,
     ) {
         assert!(self.epoch <= epoch, "leader epochs never go back");
-        // If the role ends before the reset, the next election must find the conflict again.
+        // While the log conflicts with the tier, do not enter the epoch. If the role ends before
+        // the log is reset, the next election must find the conflict again.
         if !local.conflicts_with_tier {
             local.committed.enter_epoch(epoch, LeaderEpoch::default());
         }

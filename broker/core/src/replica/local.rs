@@ -39,7 +39,7 @@ pub(super) struct LocalLog {
     pub(super) tier_range: Range<Offset>,
     /// The tier is compacted below this offset.
     pub(super) tier_first_dirty_offset: Offset,
-    /// Only the tier knows the outcomes of these offsets, because a marker for them is lost.
+    /// The offsets whose transaction marker is lost, so that only the tier knows their outcome.
     pub(super) tier_outcomes: Range<Offset>,
     /// See [`headwater_log::compact::Progress::local_tombstone_removal_offset`]. 0 unless this disk
     /// is compacted.
@@ -100,7 +100,8 @@ impl LocalLog {
 
     pub(super) fn last_stable_offset(&self) -> Offset {
         let offset = self.log.last_stable_offset(self.high_watermark);
-        // Local copies are dropped only once they are synced, and must not be read until then.
+        // The local copies of `tier_outcomes` are dropped only once they are synced. Keep readers
+        // away from them until then.
         if self.log.local_start() < self.tier_outcomes.end {
             offset.min(self.tier_outcomes.start.max(self.log.log_start()))
         } else {

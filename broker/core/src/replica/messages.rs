@@ -60,10 +60,10 @@ pub enum DuplicateMatch {
 pub enum TransactionRole {
     /// The batch has records of this transaction.
     Records(TransactionRef),
-    /// The batch is a coordinator's marker. The receipt is that of the previous one.
+    /// The batch is a coordinator's marker. The receipt is that of the producer's previous marker.
     Marker(Option<Receipt>),
-    /// The batch ends a transaction that no coordinator owns, unless that has since grown beyond
-    /// this offset.
+    /// The batch is a marker for a transaction that no coordinator owns. It is rejected if the
+    /// transaction has meanwhile grown beyond this offset.
     OrphanMarker(Offset, Option<Receipt>),
 }
 
@@ -72,8 +72,8 @@ pub enum TransactionRole {
 pub enum Origin {
     /// A producer or a coordinator of this cluster.
     Local,
-    /// The batch keeps its base offset, and may be a filler or have gaps. The source has applied the
-    /// rules on sizes, keys and timestamps.
+    /// A mirror. The batch keeps its base offset, and may be a filler or have gaps. The source has
+    /// already applied the rules on sizes, keys and timestamps.
     Mirror,
 }
 
@@ -290,13 +290,15 @@ pub enum Outcome {
     },
     /// The log start is durable on all in-sync replicas.
     StartMoved(Offset),
-    /// The marker is stored at `offset`. A repeated one has no receipt if the first is already deleted.
+    /// The marker is stored at `offset`. A repeated marker gets no receipt if its first copy is
+    /// already deleted.
     Marked {
         offset: Offset,
         receipt: Option<Receipt>,
-        /// The epoch of a read-only leader that has not written the marker. No follower has confirmed
-        /// that leader, and a successor may have batches of the transaction. The result therefore counts
-        /// only if the quorum afterwards confirms this epoch.
+        /// Set to the leader's epoch if a read-only leader has skipped the marker. Nothing was
+        /// replicated, so no follower has confirmed that it still leads, and a newer leader may
+        /// have batches of the transaction. The result therefore counts only once the quorum has
+        /// confirmed this epoch.
         skipped_in: Option<LeaderEpoch>,
     },
 }

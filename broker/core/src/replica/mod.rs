@@ -78,7 +78,7 @@ struct PublishedState {
     /// Followers that end with this epoch diverge. They must be told even if no append follows.
     replaced_epoch: Option<LeaderEpoch>,
     compaction: CompactionStatus,
-    /// A roll without an append can make an upload or a compaction pass due.
+    /// Tracked because a roll can make an upload or a compaction pass due, even without an append.
     sealed_end: Offset,
     /// The log's `swap_count`.
     swap_count: u64,
@@ -324,7 +324,8 @@ impl Replica {
             self.assert_newer_epoch(epochs.0);
             self.local.leave_open_transactions_to_tier();
             self.local.log.backdate_active_segment(context.now);
-            // A follower that has caught up knows only upper bounds of the append times.
+            // A former follower knows only upper bounds of its records' append times, so they may
+            // be older than they seem. Roll now, to meet the recovery point.
             if self.local.config.has_recovery_point {
                 self.local.log.expire_active_segment();
             }
@@ -359,7 +360,8 @@ impl Replica {
         if self.local.committed.enter_epoch(epoch, loss_epoch) {
             let log = &mut self.local.log;
             self.local.high_watermark = log.local_start();
-            // Its result would raise the referenced end after a truncation was checked against it.
+            // Cancel compaction. Its result could raise the referenced end after a truncation has
+            // been checked against the old one.
             log.cancel_pass();
             // An electable replica has led or followed since the loss.
             if is_electable {

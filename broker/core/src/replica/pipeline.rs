@@ -19,7 +19,7 @@ pub enum PipelinePosition {
     /// leader.
     First,
     /// The batch is a retry. Clients resend their oldest batch first, so no earlier batch is
-    /// outstanding on any connection. The same holds for each batch of a request with a cursor.
+    /// outstanding on any connection. Each batch of a request with a cursor counts as resent too.
     Resent,
 }
 

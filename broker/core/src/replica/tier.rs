@@ -136,8 +136,9 @@ impl LocalLog {
             self.log.last_epoch() < Some(election.tier_epoch) && committed.is_some_and(may_differ);
     }
 
-    /// Uploads wait for the markers, so a tiered transaction that is open here has lost its marker.
-    /// Every new leader checks this, because it may have copied such a transaction after the loss.
+    /// Lets the tier decide the outcome of transactions that are open here but already tiered.
+    /// Uploads wait for markers, so such a transaction has lost its marker. Every new leader checks
+    /// this, because it may have copied such a transaction after the loss.
     pub(super) fn leave_open_transactions_to_tier(&mut self) {
         let tier_end = self.tier_range.end;
         let oldest_open = self.log.transactions().oldest_first().next();
@@ -146,8 +147,9 @@ impl LocalLog {
         }
     }
 
-    /// Handles a replicated batch. If it is a marker that may replace a lost one, the tier may have
-    /// another outcome, so a follower drops its copies of the tiered batches, as its leader has.
+    /// Handles a replicated batch that may be the replacement of a lost marker. The tier may have
+    /// the original outcome, which can differ. So the follower drops its copies of the tiered
+    /// batches, as its leader has.
     pub(super) fn prefer_tiered_outcome(&mut self, batch: &Batch, loss_epoch: LeaderEpoch) {
         let header = batch.header();
         let tier_end = self.tier_range.end;
@@ -178,7 +180,8 @@ impl LocalLog {
         };
         for abort in aborted.as_slice() {
             if self.may_replace_lost_marker(abort.first_offset, abort.marker_offset, loss_epoch) {
-                // The marker may yet be truncated, so its offset may not remain the start of a batch.
+                // Use the tier's end as the bound, not the marker's offset. The marker may yet be
+                // truncated, and its offset may then fall inside a batch.
                 self.add_tier_outcomes(abort.first_offset..tier_end);
             }
         }

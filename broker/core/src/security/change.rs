@@ -63,7 +63,8 @@ pub enum PrincipalChange {
 type Drafts = BTreeMap<PrincipalName, Account>;
 
 impl Security {
-    /// Extends each removal of a rule to the stored rules that only spell it or its principal differently.
+    /// A rule, and the principal of a certificate, can each be spelled in several ways. This
+    /// extends each removal of a rule to the stored rules that differ only in spelling.
     pub fn in_each_spelling(
         &self,
         changes: Vec<SecurityChange>,
@@ -92,7 +93,8 @@ impl Security {
         extended
     }
 
-    /// Returns the removals of the allow rules that would outlast `change` under another name of its certificate.
+    /// A certificate has several names. If `change` revokes rules from one of them, this returns
+    /// the removals of the same allow rules from the others.
     fn revoke_from_aliases(
         &self,
         name: &PrincipalName,
@@ -123,7 +125,8 @@ impl Security {
             SECURITY_CHANGES_MAX,
             "split it",
         )?;
-        // The command may have been proposed just before authentication became required.
+        // Check again here: the command may have been proposed just before authentication became
+        // required.
         if command.owner == Owner::Anonymous && self.is_login_required() {
             return Err(not_owner(
                 "a cluster that requires authentication",
@@ -363,7 +366,8 @@ fn change_account(
                 account.rules.insert(position, entry);
             }
         }
-        // A mirror's rules need not fit into one command, so it cannot use `replace`.
+        // A mirror removes its rules one by one. It cannot use `replace`, because they may not fit
+        // into one command.
         PrincipalChange::RemoveRule(rule) if author.mirror_name().is_some() => {
             account.rules.retain(|it| (&it.0, &it.1) != (rule, author));
         }

@@ -1,7 +1,7 @@
 //! Errors of changes to the security state.
 
-/// The reason that a name or a change is rejected. The metadata reports it as the rejection of the
-/// same name.
+/// The reason that a name or a change is rejected. The metadata reports each as the variant of
+/// `Rejected` with the same name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SecurityError {
     #[error("{field} is {given:?}; {allowed}")]

@@ -39,7 +39,8 @@ impl KafkaAcl<'_> {
         if self.host != WILDCARD {
             return Err("rules by host are not supported; use the host *, and a network policy");
         }
-        // DescribeAcls prints this form. The ids of groups and transactions may contain a slash.
+        // Accept `namespace/name`, because DescribeAcls prints that form. Do so only for topics:
+        // the ids of groups and transactions may contain a slash.
         let (namespace, name) = name
             .split_once('/')
             .filter(|(namespace, _)| kind == ResourceKind::Topic && !namespace.is_empty())

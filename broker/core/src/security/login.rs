@@ -149,7 +149,8 @@ impl Security {
         };
         let groups = claims.strings(&issuer.groups_claim);
         let groups = groups.filter(|_| !issuer.groups_claim.is_empty());
-        // Keycloak writes a group as a path.
+        // Keycloak writes a group as a path, such as `/admins`. Match it with and without the
+        // leading slash.
         let groups = groups.flat_map(|it| std::iter::once(it).chain(it.strip_prefix('/')));
         let group = |name: &str| principal(format!("group:{}/{name}", issuer.name)).ok();
         Ok(Identity {

@@ -94,9 +94,9 @@ impl Security {
         is_open || idempotent.is_allowed() || writes().any(|it| !it.is_deny && !is_overruled(it))
     }
 
-    /// Returns the owner of the changes that an identity makes. Its changes count as anonymous
-    /// unless both its password and its permission come from a trusted owner. Otherwise an
-    /// anonymous client could create an administrator, and with it one that remains once logins are
+    /// Returns the owner of the changes that an identity makes. They count as anonymous if an
+    /// anonymous client has set its password or granted its permission. Otherwise such a client
+    /// could create an administrator, and through it another one that survives when logins become
     /// required.
     pub fn owner_of_changes(&self, identity: &Identity, action: Action) -> Owner {
         let password = self
@@ -127,7 +127,8 @@ impl Security {
             || rules.any(|(it, _)| it.kind == kind && !it.is_deny && it.covers(Action::Describe))
     }
 
-    /// Returns Kafka's names for a certificate, except those that a user with a password has.
+    /// Returns Kafka's names for the identity's certificate. It omits a name that belongs to a user
+    /// with a password.
     pub(super) fn subjects_of<'a>(
         &'a self,
         identity: &'a Identity,
@@ -189,7 +190,8 @@ impl<'a> Target<'a> {
         }
     }
 
-    /// Returns the other namespace and name that have the same Kafka name.
+    /// A Kafka name such as `shop.orders` can mean `shop/orders`, or `shop.orders` in the default
+    /// namespace. Returns the namespace and name of the other meaning.
     fn other_spelling(&self) -> Option<(&str, &str)> {
         if self.namespace == self.default_namespace {
             self.name
@@ -219,13 +221,15 @@ impl<'a> Target<'a> {
             "" => self.kafka_name.starts_with(&it.name),
             namespace => namespace == self.namespace && self.name.starts_with(&it.name),
         });
-        // Only deny rules cover both spellings, so that no allow rule grants more than it names.
+        // Deny rules also apply under the other spelling. Allow rules do not, so that none grants
+        // more than it names.
         let denials = self
             .other_spelling()
             .into_iter()
             .flat_map(move |(namespace, name)| {
                 let by_name = starting_at(false, name).take_while(move |(it, _)| it.name == name);
-                // Without a dot, a prefix in the default namespace names no other namespace.
+                // A prefix in the default namespace can reach into another namespace only if it
+                // contains a dot.
                 let by_prefix = starting_at(true, "").filter(move |(it, _)| {
                     name.starts_with(&it.name)
                         && (namespace != self.default_namespace || it.name.contains('.'))

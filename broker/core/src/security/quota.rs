@@ -20,8 +20,8 @@ impl Security {
         self.quota_among(subject, [], kind)
     }
 
-    /// Returns the limit of one of a caller's `subjects`. That of `*` applies only if none of the
-    /// caller's names has one.
+    /// Returns the quota of `subject`, which is one of a caller's `subjects`. The quota of `*`
+    /// applies only if none of the caller's names has its own.
     pub fn quota_among<'a>(
         &self,
         subject: &PrincipalName,
@@ -55,8 +55,8 @@ impl Security {
             .collect()
     }
 
-    /// The name in a token or a certificate has no namespace. Its holder belongs to one if all its
-    /// topics are there.
+    /// Returns the namespace of an identity from a token or a certificate. Such a name has no
+    /// namespace of its own. It belongs to one if all topics that it may use are there.
     fn granted_namespace<'a>(&'a self, identity: &'a Identity) -> Option<&'a str> {
         let accounts = self
             .accounts_of(identity)

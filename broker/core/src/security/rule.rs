@@ -125,7 +125,7 @@ impl Rule {
     }
 
     /// Returns the name or prefix as Kafka clients spell it. A prefix in the default namespace has
-    /// no such spelling, because that would match other namespaces too.
+    /// no such spelling, because as a Kafka prefix it would match other namespaces too.
     pub fn kafka_name(&self, default_namespace: &str) -> Option<String> {
         match self.namespace.as_str() {
             "" => Some(self.name.clone()),

@@ -3,7 +3,7 @@
 use super::error::{SecurityError, invalid};
 use super::{PrincipalChange, PrincipalName, Security, SecurityChange};
 
-/// Kafka writes all other attributes as object identifiers.
+/// The attributes that Kafka writes by name. It writes all others as object identifiers.
 const KEYWORDS: [&str; 9] = ["CN", "C", "L", "ST", "STREET", "O", "OU", "UID", "DC"];
 
 /// Splits a subject into unescaped `KEY=value` parts. `cert:name` has only a common name.
@@ -28,7 +28,8 @@ fn attributes(name: &PrincipalName) -> Vec<String> {
     parts
 }
 
-/// Whether the name has a common name, but in a form that no certificate gets.
+/// Whether the name looks like a certificate's subject, but is spelled so that no certificate can
+/// match it.
 fn is_misspelled(name: &PrincipalName) -> bool {
     let attributes = attributes(name);
     let mut keys = attributes
@@ -58,7 +59,7 @@ impl Security {
             .collect()
     }
 
-    /// Rejects a new deny rule that would not reach its certificate.
+    /// Rejects a new deny rule for a misspelled subject, because it would deny nothing.
     pub fn check_denied_subject(&self, change: &SecurityChange) -> Result<(), SecurityError> {
         match change {
             SecurityChange::Principal(name, PrincipalChange::AddRule(rule))

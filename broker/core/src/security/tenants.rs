@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use super::{PrincipalName, Security};
 use crate::ids::Revision;
 
-/// The namespaces that a principal, a quota or an allow rule names. Each owns the Kafka names that
-/// start with it and a dot.
+/// The tenants: the namespaces that a principal, a quota or an allow rule names. The tenant `shop`
+/// also owns the Kafka names that start with `shop.`.
 #[derive(Debug, Default)]
 pub struct Tenants {
     revision: Revision,

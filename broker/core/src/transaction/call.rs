@@ -9,8 +9,9 @@ use crate::ids::PartitionIdx;
 pub enum CallTarget {
     /// The coordinator of a partition of the groups topic.
     Coordinator(PartitionIdx, Request),
-    /// The leader of a partition, which appends the marker. The response is [`Response::Marked`] once
-    /// it is committed, or if the topic was deleted. The receipt is that of the previous marker.
+    /// The leader of a partition, which appends the marker. It responds with [`Response::Marked`]
+    /// once the marker is committed, or if the topic was deleted. The receipt is that of the
+    /// previous marker.
     Marker(PartitionKey, Decision, Option<Receipt>),
 }
 

@@ -13,8 +13,8 @@ pub const CALL_TIMEOUT_MS: u64 = 8_000;
 pub const MARKER_RETRY_MS: u64 = 100;
 /// Interval at which a participant verifies that a coordinator still owns its open transactions.
 pub const OWNER_CHECK_MS: u64 = 60_000;
-/// The first such interval for a transaction from an earlier leader epoch, whose marker may be lost. It
-/// doubles up to [`OWNER_CHECK_MS`].
+/// The first interval between owner checks for a transaction from an earlier leader epoch, whose
+/// marker may be lost. It doubles up to [`OWNER_CHECK_MS`].
 pub const INHERITED_CHECK_MS: u64 = 3_000;
 /// Maximum number of a partition's transactions that are verified at a time.
 pub const OWNER_CHECKS_MAX: usize = 16;
@@ -29,6 +29,7 @@ pub const ENDED_SERIAL_RETENTION_MS: i64 = 15 * 60 * 1_000;
 pub const RECEIPTS_PER_RECORD_MAX: usize = 1_000;
 /// Maximum number of entries that one step expires.
 pub const EXPIRATIONS_PER_STEP_MAX: usize = 256;
-/// The transactional ids of one coordinator may use the groups' memory limit divided by this, so all
-/// 16 use at most half of it. Its receipts may use as much again, outside that limit.
+/// The transactional ids of one coordinator may use the groups' memory limit divided by this. All
+/// 16 coordinators thus use at most half of that limit. A coordinator's receipts may use as much as
+/// its ids, and do not count against the limit.
 pub const MEMORY_DIVISOR: usize = 32;

@@ -128,12 +128,13 @@ pub enum Request {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Response {
     Producer(Producer),
-    /// With the producer's receipt from the request's first participant.
+    /// The transaction's serial, and the producer's receipt from the request's first participant.
     PartitionsAdded(Serial, Option<Receipt>),
     Done,
-    /// With the producer's receipt from the participant.
+    /// Whether the coordinator owns the transaction, and the producer's receipt from the
+    /// participant.
     Owned(bool, Option<Receipt>),
-    /// Brokers before version 0.2.0 issue no receipt.
+    /// The marker is committed. There is no receipt if the leader runs a version before 0.2.0.
     Marked(Option<Receipt>),
     Transactions(Vec<Description>),
     HasReceivedOffsets(bool),

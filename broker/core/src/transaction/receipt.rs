@@ -9,14 +9,15 @@ use headwater_record::{LeaderEpoch, Offset, TransactionOutcome};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Serial(pub u64);
 
-/// Identifies a batch, also after a loss has given its offset to another one. Later batches are greater.
+/// Identifies a batch, even if a loss has since given its offset to another batch. Later batches
+/// have greater positions.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Position {
     pub epoch: LeaderEpoch,
     pub offset: Offset,
 }
 
-/// Offsets of one leader epoch at which all batches of a producer are committed.
+/// A range of offsets, within one leader epoch, in which all batches of a producer are committed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CommitRun {
     pub first_offset: Offset,
@@ -24,7 +25,8 @@ pub struct CommitRun {
     pub last: Position,
 }
 
-/// Describes a producer's last marker in a partition. It stays true when it is outdated.
+/// Describes a producer's last marker in a partition. An outdated receipt is still true about the
+/// marker that it describes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Receipt {
     pub marker: Position,

@@ -137,7 +137,8 @@ impl Member {
                         self.heartbeat().await?;
                         continue;
                     }
-                    // A message may have arrived while this task waited for the coordinator.
+                    // Check once more before expiring: a message may have arrived while this task
+                    // waited for the coordinator.
                     SessionState::Expired => match requests.message().now_or_never() {
                         Some(request) => request,
                         None => return Err(self.expire().await),
@@ -197,7 +198,8 @@ impl Member {
             .await
         {
             Err(error) if error.reason() == Reason::MemberReplaced => error,
-            // After another error, the coordinator removes the member a session timeout later.
+            // Even if the request has failed, the coordinator removes the member after its session
+            // timeout.
             _ => BrokerError::from(Rejection::UnknownMember {
                 group: self.group.clone(),
                 member: self.caller.member.clone(),

@@ -1,7 +1,8 @@
 //! The session of a member, as the broker that holds its stream sees it.
 //!
-//! This broker sends heartbeats for its client, also to learn a remote coordinator's assignments.
-//! The coordinator therefore cannot tell that the client hangs, and this broker must.
+//! This broker sends heartbeats on behalf of its client, partly to learn a remote coordinator's
+//! assignments. So the coordinator cannot tell when the client hangs, and this broker must detect
+//! that.
 
 use std::time::Duration;
 
@@ -10,7 +11,8 @@ use tokio::time::Instant;
 
 use super::open::HEARTBEATS_PER_SESSION;
 
-/// A timer that is this late shows that the broker itself has stalled, with messages unread.
+/// If a timer fires this late, the broker itself has stalled, and may have unread messages from the
+/// client.
 const STALL_THRESHOLD: Duration = Duration::from_secs(1);
 
 pub(super) struct Session {
@@ -22,7 +24,7 @@ pub(super) struct Session {
 
 #[derive(PartialEq, Eq, Debug)]
 pub(super) enum SessionState {
-    /// The client has sent a message of which the coordinator does not know.
+    /// The client has sent a message since the last heartbeat to the coordinator.
     Active,
     Idle,
     Expired,

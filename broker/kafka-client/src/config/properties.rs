@@ -65,7 +65,7 @@ fn split(entry: &str) -> (&str, &str) {
     (key, value.trim_start_matches(BLANKS))
 }
 
-/// Collects UTF-16, because two `\u` escapes can form one character.
+/// Resolves escapes. It collects UTF-16, because two `\u` escapes can form one character.
 fn unescape(text: &str) -> Option<String> {
     let mut units = Vec::new();
     let mut chars = text.chars();

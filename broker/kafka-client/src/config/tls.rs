@@ -89,7 +89,8 @@ impl Keys {
     }
 }
 
-/// Quotes only the path of an existing file, because a misplaced private key would be quoted too.
+/// The error quotes the path only if the file exists. A user may have pasted a private key in place
+/// of the path, and that must not be printed.
 fn read_file(key: &str, path: &Path) -> Result<Pem, String> {
     if !path.is_file() {
         return Err(format!(

@@ -27,7 +27,8 @@ pub(super) async fn fetch(
     if let Some(response) = try_fetch(pool, reserve, leader, &request).await? {
         return Ok(response);
     }
-    // An oversized response is not read. Bisection finds its partition, so that only that one fails.
+    // A response that is too large is not read. Bisect the request to find the partition that
+    // causes it, so that only that one fails.
     let mut suspects = 0..request.partitions.len();
     while !suspects.is_empty() {
         let count = suspects.len().div_ceil(2);
@@ -69,7 +70,8 @@ async fn try_fetch(
 ) -> Result<Option<FetchResponse>, SourceError> {
     let target = Target::Fetch(leader);
     let encoded = to_wire(request);
-    // An aborted transaction adds 17 bytes to a batch of at least 68.
+    // Allow a quarter more than requested for the list of aborted transactions. Each entry has 17
+    // bytes, and its batch at least 68.
     let bytes_max = (encoded.max_bytes.unsigned_abs() as usize / 4 * 5).max(BATCH_BYTES_MAX);
     let (mut connection, was_idle) = pool.acquire(target).await?;
     let mut result = connection.fetch(&encoded, bytes_max, reserve).await;
@@ -99,7 +101,7 @@ fn clamp(value: impl TryInto<i32>) -> i32 {
     value.try_into().unwrap_or(i32::MAX)
 }
 
-/// A topic appears once per run of its partitions, which keeps their order.
+/// Keeps the order of the partitions. A topic is listed again for each run of its partitions.
 fn to_wire(request: &FetchRequest) -> wire::FetchRequest {
     let mut topics: Vec<wire::FetchTopic> = Vec::new();
     for (partition, offset) in &request.partitions {
@@ -132,7 +134,7 @@ fn in_request_order(
     request: &FetchRequest,
     response: &wire::FetchResponse,
 ) -> Vec<Option<Result<Fetched, SourceError>>> {
-    // A response has either ids or names.
+    // Depending on its version, a response names topics by id or by name, so the key has both.
     let mut topics: BTreeMap<(Uuid, &str), BTreeMap<_, _>> = BTreeMap::new();
     for topic in &response.responses {
         let entries = topic.partitions.iter().map(|it| (it.partition_index, it));

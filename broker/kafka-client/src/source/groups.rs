@@ -70,7 +70,8 @@ pub(super) async fn topics(pool: &Pool, groups: &[String]) -> Result<Vec<Topics>
         .collect()
 }
 
-/// Each protocol has its own request, which treats the other groups as unknown.
+/// Each group protocol has its own describe request, which reports the groups of other protocols as
+/// unknown.
 async fn topics_at(
     pool: &Pool,
     target: Target,
@@ -97,7 +98,8 @@ async fn topics_at(
     }
     let rest = unknown(&known);
     if !rest.is_empty() {
-        // A streams group, or one that has just changed its protocol, must not pass as empty.
+        // A group that neither request knows may still have members: a streams group, or one that
+        // has just changed its protocol. Do not report it as empty.
         for group in list_at(pool, target).await? {
             if rest.contains(&group.group_id) && !matches!(&*group.group_state, "Empty" | "Dead") {
                 known.insert(group.group_id, Some(BTreeSet::new()));
@@ -195,7 +197,8 @@ fn consumer_topics(member: consumer_group_describe::Member) -> Vec<Str> {
     assigned.chain(member.subscribed_topic_names).collect()
 }
 
-/// Both fields are empty during a rebalance, and opaque in a protocol other than `consumer`.
+/// Returns the topics in a member's subscription and assignment. Both are empty during a rebalance,
+/// and cannot be parsed for a protocol other than `consumer`.
 fn classic_topics(member: describe_groups::DescribedGroupMember) -> Vec<Str> {
     let subscription = ConsumerProtocolSubscription::read(member.member_metadata);
     let assignment = ConsumerProtocolAssignment::read(member.member_assignment);

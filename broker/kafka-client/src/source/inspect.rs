@@ -68,7 +68,8 @@ impl Inspector<'_> {
         let request = DescribeLogDirsRequest { topics: None };
         let mut response = self.pool.call(Target::Broker(node), request).await?;
         if response.error_code == 0 && response.results.is_empty() {
-            // Before version 3, this is the only sign of a missing permission.
+            // Before version 3 the response has no error code, so an empty list is the only sign of
+            // a missing permission.
             response.error_code = ErrorCode::ClusterAuthorizationFailed.into();
         }
         check_code(ApiKey::DescribeLogDirs, response.error_code)?;
@@ -76,7 +77,8 @@ impl Inspector<'_> {
         for topic in response.results.into_iter().flat_map(|it| it.topics) {
             let sizes = sizes.entry(topic.name.to_string()).or_default();
             for replica in topic.partitions {
-                // Through one address, Headwater lists the replicas of all its brokers.
+                // A partition can appear more than once: through a single address, Headwater lists
+                // the replicas of all its brokers.
                 let size = sizes
                     .entry(replica.partition_index.cast_unsigned())
                     .or_default();
@@ -88,7 +90,8 @@ impl Inspector<'_> {
         Ok(sizes)
     }
 
-    /// Returns, by topic, the earliest last timestamp of a producer with an open transaction.
+    /// Looks at the producers that have an open transaction. Returns, for each topic, the timestamp
+    /// of the one that has been idle longest.
     pub async fn open_transactions(
         self,
         leader: NodeId,
@@ -132,7 +135,8 @@ impl Inspector<'_> {
     }
 
     pub async fn scram_users(self) -> Result<Vec<String>, SourceError> {
-        // Null also means all users, but Kafka 4.4 never responds when it denies that form.
+        // An empty list and null both mean all users. Send the empty list, because Kafka 4.4 never
+        // responds when it denies a request with null.
         let users = Some(Vec::new());
         let request = DescribeUserScramCredentialsRequest { users };
         let response = self.pool.call(Target::Any, request).await?;

@@ -39,7 +39,8 @@ pub(super) async fn metadata(pool: &Pool) -> Result<SourceMetadata, SourceError>
     })
 }
 
-/// Also omits a topic with a gap in its partitions, whose count would be wrong.
+/// Returns `None` for a topic with an error, and for one with a gap in its partition indexes, whose
+/// partition count would be wrong.
 fn topic(mut topic: MetadataResponseTopic) -> Option<(String, SourceTopic)> {
     if topic.error_code != 0 || topic.partitions.is_empty() {
         return None;

@@ -217,7 +217,8 @@ async fn exhaustive_silent_and_trickling_brokers_time_out() {
 /// A position, the number of bytes to remove there, and those to insert.
 type Edit = (Index, Option<usize>, Vec<u8>);
 
-/// Leaves the length and the correlation id valid. Without a number, an edit overwrites.
+/// Applies the edits, but leaves the length and the correlation id valid. An edit without a number
+/// of bytes to remove overwrites.
 fn mutate(mut frame: Vec<u8>, edits: &[Edit]) -> Vec<u8> {
     for (position, removed, inserted) in edits {
         let start = 8 + position.index(frame.len() - 7);

@@ -9,7 +9,7 @@ use super::{BROKER, GROUP, LOGGER, TOPIC, check_type};
 use crate::error::to_failure;
 use crate::{Caller, names};
 
-/// Earlier versions list only subscriptions to client metrics, of which there are none.
+/// Earlier versions can list only subscriptions to client metrics, and Headwater has none.
 const TYPES_SINCE: i16 = 1;
 
 pub(crate) fn list(

@@ -5,12 +5,13 @@ use headwater_record::{Batch, BatchHeader, Offset, headers};
 
 pub(super) enum Translated {
     Batches(Bytes),
-    /// Holds the last filler.
+    /// The read had only fillers. This is the header of the last one.
     OnlyFillers(BatchHeader),
 }
 
-/// Drops fillers, and our own fields of markers. A filler that reaches `read_end` becomes an empty
-/// batch, so that the consumer's position does too. Copies only if there is a control batch.
+/// Drops fillers, and removes Headwater's own fields from markers. A filler that reaches `read_end`
+/// becomes an empty batch instead, so that the consumer's position reaches the end too. The bytes
+/// are copied only if there is a control batch.
 pub(super) fn translate(stored: Bytes, read_end: Offset) -> Translated {
     if !headers(&stored).any(|it| it.is_control()) {
         return Translated::Batches(stored);
@@ -41,7 +42,8 @@ pub(super) fn translate(stored: Bytes, read_end: Offset) -> Translated {
     Translated::Batches(sent.freeze())
 }
 
-/// Returns `None` for damaged bytes, which must not get a valid CRC.
+/// Rebuilds a marker in Kafka's format. Returns `None` if its bytes are damaged, because rebuilding
+/// would give them a valid CRC.
 fn kafka_marker(stored: Bytes, header: &BatchHeader) -> Option<Batch> {
     let marker = Batch::verify(stored, header.size_bytes).ok()?.marker()?;
     let batch = marker.to_kafka_batch(header.max_timestamp_ms);

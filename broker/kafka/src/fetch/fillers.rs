@@ -1,4 +1,5 @@
-//! Reads past fillers on behalf of a consumer, because some advance only past records (ADR 51).
+//! Reads past fillers on behalf of a consumer, because some clients advance their position only
+//! when they get records (ADR 51).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +14,8 @@ use headwater_record::BatchHeader;
 use super::super::error;
 use super::batches::{Translated, translate};
 
-/// The first version of `Fetch` that gets an empty batch without records before it. kafka-go sends
-/// version 10, and loses its position on such a response.
+/// The first version of `Fetch` that may get an empty batch without any records before it. kafka-go
+/// sends version 10, and loses its position on such a response.
 pub(super) const EMPTY_BATCH_ALONE_SINCE: i16 = 11;
 
 /// Bounds a connection's memory between fetches. A run that is forgotten is read again.
@@ -36,7 +37,8 @@ struct Run {
 }
 
 impl Run {
-    /// An election may have put records in place of the fillers, and so does another isolation level.
+    /// Whether the run may no longer hold only fillers. After an election, or at another isolation
+    /// level, the same offsets can have records.
     fn is_outdated(&self, fetched: &FetchedPartition) -> bool {
         let view = |bounds: Bounds| (bounds.leader_epoch, bounds.isolation);
         match &fetched.result {
@@ -48,8 +50,9 @@ impl Run {
     }
 }
 
-/// The fillers that a connection's fetches have passed without finding a record. A repeated fetch
-/// resumes after them, so a run may be longer than one request has time to read.
+/// The runs of fillers that a connection's fetches have passed without finding a record. A repeated
+/// fetch resumes after its run, so a consumer also gets past a run that is too long to read in one
+/// request.
 #[derive(Default)]
 pub(in super::super) struct FillerRuns(BTreeMap<PartitionKey, Run>);
 
@@ -84,8 +87,8 @@ impl FillerRuns {
         }
     }
 
-    /// Translates the results of a read. Returns whether there is nothing to send, and the next read
-    /// would start at other offsets.
+    /// Translates the results of a read. Returns `true` if the caller should read again: there is
+    /// nothing to send yet, and the next read would start at other offsets.
     pub(super) fn translate(
         &mut self,
         starts: &[Option<ReadStart>],
@@ -137,10 +140,12 @@ impl FillerRuns {
         }
     }
 
-    /// Gives each partition that had only fillers an empty batch at their last offset.
+    /// Gives a partition that had only fillers an empty batch at their last offset, to advance the
+    /// consumer.
     ///
-    /// That batch makes the Java client's `poll` return no records, which applications take for the
-    /// end. A run before the reader's end therefore gets one only if the connection may forget it.
+    /// Such a batch makes the Java client's `poll` return no records, which applications take for
+    /// the end of the partition. So it is sent only if the run does reach the end, or if the
+    /// connection may forget the run.
     pub(super) fn add_empty_batches(
         &self,
         starts: &[Option<ReadStart>],
@@ -160,7 +165,7 @@ impl FillerRuns {
         }
     }
 
-    /// Enforces the limit. Prefers the runs of this request that are not read to their end.
+    /// Forgets the runs beyond the limit. It keeps this request's unfinished runs first.
     pub(super) fn shrink(&mut self, starts: &[Option<ReadStart>]) {
         if self.0.len() > RUNS_MAX {
             let requested: BTreeSet<_> = starts.iter().flatten().map(|it| it.key).collect();

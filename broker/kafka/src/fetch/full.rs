@@ -29,7 +29,7 @@ const READ_COMMITTED: i8 = 1;
 pub(super) const TOPIC_IDS_SINCE: i16 = 13;
 const LEADER_HINTS_SINCE: i16 = 16;
 
-/// A fetch with a shorter wait may still read past fillers for this long.
+/// A fetch may spend this long on reading past fillers, even if its wait is shorter.
 const SKIP_TIME_MIN: Duration = Duration::from_millis(500);
 
 /// The results of a request's partitions, in request order.
@@ -285,7 +285,7 @@ fn partition_data(
         high_watermark,
         last_stable_offset: bounds.map_or(-1, |bounds| bounds.last_stable_offset.to_i64()),
         log_start_offset: bounds.map_or(-1, |bounds| bounds.log_start.to_i64()),
-        // The response omits aborted batches.
+        // The list is always empty, because the response omits aborted batches.
         aborted_transactions: lists_aborted.then(Vec::new),
         preferred_read_replica: -1,
         records: Some(records),

@@ -35,7 +35,8 @@ async fn try_acknowledge(
     caller: &Caller,
     request: ShareAcknowledgeRequest,
 ) -> Result<ShareAcknowledgeResponse, Failure> {
-    // Kafka only looks up the session, and an invalid group has none.
+    // Report an invalid group id as a missing session. Kafka does the same, because it only looks
+    // up the session.
     if let Some(id) = &request.group_id
         && caller.non_empty_group(id).is_err()
     {
@@ -61,7 +62,8 @@ async fn try_acknowledge(
                     error_message,
                     ..Default::default()
                 };
-                // Any broker takes acknowledgements, so the code stands for a failover of the coordinator.
+                // Here this code means that the coordinator has failed over. Any broker accepts
+                // acknowledgements, so there is no leader to name.
                 if error_code == i16::from(ErrorCode::NotLeaderOrFollower) {
                     (
                         data.current_leader.leader_id,
@@ -133,7 +135,8 @@ pub(super) async fn apply(
         }
     }
     drop(image);
-    // Kafka lists the partitions without acknowledgements only beside others.
+    // As in Kafka, partitions without acknowledgements are listed only if some other partition has
+    // any.
     if entries.is_empty() {
         return results;
     }

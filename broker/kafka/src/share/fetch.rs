@@ -29,7 +29,8 @@ use crate::reply::HeldResponse;
 const BATCH_OPTIMIZED: i8 = 0;
 const RECORD_LIMIT: i8 = 1;
 
-/// Clients repeat a failed fetch at once, so its response waits for up to this long.
+/// Clients repeat a failed fetch at once. Its response is delayed by up to this long, so that they
+/// do not spin.
 const FAILURE_DELAY_MAX: Duration = Duration::from_millis(500);
 
 pub(crate) async fn fetch(caller: &Caller, request: ShareFetchRequest) -> HeldResponse {
@@ -62,7 +63,7 @@ async fn try_fetch(caller: &Caller, request: ShareFetchRequest) -> Result<HeldRe
         sleep(wait(&request).min(FAILURE_DELAY_MAX)).await;
         return Err(failure);
     }
-    // The read overlaps the commit of the acknowledgements.
+    // Read while the acknowledgements are being committed.
     let (acknowledged, mut results) = futures::join!(
         acknowledge::apply(caller, &session.consumer, acknowledgements(&request)),
         acquire(caller, session, &request),
@@ -144,7 +145,7 @@ async fn acquire(caller: &Caller, session: &ShareSession, request: &ShareFetchRe
     if keys.is_empty() || request.max_records == 0 || request.max_bytes == 0 {
         return results;
     }
-    // Later responses omit idle partitions.
+    // The session's first response lists all partitions. Later ones omit those that are idle.
     if request.share_session_epoch == INITIAL_EPOCH {
         for &key in &keys {
             results.partition(id_of(key));

@@ -52,7 +52,8 @@ async fn try_heartbeat(
         .map(|it| subscribed_topics(caller, it))
         .transpose()
         .map_err(to_failure)?;
-    // Kafka asks only for `describe`. Here, a subscription also feeds the other workers and the dead-letter topic.
+    // Require `read` on each topic, although Kafka asks only for `describe`. Here a subscription
+    // also delivers the topic's records to the other workers and to the dead-letter topic.
     for name in names.unwrap_or_default() {
         if let Ok(topic) = names::from_kafka(caller, &caller.broker.image(), name) {
             caller
@@ -115,7 +116,8 @@ fn validate(request: &ShareGroupHeartbeatRequest) -> Result<(), Failure> {
 fn visible_assignment(caller: &Caller, partitions: &[PartitionKey]) -> Assignment {
     let image = caller.broker.image();
     let mut topics = by_topic_id(partitions);
-    // A remote coordinator may know a newer topic, and sends an assignment only once.
+    // Keep a topic that this broker does not know yet. A remote coordinator may have newer
+    // metadata, and it sends an assignment only once.
     topics.retain(|id, _| {
         names::any_topic_by_id(&image, *id).is_err()
             || names::topic_by_id(caller, &image, *id).is_ok()

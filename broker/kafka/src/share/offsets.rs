@@ -73,7 +73,7 @@ async fn describe_topics(
         let topics = caller.queue_topics(&group).await;
         topics.map_err(|error| group_failure(caller, &error))?;
     }
-    // The lag comes from the partitions' leaders.
+    // The lag comes from the partitions' leaders, so allow forwarding to them.
     let principal = caller.principal.clone().with_direct(false);
     let partitions = match caller.broker.queue_view(&principal, &group).await {
         Ok(view) => view.partitions,

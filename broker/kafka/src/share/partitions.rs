@@ -15,10 +15,11 @@ use crate::commits::partition_key;
 use crate::error::{Failure, code, failure, to_failure};
 use crate::topic_ref::TopicRef;
 
-/// A topic id and an index, which need not exist.
+/// A topic id and a partition index, as a client has sent them. The partition need not exist.
 pub(super) type PartitionId = (Uuid, i32);
 
-/// Clients would take the fields' default, 0, for a broker's id and epoch.
+/// The leader's id and epoch if there is none to name. Clients would take the default of 0 for a
+/// real id and epoch.
 pub(super) const UNKNOWN_LEADER: (i32, i32) = (-1, -1);
 
 pub(super) fn id_of(key: PartitionKey) -> PartitionId {
@@ -43,7 +44,8 @@ pub(super) fn readable_key(
         .map_err(|error| topic.failure(caller, &error))
 }
 
-/// Java's consumer fails permanently on a code that it does not expect, such as a coordinator's.
+/// Maps an error to a code for one partition. Java's consumer fails permanently on a code that it
+/// does not expect there, such as one about the coordinator.
 pub(super) fn partition_failure(caller: &Caller, error: &BrokerError) -> Failure {
     use ErrorCode as Code;
     let code = match code(error) {

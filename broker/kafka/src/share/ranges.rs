@@ -3,7 +3,8 @@
 use headwater_core::group::queue::{AcknowledgedRange, Outcome};
 use headwater_record::Offset;
 
-/// Limit per request, because one byte of it can become a range.
+/// Limit of the ranges in one request. Each byte of a request can become a range, which is far
+/// larger.
 const RANGES_MAX: usize = 100_000;
 
 /// An acknowledgement batch, as both ShareFetch and ShareAcknowledge carry it.

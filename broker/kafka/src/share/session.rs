@@ -22,7 +22,7 @@ pub(super) const FINAL_EPOCH: i32 = -1;
 /// The memory of one partition, in the session and in a waiting fetch.
 const PARTITION_BYTES: usize = 256;
 
-/// Dropping it releases its locks.
+/// A consumer's share session. Dropping it releases its locks on records.
 pub(crate) struct ShareSession {
     pub(super) consumer: Consumer,
     pub(super) partitions: BTreeSet<PartitionId>,

@@ -36,7 +36,8 @@ pub struct Filter {
     /// For each producer, the offset from which its markers stay.
     markers: BTreeMap<i64, Offset>,
     aborted: AbortedTransactions,
-    /// An unreadable batch below this offset holds back no tombstone.
+    /// The records below this offset are deleted, so an unreadable batch there does not hold back
+    /// the removal of tombstones.
     deleted_end: Offset,
     result: PassResult,
 }
@@ -148,7 +149,8 @@ impl Filter {
                 self.result.removed_records += u64::from(removed);
                 Some(filtered)
             }
-            // A new replica copies the whole segment, and may keep a lower start than this one.
+            // Keep even a deleted batch as it is: a new replica copies the whole segment, and its
+            // log may start lower than this one.
             _ if header.end_offset() <= self.deleted_end => None,
             Ok(Retained::Some(_)) | Err(_) => {
                 self.mark_unreadable(header.base_offset);

@@ -57,8 +57,9 @@ impl Log {
         self.compaction.swap_count
     }
 
-    /// Returns the offset below which any record may have replaced an earlier one, and any marker may
-    /// have been applied to its batches. If one is lost, the log differs from other replicas.
+    /// Returns the end of the records that compaction has relied on. Any record below it may have
+    /// replaced an earlier one, and any marker may have been applied to its batches. If one of them
+    /// is lost, this log differs from other replicas.
     pub fn referenced_end(&self) -> Offset {
         self.compaction.stored.referenced_end
     }
@@ -81,8 +82,8 @@ impl Log {
     }
 
     /// Prepares a log without local records to copy from a leader with this tombstone removal
-    /// offset. All that it copies below that offset is compacted. The next append needs a new
-    /// [`Log::begin_epoch`].
+    /// offset. Everything that it copies below that offset is already compacted. The next append
+    /// needs a new [`Log::begin_epoch`].
     pub fn inherit_tombstone_removal_offset(&mut self, tombstone_removal_offset: Offset) {
         self.producers
             .transactions

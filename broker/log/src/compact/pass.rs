@@ -84,7 +84,8 @@ impl From<LogError> for PassError {
 #[derive(Clone, Debug)]
 struct Input {
     offsets: Range<Offset>,
-    /// Above `offsets.start` if deleted records are damaged. No repair replaces those.
+    /// The first offset that can be read. It is above `offsets.start` if deleted records are
+    /// damaged, because no repair replaces those.
     readable_start: Offset,
     size_bytes: u64,
     /// It is damaged, and is left for the repair.
@@ -105,8 +106,8 @@ enum Position {
         next: Offset,
         filtered_end: Offset,
     },
-    /// The bytes below [`Input::readable_start`] are copied as they are. A new replica skips damage,
-    /// but would take a filler in its place for compacted records.
+    /// The damaged bytes below [`Input::readable_start`] are copied as they are. A new replica
+    /// skips damage, but would mistake a filler in its place for compacted records.
     CopyDamage {
         size_bytes: u64,
         filtered_end: Offset,
@@ -268,7 +269,8 @@ impl Work {
         from: Offset,
     ) -> Result<(impl Iterator<Item = Batch> + use<>, u64), PassError> {
         let (bytes, aborted) = self.read(from)?;
-        // The filter applies the outcomes of markers that may lie anywhere below `committed`.
+        // The filter applies the outcomes of transactions, whose markers may lie anywhere below
+        // `committed`. So the referenced end must cover all of that.
         if self.stored.referenced_end < self.committed && transactional_range(&bytes).is_some() {
             self.stored.referenced_end = self.committed;
             self.write_state()?;
@@ -317,8 +319,8 @@ impl Work {
                 filter.mark_unreadable(range.start);
             }
         }
-        // The tombstone removal offset and the referenced end are durable before the removals that
-        // rely on them.
+        // Make the tombstone removal offset and the referenced end durable before any removal
+        // relies on them.
         self.write_state()?;
         let phase = Phase::Rewrite(filter, Position::Probe(Offset::ZERO));
         Ok((phase, worked(0, 0)))
@@ -392,7 +394,8 @@ impl Work {
         Ok((position, worked(read_bytes, written_bytes)))
     }
 
-    /// Only the first segment has deleted records, so the output starts with these bytes.
+    /// Starts the output with the damaged bytes. They always come first, because only the first
+    /// segment has deleted records.
     fn copy_damage(
         &mut self,
         input: &Input,

@@ -35,7 +35,7 @@ pub struct CompactionLimits {
 pub struct Backlog {
     /// Offset after the last of them.
     pub end: Offset,
-    /// Size of those that end at or below [`Progress::first_dirty_offset`].
+    /// Size of the segments that end at or below [`Progress::first_dirty_offset`].
     pub clean_bytes: u64,
     /// Size of the others.
     pub dirty_bytes: u64,

@@ -20,7 +20,8 @@ pub struct Progress {
     /// oldest first. `tombstone_removal_offset` advances through these offsets, so a log keeps its
     /// last record and the markers after it.
     pub passes: Vec<(Offset, i64)>,
-    /// There is no tombstone below this offset, or below `first_dirty_offset` if it is `None`.
+    /// There is no tombstone below this offset. With `None`, there is none below
+    /// `first_dirty_offset`.
     pub first_tombstone: Option<Offset>,
     /// The first batch that the last pass could not decode or rewrite. It may hold an old value of
     /// any key, so all later tombstones stay.
@@ -32,8 +33,8 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Returns the last record that was compacted `delete_retention_ms` ago. This copy lets the
-    /// tombstones below it be removed.
+    /// Returns the offset below which this copy allows tombstones to be removed: the last record
+    /// that had been compacted `delete_retention_ms` ago.
     pub fn local_tombstone_removal_offset(&self, now: Now, delete_retention_ms: u64) -> Offset {
         let retention_ms = planted::substitute(Bug::TombstoneAgeIgnored, delete_retention_ms, 0);
         let is_aged = |(_, ms): &&(Offset, i64)| now.is_expired(Some(*ms), Some(retention_ms));

@@ -34,7 +34,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tree::Tree;
 
-/// No simulation can fill this, because its pages are in memory.
+/// So large that no simulation can fill it, because a simulated disk's pages are in memory.
 pub const DEFAULT_CAPACITY_BYTES: u64 = 1 << 40;
 
 /// A simulated data directory. Clones share the same disk; `snapshot` and `crash` create

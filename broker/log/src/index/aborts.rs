@@ -1,8 +1,8 @@
 //! The abort index of a segment: the transactions that its markers abort
 //! (`docs/internals/format/log.md`).
 //!
-//! It covers a prefix of the segment. The writer extends it while it is complete, and otherwise a
-//! reader does, so a topic without transactions never loads or stores one.
+//! It covers a prefix of the segment. While it is up to date, the writer extends it. Otherwise a
+//! reader extends it on demand. So a topic without transactions never loads or stores one.
 
 use std::ops::Range;
 

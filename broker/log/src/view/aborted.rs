@@ -63,8 +63,8 @@ impl LogView {
         aborted.map_err(|error| self.0.classify_error(error, from))
     }
 
-    /// Replaces the aborted batches of a read below the last stable offset with fillers. Shortens
-    /// the read if the outcome of its later batches is lost. Blocking.
+    /// Replaces the aborted batches of a read with fillers. The read must be below the last stable
+    /// offset. It is cut short where the outcome of a batch is lost. Blocking.
     pub fn hide_aborted(&self, mut slice: ReadSlice) -> Result<ReadSlice, LogError> {
         let Some(offsets) = transactional_range(&slice.bytes) else {
             return Ok(slice);

@@ -32,7 +32,8 @@ impl LogView {
         offset
     }
 
-    /// Returns the markers that a follower needs with `offsets`. One that keeps up needs none.
+    /// Returns the markers that a follower needs with `offsets`. A follower that keeps up needs
+    /// none.
     pub fn copy_append_markers(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
         self.0.append_times.markers_to_copy(offsets)
     }

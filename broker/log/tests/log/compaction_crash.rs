@@ -148,7 +148,7 @@ fn a_flipped_bit_in_the_compaction_file_loses_no_progress() {
 
 #[test]
 fn damage_among_deleted_records_holds_back_no_pass() {
-    // In the first batch's length, in its records, and in the second batch.
+    // Damage the first batch's length, then its records, then the second batch.
     for (position, damage_end) in [(9, 3), (100, 3), (300, 6)] {
         let fixture = Fixture::new();
         let mut log = filled(&fixture);

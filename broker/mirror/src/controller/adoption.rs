@@ -20,7 +20,7 @@ use crate::verify::Comparison;
 /// this text, so it must not change.
 const ADOPTION_NOTE_PREFIX: &str = "adoption in progress: ";
 
-/// The topics that cannot be adopted, with the monotonic time of the next attempt.
+/// The topics whose adoption has failed, by id and revision.
 #[derive(Default)]
 pub(super) struct Adoptions(BTreeMap<(TopicId, Revision), Failure>);
 
@@ -67,7 +67,8 @@ impl Adoptions {
                 }
             }
         }
-        // An adopted topic keeps its note until the next run, because other brokers see its link later.
+        // Keep the note even for a topic that was just adopted, until the next run. Other brokers
+        // see its link a little later, and would meanwhile show neither.
         notes.ignored = self.pending(&candidates);
         Ok(notes)
     }
@@ -106,7 +107,8 @@ async fn adopt(
             "a local partition has no leader".to_owned(),
         ));
     }
-    // A promoted topic was made writable on purpose.
+    // Do not take over a writable topic that is in use: one with records, or one that a promotion
+    // has made writable on purpose.
     if topic.link.is_some() || reports.values().any(|it| it.leader.log_end > Offset::ZERO) {
         let message = "a local topic of this name is in use; delete it, exclude it, or make it read-only to continue it";
         return Err(MirrorError::Mismatch(message.to_owned()));
@@ -118,7 +120,7 @@ async fn adopt(
     .await?;
     let result = link(context, metadata, candidate, id).await;
     if matches!(result, Err(MirrorError::Mismatch(_))) {
-        // A producer was faster.
+        // A producer wrote to the topic before it became read-only. Make it writable again.
         host.propose(Command::SetReadOnly {
             id,
             is_read_only: false,
@@ -143,7 +145,8 @@ async fn link(
     let topic = image
         .topic_by_id(id)
         .ok_or(Rejected::TopicNotFound { id })?;
-    // The link names this revision, so only this check excludes partitions that were added meanwhile.
+    // Partitions may have been added during the wait. The link is conditional only on the revision
+    // read after it, so check the count again.
     check_partition_count(topic, candidate)?;
     let settings = source
         .topic_settings(&[candidate.name.to_owned()])
@@ -171,7 +174,8 @@ async fn link(
             None if result.offsets.end < end => {
                 format!("the source lacks its offsets from {}", result.offsets.end)
             }
-            // The log start would follow the source's, and delete records that may be unrelated.
+            // No record could be compared. Once linked, the log start would follow the source's,
+            // and delete local records that may be unrelated to the source.
             None if result.offsets.is_empty() && start < end => {
                 "the source has deleted all of its offsets".to_owned()
             }
@@ -187,7 +191,8 @@ async fn link(
     let updates = vec![topic.link_update(link)];
     host.propose(mirror.command(MirrorChange::SetLinks { updates }))
         .await?;
-    // The source's retention must not apply before the link has suspended it.
+    // Copy the settings only now. The link suspends local retention; without it, the source's
+    // retention settings could delete local records.
     let image = host.image();
     match image.topic_by_id(id).filter(|it| it.config == topic.config) {
         Some(topic) => {

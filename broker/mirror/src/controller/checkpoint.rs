@@ -26,11 +26,13 @@ use crate::state::{Duty, Notes, Problem, SharedState};
 
 #[derive(Default)]
 pub(super) struct Checkpoints {
-    /// The source's ends at which the first copies are complete.
+    /// For each partition in its first copy, the source's end when it was first seen. The first
+    /// copy is complete once it reaches that offset.
     first_ends: Offsets,
-    /// The offsets that need no commit.
+    /// The offsets that the last checkpoint committed, by group. Unchanged ones are not committed
+    /// again.
     committed: BTreeMap<String, Vec<MirroredOffset>>,
-    /// Monotonic time.
+    /// Monotonic time at which all offsets are committed again, changed or not.
     refresh_at_ms: u64,
 }
 
@@ -55,7 +57,8 @@ impl Checkpoints {
             return Ok(Notes::default());
         }
         let mut offsets = GroupOffsets::read(source, mirror, &topics, false).await?;
-        // Read after the offsets, so that it has every partition to which their jobs have written.
+        // Read the metadata after the offsets, so that it lists every partition to which the
+        // groups' jobs wrote before they committed.
         let metadata = source.metadata().await?;
         topics.retain(|(_, link)| metadata.topic(&link.source_name, link.source_id).is_ok());
         let mut ends = source_offsets(source, &metadata, &topics, Position::HighWatermark).await?;
@@ -92,7 +95,8 @@ impl Checkpoints {
         })
     }
 
-    /// Leaves out the topics whose history is still being copied, which would delay all others.
+    /// Returns the topics that this checkpoint includes. It leaves out those still in their first
+    /// copy, because waiting for their history would delay the offsets of all others.
     async fn without_first_copies(
         &mut self,
         context: Context<'_>,
@@ -111,7 +115,7 @@ impl Checkpoints {
         }
         let leaders = leaders(context.host.reports(&context.mirror.name, &new).await);
         for topic in new {
-            // The source may have been truncated since.
+            // Keep the earlier end, unless the source has been truncated below it since.
             let first_ends = of_topic(ends, topic)
                 .map(|(key, end)| (*key, *earlier.get(key).unwrap_or(end).min(end)));
             self.first_ends.extend(first_ends);
@@ -124,14 +128,16 @@ impl Checkpoints {
     }
 }
 
-/// A copy that has not passed its overlap check may have other records at these offsets.
+/// Whether the copy has the source's records up to `end`. A copy that has not passed its overlap
+/// check does not count, because it may have other records at these offsets.
 fn has_reached(leaders: &Leaders, key: &PartitionKey, end: Offset) -> bool {
     leaders
         .get(key)
         .is_some_and(|it| it.progress.is_copying && it.leader.last_stable_offset >= end)
 }
 
-/// Returns `false` if the checkpoint must start again, because a topic has stopped.
+/// Waits until the copies have reached `ends`. Returns `false` if a topic has stopped mirroring
+/// meanwhile, so that the checkpoint must start again.
 async fn wait_for_records(
     Context { host, mirror, .. }: Context<'_>,
     state: &SharedState,
@@ -179,7 +185,8 @@ async fn wait_for_records(
     }
 }
 
-/// Stores the progress of a completed checkpoint, where the metadata's value has become too old.
+/// Stores a completed checkpoint in the metadata. To keep metadata changes rare, a stored time is
+/// updated only once it has become old.
 async fn record(
     Context { host, mirror, .. }: Context<'_>,
     topics: &[TopicId],
@@ -189,7 +196,8 @@ async fn record(
     links::edit(host, mirror, topics, |topic, link| {
         link.phase = link.phase.after_checkpoint();
         let is_old = |retention_ms| time_ms.abs_diff(link.complete_time_ms) > retention_ms / 4;
-        // Once a tombstone may have been missed, catching up does not bring it back.
+        // If the copy may already have missed a tombstone, catching up does not bring it back. Keep
+        // the old time then, so that the topic still needs a verification.
         if links::delete_retention_ms(topic).is_some_and(is_old)
             && !links::needs_verification((topic, link), now_ms)
         {

@@ -99,7 +99,8 @@ async fn follow_partitions(
     (topic, link): Linked<'_>,
     source: &SourceTopic,
 ) -> Result<(), MirrorError> {
-    // With equal ids, fewer partitions only show that the responding broker lags.
+    // Without topic ids, fewer partitions mean that the topic was recreated. With an unchanged id,
+    // they only mean that the responding broker's metadata lags.
     let has_shrunk = source.id.is_none() && source.leaders.len() < topic.partitions.len();
     if source.replaces(link.source_id) || has_shrunk {
         let state = LinkState::Failed("the topic was recreated at the source".to_owned());
@@ -169,7 +170,8 @@ pub(crate) async fn copy_settings(
     if changed.is_empty() {
         return Ok(notes);
     }
-    // The settings of a recreated topic could compact the copy of the old one.
+    // Check that each topic is still the same one. If it was recreated at the source, its new
+    // settings could compact the copy of the old topic.
     let metadata = context.source.metadata().await?;
     for (topic, link, config) in changed {
         let result = match metadata.topic(&link.source_name, link.source_id) {
@@ -197,7 +199,8 @@ pub(super) async fn update(
     config: TopicConfig,
 ) -> Result<(), MirrorError> {
     let mut expected_revision = topic.revision;
-    // The copy may have compacted records that the source now keeps.
+    // The source has turned compaction off. The copy may have compacted records that the source
+    // still has, so it needs a verification.
     if topic.config.has_compacting_policy() && !config.has_compacting_policy() {
         links::mark_in_doubt(context.host, context.mirror, topic.id).await?;
         let image = context.host.image();

@@ -26,12 +26,15 @@ pub(super) struct PartitionCopy {
     pub(super) is_first_copy: bool,
     /// Whether the topic's link requires a verification.
     pub(super) is_marked_in_doubt: bool,
-    /// Compaction has prevented an overlap check. The copy waits until the link says so.
+    /// Set if the overlap check was inconclusive, because compaction may have removed its record.
+    /// The copy then waits until the topic's link is marked as in doubt.
     pub(super) is_in_doubt: bool,
     pub(super) state: PartitionState,
-    /// The cause for which the topic must fail.
+    /// Set once the copy cannot continue. The fetcher then marks the topic as failed, with this
+    /// cause.
     pub(super) failure: Option<String>,
-    /// Overlap checks whose record the source no longer had, since the fetcher last took the count.
+    /// The number of overlap checks that could not compare their record, because the source no
+    /// longer had it. The fetcher moves this count to the metrics.
     pub(super) unchecked_count: u64,
     /// Monotonic time of the last batches. The partition that has waited longest is fetched first.
     pub(super) served_at_ms: u64,
@@ -116,8 +119,8 @@ impl PartitionCopy {
         }
     }
 
-    /// Takes the results of appends, and lets the log start follow the source's. Returns the log's
-    /// state if [`PartitionCopy::start`] is due.
+    /// Collects the results of finished appends, and moves the local log start up to the source's.
+    /// Returns the log's state if the caller should now call [`PartitionCopy::start`].
     pub(super) fn poll(
         &mut self,
         host: &dyn Host,
@@ -209,7 +212,8 @@ impl PartitionCopy {
             }
         });
         let converted = Converted::response(batches, self.end);
-        // A source that has served this fetch cannot start after it.
+        // The source has served a fetch at our end, so its log cannot start after that. Ignore a
+        // log start that claims otherwise.
         if fetched.log_start <= self.end {
             self.source_start = fetched.log_start;
         }
@@ -219,7 +223,8 @@ impl PartitionCopy {
         Some(converted)
     }
 
-    /// Records behind an open transaction count as not copied.
+    /// Updates the time at which the copy last caught up. The goal is the source's high watermark,
+    /// so the copy has not caught up while an open transaction holds records back.
     fn track_progress(&mut self, now: Now, fetched: &Fetched, end: Offset) {
         let latest = Target {
             offset: fetched.high_watermark,
@@ -257,7 +262,9 @@ impl PartitionCopy {
         match (overlap.conflict, overlap.one_sided_offset()) {
             (Some(offset), _) => self.fail(&diverged(offset)),
             _ if !overlap.is_complete() => {}
-            // The source may have turned compaction on, which the topic learns within the grace period.
+            // Only compaction explains a record that just one side has. The source may have turned
+            // it on recently, so fail only after the grace period, within which the setting is
+            // copied.
             (None, Some(offset)) if !self.is_compacted => self.suspect(now, diverged(offset)),
             (None, Some(_)) if !self.is_marked_in_doubt => {
                 self.is_in_doubt = true;
@@ -272,7 +279,8 @@ impl PartitionCopy {
         }
     }
 
-    /// Handles a fetch outside of the source's `offsets`, and returns the fillers to append.
+    /// Handles a fetch at an offset outside the source's log, which spans `offsets`. If the source
+    /// has deleted records that were not copied, returns the fillers for their offsets.
     pub(super) fn on_out_of_range(
         &mut self,
         now: Now,
@@ -304,7 +312,8 @@ impl PartitionCopy {
 
     pub(super) fn append(&mut self, host: &dyn Host, converted: Converted, memory: &Memory) {
         let now = host.now();
-        // Under another epoch, the log may have other records than those that were checked.
+        // If the local leader epoch has changed, the log may no longer end with the records that
+        // the overlap check saw.
         if host
             .leader_state(self.key)
             .is_none_or(|log| log.leader_epoch != self.leader_epoch)

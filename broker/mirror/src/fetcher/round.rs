@@ -8,14 +8,14 @@ use crate::source::{FetchRequest, FetchResponse, Memory, NodeId, Position, Sourc
 
 pub(super) struct Round {
     pub(super) leader: NodeId,
-    /// All have a fetch position at first.
+    /// When the round starts, each of them has a fetch position.
     pub(super) copies: Vec<PartitionCopy>,
     pub(super) fetched_bytes: u64,
 }
 
 impl Round {
-    /// Does not wait for the appends, so that the next fetch overlaps with their replication. The
-    /// response's memory bounds them.
+    /// Fetches, and starts the appends. It does not wait for them, so the next fetch overlaps with
+    /// their replication. Pending appends are bounded, because they hold the response's memory.
     pub(super) async fn run(
         mut self,
         host: &dyn Host,
@@ -32,7 +32,8 @@ impl Round {
             partitions: positions.collect(),
             wait_ms_max: FETCH_WAIT_MS_MAX,
             bytes_max,
-            // An overlap check may need only one batch, and the other partitions need theirs too.
+            // Give one partition only a part of the response, so that the others get records too. A
+            // partition in its overlap check may need just one batch anyway.
             partition_bytes_max: bytes_max / self.copies.len().clamp(1, 4),
         };
         // The response is matched with the copies by position.
@@ -106,7 +107,8 @@ impl Round {
         Ok(())
     }
 
-    /// Requests the source's offsets, which its error does not carry.
+    /// Handles the partitions whose fetch was out of range. That error does not say where the
+    /// source's log starts and ends, so this requests both.
     async fn resolve_out_of_range(
         &mut self,
         host: &dyn Host,
@@ -123,7 +125,8 @@ impl Round {
         let ends = source
             .list_offsets(self.leader, &partitions, Position::HighWatermark)
             .await?;
-        // Those requests name the topics, and so could describe a recreated one.
+        // The offsets were requested by topic name, so they could be those of a recreated topic.
+        // Check the topic ids.
         let topics = source.metadata().await?.topics;
         for (copy, offsets) in copies.into_iter().zip(starts.into_iter().zip(ends)) {
             let is_same = topics

@@ -46,7 +46,8 @@ impl<'a> Checks<'a> {
         })
     }
 
-    /// A topic that was never copied, or was linked only meanwhile, must not be left behind silently.
+    /// Adds a blocker for each selected topic that this promotion would silently leave behind: one
+    /// that has no link, or was linked after the promotion began.
     pub(super) fn check_all_linked(&mut self, patterns: &[String]) {
         let image = self.context.host.image();
         let mut ids = links::ids(self.topics);
@@ -66,7 +67,8 @@ impl<'a> Checks<'a> {
         }
     }
 
-    /// Reports the first partition of each topic that is not at rest and completely copied.
+    /// Adds a blocker for the first partition of each topic that is still written at the source, or
+    /// not completely copied.
     pub(super) fn check_ends(&mut self, earlier: Option<&Checks<'_>>, leaders: &Leaders) {
         for (topic, link) in self.topics {
             let blocker = of_topic(&self.ends, topic.id).find_map(|(key, end)| {
@@ -84,7 +86,8 @@ impl<'a> Checks<'a> {
         }
     }
 
-    /// A member at the source could still commit, or process records that it has not committed.
+    /// Adds a blocker for each group that still has members at the source. They could commit again,
+    /// or process records without committing.
     pub(super) async fn check_groups(&mut self) -> Result<(), MirrorError> {
         let Context { source, mirror, .. } = self.context;
         for groups in selected_groups(source, mirror)
@@ -96,7 +99,8 @@ impl<'a> Checks<'a> {
                     continue;
                 };
                 if used.is_empty() {
-                    // During a rebalance, only the offsets show its topics.
+                    // During a rebalance, a group may report no topics. Take them from its
+                    // committed offsets.
                     for offsets in source
                         .group_offsets(std::slice::from_ref(group), false)
                         .await?
@@ -138,7 +142,8 @@ impl<'a> Checks<'a> {
         Ok(())
     }
 
-    /// The starts differ after an adoption, and while cleanup is paused.
+    /// Returns a warning for each topic whose log start differs from the source's. That happens
+    /// after an adoption, and while cleanup is paused.
     pub(super) async fn differing_starts(
         &self,
         leaders: &Leaders,

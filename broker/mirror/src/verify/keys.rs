@@ -7,7 +7,8 @@ use headwater_record::Offset;
 use super::reader::Side;
 use crate::digest::RecordDigest;
 
-/// Covers the key hashes from `start` to `end`. It lowers `end` whenever it is full.
+/// Tracks the keys whose hashes lie between `start` and `end`. When the table is full, it lowers
+/// `end`, and leaves the higher hashes to the next pass.
 pub(super) struct KeyTable {
     start: u128,
     /// The start of the next pass. `None` if this pass is the last.
@@ -49,7 +50,8 @@ impl KeyTable {
         self.keys.remove(&key);
     }
 
-    /// Returns the first record that is its key's last one on only one side.
+    /// Returns the lowest offset at which a key has its last value on one side but not on the
+    /// other, and the side that has it.
     pub(super) fn first_difference(&self) -> Option<(Offset, Side)> {
         let differing = self.keys.values().filter(|it| it.source != it.copy);
         let last = differing.filter_map(|LastValue { source, copy }| {

@@ -1,5 +1,5 @@
-//! Reads the committed records of one side. It shares no decision with the converter, whose
-//! mistakes it must reveal.
+//! Reads the committed records of one side. It deliberately shares no logic with `convert`, so that
+//! it can reveal mistakes there.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
@@ -116,7 +116,9 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// A batch is aborted if its producer began an aborted transaction after its previous marker.
+/// Returns the committed batches and the position after them. A transactional batch is aborted if
+/// an aborted transaction of its producer began between that producer's previous marker and the
+/// batch's end.
 fn committed_batches(fetched: Fetched) -> Result<(Vec<Batch>, Offset), RecordError> {
     let aborts: BTreeSet<_> = fetched
         .aborted

@@ -463,7 +463,8 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
     },
     Key {
         name: "mirror.sources_dir",
-        // The operator mounts a Secret here. It cannot set the key, which version 0.1.0 rejects.
+        // The operator mounts a Secret at this default. It cannot set the key instead, because
+        // version 0.1.0 would reject it.
         default: "/etc/headwater/mirrors",
         form: None,
         help: "Directory with a file NAME.properties for each source of a mirror, read at each \

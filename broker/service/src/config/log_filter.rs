@@ -105,14 +105,15 @@ const MOVED_TARGETS: &[(&str, &str)] = &[
     ),
 ];
 
-/// Adds directives to a filter, so that a released target also selects the modules that have moved
-/// away from it.
+/// Adds directives to a filter, so that a log target from a release still selects the modules that
+/// have since moved.
 pub fn with_moved_targets(filter: &str) -> String {
     let mut directives: Vec<(&str, &str)> = filter
         .split(',')
         .map(|it| it.split_at(it.find(['[', '=']).unwrap_or(it.len())))
         .collect();
-    // Targets match by prefix, and the longest wins. Of equal targets, the last wins.
+    // Targets match by prefix, and the longest wins. Among equal targets the last wins, so add the
+    // more specific directives last.
     directives.sort_by_key(|(target, _)| target.len());
     let mut added = String::new();
     for (target, rest) in directives {

@@ -412,7 +412,8 @@ fn topics(reader: &Reader<'_>) -> Result<TopicDefaults, ConfigError> {
 fn tier_size(reader: &Reader<'_>, auto: TierSize) -> Result<TierSize, ConfigError> {
     let auto = match reader.text("tier.url", |url| Ok(url.to_owned()))?.as_str() {
         "none" => return Ok(TierSize::default()),
-        // A directory has the page cache, and no latency that more uploads could hide.
+        // A local directory needs only the minimum: the page cache already caches it, and it has no
+        // latency that more uploads could hide.
         url if url.starts_with("fs:") => TierSize::AUTO_MIN,
         _ => auto,
     };

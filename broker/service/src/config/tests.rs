@@ -455,7 +455,8 @@ fn the_printed_settings_round_trip() {
         let raw = RawConfig::read(&layers).unwrap();
         let settings = load(&layers).unwrap();
         let mut printed = from_yaml(&print(&raw, &settings));
-        // The printed file also states the keys that were omitted.
+        // The printed file states every key, including those that the original omitted. Ignore that
+        // difference.
         let stated = &settings.topics.explicit_keys;
         let keys = &mut printed.topics.explicit_keys;
         keys.retain(|key| stated.contains(key));

@@ -44,7 +44,8 @@ impl Broker {
         if allowed {
             return Ok(());
         }
-        // A user's rules end with the user, which may be after the caller has checked the session.
+        // The user may have been deleted, with its rules, after the caller checked the session.
+        // Report that instead of a missing permission.
         if let Err(revoked @ LoginError::Revoked) = self.check_identity(&identity) {
             return Err(revoked.into());
         }

@@ -76,7 +76,8 @@ impl Broker {
     ) -> Result<Topic, BrokerError> {
         let name = self.topic_name("topic.name", &plan.name)?;
         self.authorize(principal, Action::Create, Resource::Topic(&name))?;
-        // The topic would take a Kafka name that belongs to a tenant.
+        // If the topic's Kafka name falls into a tenant's namespace, the caller must be allowed to
+        // create the topic there too.
         let owned = name.colliding_name(self.default_namespace());
         if let Some(owned) = owned.filter(|it| {
             self.tenants().contains(it.namespace()) && self.image().topic(&name).is_none()

@@ -9,7 +9,7 @@ use tokio::time::sleep;
 use super::{Broker, blocking};
 use crate::peer::replica_service::LogPosition;
 
-/// Times that take longer stay unknown.
+/// An append time that takes longer to look up stays unknown.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 const LOOKUP_CONCURRENCY: usize = 8;
 
@@ -18,7 +18,7 @@ impl Broker {
         &self,
         mut positions: Vec<LogPosition>,
     ) -> BTreeMap<LogPosition, i64> {
-        // A slow tier must not use up the time of the records on the disk.
+        // Look up the records on the disk first, so that a slow tier does not use up the timeout.
         positions.sort_by_cached_key(|(key, offset)| {
             let published = self.registry.get(*key).and_then(|it| it.published());
             published.is_some_and(|it| *offset < it.view.local_start())

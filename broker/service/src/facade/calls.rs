@@ -150,7 +150,8 @@ impl Broker {
         else {
             return Err(TransactionError::Unavailable);
         };
-        // A deposed leader can still have its lease (ADR 37).
+        // A skipped marker was not replicated, so nothing proves that this broker still leads. Its
+        // lease does not either (ADR 37). Confirm the epoch with the quorum.
         let is_confirmed = skipped_in.is_none()
             || (Box::pin(self.metadata.confirm_image_shared()).await
                 && self.image().partition(key).map(|it| it.leader_epoch) == skipped_in);

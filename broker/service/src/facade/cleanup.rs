@@ -19,7 +19,7 @@ impl Broker {
         validate_only: bool,
     ) -> Result<bool, BrokerError> {
         self.authorize(principal, Action::Alter, Resource::Cluster)?;
-        // No command starts a pause, so even a stale image without one is right.
+        // No command can start a pause. So if even a stale image has none, cleanup is not paused.
         let was_paused = self.image().is_cleanup_paused();
         if was_paused && !validate_only {
             self.metadata

@@ -187,7 +187,8 @@ impl Broker {
         }
         let (mut visible, mut after) = (Vec::new(), after.cloned());
         loop {
-            // Small pages would take many rounds to pass the groups of other tenants.
+            // Request large pages even for a small `max`. Otherwise it would take many rounds to
+            // get past the groups of other tenants.
             let wanted = max.max(LIST_PAGE_SIZE_MAX);
             let groups = self
                 .all_groups(principal, namespace, after.as_ref(), wanted)

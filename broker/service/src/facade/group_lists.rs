@@ -103,7 +103,8 @@ impl Broker {
     ) -> SampledLags {
         let local = self.lags(&selection);
         let mut by_broker = self.remote_brokers().lags(selection).await;
-        // Brokers before version 0.2.0 count an unknown lag as 0.
+        // Brokers before version 0.2.0 report an unknown lag as 0, so treat all their numbers as
+        // incomplete.
         let image = self.image();
         for old in image
             .brokers()

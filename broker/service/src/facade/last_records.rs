@@ -105,7 +105,8 @@ impl RecordEnds for Broker {
         let last = self.resolve_at(&partition, Position::Last(1));
         let last = timeout(RECORD_END_TIMEOUT, last).await.ok()?.ok()?;
         let end = last.bounds.high_watermark;
-        // The search does not see the records behind an open transaction.
+        // The search stops at an open transaction, and cannot see later records. The end is then
+        // unknown.
         (last.bounds.read_end() == end).then(|| last.offset.plus(1).min(end))
     }
 }
@@ -154,8 +155,8 @@ impl Search {
         Offset::new(self.end.get().saturating_sub(offsets)).max(self.log_start)
     }
 
-    /// Counts the batches read at `from`. Returns a filtered batch in which the search ends, for
-    /// [`Search::finish_in`].
+    /// Counts the records of the batches read at `from`. If the search ends inside a filtered
+    /// batch, returns that batch for [`Search::finish_in`].
     fn count(&mut self, from: Offset, slice: &ReadSlice) -> Option<Bytes> {
         if slice.next_offset < self.end {
             let unread = self.end.since(slice.next_offset);

@@ -37,7 +37,8 @@ impl Default for MirrorPermits {
 }
 
 impl Broker {
-    /// The source's file need not exist yet, because a mounted Secret arrives late.
+    /// Creates a mirror. The source's properties file need not exist yet, because Kubernetes may
+    /// mount its Secret later.
     #[boxed]
     pub async fn create_mirror(
         &self,
@@ -129,7 +130,8 @@ impl Broker {
             .collect()
     }
 
-    /// Without patterns of topics, this applies to the whole mirror.
+    /// Pauses or resumes the topics that match the patterns in `topics`, or the whole mirror if
+    /// there are none.
     #[boxed]
     pub async fn set_mirror_paused(
         &self,
@@ -160,7 +162,8 @@ impl Broker {
         partition: u32,
     ) -> Result<v1::VerifyMirrorResponse, BrokerError> {
         self.authorize(principal, Action::Alter, Resource::Cluster)?;
-        // Audited first, because a cancelled call reads records too. Only known names are logged.
+        // Write the audit entry first, because even a cancelled call has read records. Only the
+        // names of existing mirrors and topics are logged.
         if self
             .image()
             .linked_topics(name)
@@ -193,7 +196,8 @@ impl Broker {
         } = request;
         check_patterns(topics)?;
         let promotion = self.until_draining(Box::pin(async {
-            // A failover reads no records, and must not queue behind calls to a lost source.
+            // A promotion that accepts loss reads no records, so it needs no permit. It must not
+            // wait behind calls that hang on the lost source.
             let permits = &self.shared.mirror_permits.promotions;
             let _permit = if *accepts_loss {
                 None
@@ -212,7 +216,8 @@ impl Broker {
         Ok(responses::promotion(promotion))
     }
 
-    /// Leaders on other brokers apply the change when their metadata has it.
+    /// Makes a topic read-only or writable. Leaders on other brokers apply the change a little
+    /// later, when their metadata has it.
     #[boxed]
     pub async fn set_topic_read_only(
         &self,
@@ -237,14 +242,16 @@ impl Broker {
         .await
     }
 
-    /// Also catches up with the quorum, because the previous change may have reached another broker.
+    /// Authorises the caller, and catches up with the quorum. The caller may have sent its previous
+    /// change to another broker.
     async fn authorize_mirror_change(&self, principal: &Principal) -> Result<(), BrokerError> {
         self.authorize(principal, Action::Alter, Resource::Cluster)?;
         self.catch_up().await;
         Ok(())
     }
 
-    /// Copied rules remain once logins are required, so an anonymous caller must not choose them.
+    /// Rules that a mirror has copied stay in force once logins are required. So an anonymous
+    /// caller must not configure a mirror that copies ACLs.
     async fn authorize_mirror_config(
         &self,
         principal: &Principal,
@@ -272,7 +279,8 @@ impl Broker {
         let image = self.image();
         let level = command.feature_level();
         if image.feature_level() < level {
-            // A command that fails or has no effect must not rule out a downgrade.
+            // Raising the feature level rules out a downgrade. Try the command on a copy of the
+            // image first, so that one that fails or has no effect raises nothing.
             let mut raised = preview(&image, &Command::RaiseFeatureLevel { level })?;
             if raised.apply(&command)? == Applied::NoChange {
                 return Ok(());
@@ -287,7 +295,8 @@ impl Broker {
         Ok(())
     }
 
-    /// Keeps an operation without a deadline from delaying a shutdown.
+    /// Runs an operation that has no deadline, and cancels it when the broker drains, so that it
+    /// cannot delay a shutdown.
     async fn until_draining<T>(
         &self,
         operation: BoxFuture<'_, Result<T, MirrorError>>,

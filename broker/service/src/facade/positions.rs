@@ -57,13 +57,14 @@ impl Broker {
     pub fn may_be_deposed(&self, key: PartitionKey) -> bool {
         let has_followers = |partition: &Partition| partition.replicas.len() > 1;
         !self.session.has_lease(self.clock.now().monotonic_ms)
-            // The last survivor of a cluster must stay readable.
+            // Without a quorum, no other broker can have taken over, and the last survivor must
+            // stay readable.
             && *self.quorum_contact.borrow() != QuorumConnectivity::NoQuorum
             && self.image().partition(key).is_some_and(has_followers)
     }
 
-    /// Fails if a successor may have records beyond this leader's end. A reader that stops at that
-    /// end would take old values for current ones.
+    /// Fails if a newer leader may have records beyond this leader's end. A reader that stopped at
+    /// this end would mistake old values for current ones.
     #[boxed]
     pub async fn confirm_end(&self, partition: &PartitionRef) -> Result<(), BrokerError> {
         let deadline = Instant::now() + CATCH_UP_TIMEOUT;
@@ -71,7 +72,8 @@ impl Broker {
             if self.has_lost_quorum() || Instant::now() >= deadline {
                 return Err(self.refine_offline_error(partition, partition.offline_error()));
             }
-            // An election in the quorum interrupts the lease only briefly.
+            // Wait and check again, because an election in the quorum interrupts the lease only
+            // briefly.
             Box::pin(sleep(CONTACT_POLL_INTERVAL)).await;
             partition
                 .published()
@@ -80,8 +82,9 @@ impl Broker {
         Ok(())
     }
 
-    /// Runs a lookup on a blocking thread, and passes it the memory that it may decompress into.
-    /// That suffices for every batch that passes validation, so only one lookup runs at a time.
+    /// Runs a lookup on a blocking thread, and passes it the memory that it may use for
+    /// decompression. That is enough for any batch that has passed validation. Because it is so
+    /// much, only one lookup runs at a time.
     pub(super) fn run_time_lookup<T, F>(
         &self,
         lookup: F,
@@ -95,7 +98,7 @@ impl Broker {
         async move {
             let guard = lock.lock_owned().await;
             blocking(move || {
-                // The thread outlives a cancelled caller.
+                // Hold the lock on the thread, which keeps running even if the caller is cancelled.
                 let _guard = guard;
                 lookup(bytes_max)
             })
@@ -148,7 +151,8 @@ impl Broker {
             // Retry if the local start offset has moved. Records removed from the disk between the
             // tier lookup and the local lookup were searched by neither.
             if partition.published()?.view.local_start() == local_start {
-                // Without a record at or after the time, the result is the end.
+                // If no record is at or after the time, the result is the log's end, which needs a
+                // confirmation.
                 if resolved
                     .as_ref()
                     .is_ok_and(|found| found.timestamp_ms.is_none())

@@ -31,19 +31,22 @@ impl Broker {
         self.image().group_settings(group).queue()
     }
 
-    /// Sends an authorised request to the coordinator. It never redirects, because Kafka clients send
-    /// their fetches and acknowledgements to the partition's leader.
+    /// Sends an authorised request to the queue's coordinator, on this or another broker. It never
+    /// redirects the client, because Kafka clients always send fetches and acknowledgements to the
+    /// partition's leader.
     pub(in crate::facade) async fn call_queue(
         &self,
         group: &GroupKey,
         request: queue::Request,
     ) -> Result<group::Response, BrokerError> {
-        // Another broker may just have created the cluster's first group.
+        // Another broker may just have created the groups topic, for the cluster's first group.
+        // Catch up with the metadata.
         if self.image().groups_topic().is_none() {
             Box::pin(self.confirm_image()).await?;
         }
         let coordinator = self.coordinator_of(group);
-        // A broker that hangs does not fail its calls.
+        // A call to a hung coordinator would never fail. Give up once another broker has replaced
+        // it.
         let replaced = async {
             loop {
                 sleep(QUEUE_REFRESH_INTERVAL).await;
@@ -68,7 +71,8 @@ impl Broker {
         }
     }
 
-    /// Returns the end of `epoch` and the last epochs, from the leader of `leader_epoch`.
+    /// Requests the end offset of `epoch` and the log's recent epochs from the partition's leader,
+    /// which must have `leader_epoch`.
     async fn epoch_end(
         &self,
         route: &Route,

@@ -115,8 +115,9 @@ impl Broker {
         }
         let after = self.image();
         let outcome = |key: &PartitionKey| match before.evaluate_election(*key, kind)? {
-            // The candidate may have failed before the command was applied, and a former replica
-            // may have been elected without one.
+            // Judge by the state after the election. The candidate may have failed before the
+            // command was applied, or a former replica may have won although there was no
+            // candidate.
             ElectionOutcome::Winner(_) | ElectionOutcome::NoCandidate => {
                 Some(match after.evaluate_election(*key, kind)? {
                     ElectionOutcome::NotNeeded => {

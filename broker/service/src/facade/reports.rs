@@ -1,7 +1,7 @@
 //! Reports on the whole cluster, which all protocols show.
 //!
-//! Each broker knows only its own part. The others send theirs as a response of the public API, so
-//! a report has the type of that response.
+//! Each broker knows only its own part. It gets the other parts from the other brokers as responses
+//! of the public API, so a report has the type of such a response.
 
 mod health;
 mod overview;

@@ -131,8 +131,8 @@ impl Broker {
         key_of(self.topic(&image, principal, action, topic)?, partition)
     }
 
-    /// Looks up a partition whose replicas or leader are to change, also one of the groups topic. These
-    /// belong to the cluster, so no permission on the topic is needed.
+    /// Looks up a partition whose replicas or leader are to change, including one of the groups
+    /// topic. Replicas and leaders belong to the cluster, so no permission on the topic is needed.
     pub fn administered_partition(
         &self,
         principal: &Principal,

@@ -14,7 +14,7 @@ use super::{Broker, SAMPLE_INTERVAL_MS};
 /// A rate is the average of one minute.
 const INTERVALS_MAX: usize = (60_000 / SAMPLE_INTERVAL_MS) as usize;
 
-/// The led partitions at one time.
+/// The high watermarks of the partitions that this broker leads, at one time.
 pub(super) struct HighWatermarks {
     wall_ms: i64,
     monotonic_ms: u64,
@@ -42,7 +42,7 @@ impl TopicGrowth {
     }
 }
 
-/// The shares of the brokers that have responded.
+/// Each broker's part of each topic's rate, for the brokers that have responded.
 pub struct TopicRates(BTreeMap<BrokerId, BTreeMap<TopicId, f64>>);
 
 impl TopicRates {
@@ -85,7 +85,8 @@ impl Broker {
             let is_new = image
                 .topic_by_id(id)
                 .is_some_and(|it| it.create_time_ms >= before.wall_ms - SAMPLE_INTERVAL_MS);
-            // The records of a partition that this broker has just taken over are no growth.
+            // A partition without an earlier sample is skipped, unless its topic is new. This
+            // broker has just taken it over, and its existing records are not growth.
             let start = before
                 .offsets
                 .get(key)

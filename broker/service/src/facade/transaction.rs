@@ -205,8 +205,9 @@ impl Broker {
         Ok(description)
     }
 
-    /// Returns the id's open transaction, if it has added a group whose current coordinator has
-    /// received no offsets from it. The caller has authorised the id.
+    /// Returns the id's open transaction if it is waiting to commit offsets: it has added a group,
+    /// but that group's current coordinator has received none from it. The caller has authorised
+    /// the id.
     #[boxed]
     pub async fn transaction_awaiting_offsets(
         &self,

@@ -17,7 +17,8 @@ use crate::runtime::limits::GROUP_BACKUP_TIMEOUT;
 pub fn run_backups(coordinators: Arc<Groups>, parts: Arc<MonitorParts>) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let Some(tier) = &parts.tier else { return };
-        // A backup is usable once its records are uploaded, which takes half of the recovery point.
+        // A backup becomes usable only once the records before it are uploaded, which takes half of
+        // the recovery point. So back up at least four times per recovery point.
         let period = tier.settings.snapshot_interval;
         let mut rounds = interval(
             tier.settings

@@ -31,7 +31,8 @@ use super::windows::{GroupSample, PartitionSample, Windows};
 use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_SAMPLE_PAGE_SIZE, GROUP_SERIES_MAX};
 use crate::runtime::metrics::{GroupLag, GroupTopic};
 
-/// The part of a group's description that a sample needs. All groups are in memory at once.
+/// The part of a group's description that a sample needs. It is kept small, because a sample has
+/// all groups in memory at once.
 struct Positions {
     key: GroupKey,
     epoch: GroupEpoch,
@@ -101,7 +102,7 @@ pub fn run_monitor(
             }
             let sampler_parts = parts.clone();
             let now_ms = parts.clock.now().monotonic_ms;
-            // The groups can have a million offsets.
+            // Use a blocking thread, because the groups can have a million offsets.
             let sampled = tokio::task::spawn_blocking(move || {
                 let findings =
                     queues.observe(now_ms, &sampler_parts.metadata.image(), &groups, &logs);
@@ -131,7 +132,8 @@ async fn list_positions(coordinators: &Groups, parts: &MonitorParts) -> Vec<Posi
             let Some(mut group) = group else { continue };
             match group.add_unstarted(coordinators, &image).await {
                 Ok(()) => groups.push(group),
-                // Each further request would wait for the coordinator to start.
+                // Skip this coordinator's other groups, because each request would wait for it to
+                // start.
                 Err(Rejection::NotCoordinator) => break,
                 Err(_) => {}
             }
@@ -209,7 +211,8 @@ fn sample_groups(
             Some(queue) => queue.topic_lags(logs, now_ms),
             None => topic_lags(group, logs, now_ms),
         };
-        // Some of a group's topics would pass for its whole lag.
+        // Report all of a group's topics or none. A part of them would be mistaken for its whole
+        // lag.
         if lags.len() + totals.len() <= GROUP_SERIES_MAX {
             lags.extend(totals.into_iter().filter_map(|(id, lag)| {
                 let name = GroupTopic {
@@ -220,7 +223,8 @@ fn sample_groups(
                 Some((name, lag))
             }));
         }
-        // A queue has no rebalances, and one slow record holds its start offset without harm.
+        // The findings below do not apply to a queue. It has no rebalances, and it is harmless if
+        // one slow record holds back its start offset.
         if group.queue.is_some() {
             continue;
         }
@@ -244,7 +248,8 @@ fn sample_groups(
     (samples, lags)
 }
 
-/// Starts from the lag of a group without offsets, so that the cost grows only with the offsets.
+/// Returns a group's lag in each topic. It starts from the lag without any offsets, and corrects
+/// that for each offset. The cost thus grows with the offsets, not with the partitions.
 fn topic_lags(group: &Positions, logs: &Logs, now_ms: i64) -> BTreeMap<TopicId, GroupLag> {
     let without_offsets = |topic| {
         let total = LagTotal {

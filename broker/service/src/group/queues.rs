@@ -10,7 +10,7 @@ use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-/// Ends the name of the queue that stores the progress of another queue's redrives.
+/// The suffix of the helper queue that stores the progress of another queue's redrives.
 pub(crate) const REDRIVE_SUFFIX: &str = ".__redrive";
 
 pub(crate) type Statuses = BTreeMap<PartitionKey, PartitionStatus>;
@@ -35,7 +35,8 @@ where
 }
 
 /// Returns the status that a first fetch would give each partition without a start offset. For
-/// `by_duration` it assumes the log start, so that an autoscaler starts the worker that resolves it.
+/// `by_duration` it assumes the log start. The resulting backlog makes an autoscaler start a
+/// worker, whose fetch then resolves the real offset.
 pub(crate) async fn unstarted_partitions<E, F>(
     image: &Image,
     key: &GroupKey,

@@ -1,4 +1,5 @@
-//! Limits the rate of the metadata entries that readers cause.
+//! Limits the rate of barriers: the metadata entries that readers cause when they need a current
+//! image.
 
 use tokio::time::Instant;
 

@@ -45,7 +45,7 @@ pub struct LagSelection {
 
 pub type LogPosition = (PartitionKey, Offset);
 
-/// Keeps a request below the default size limit of 4 MiB.
+/// Maximum number of positions in a request, which keeps it below the default size limit of 4 MiB.
 const POSITIONS_MAX: usize = 50_000;
 
 #[tonic::async_trait]

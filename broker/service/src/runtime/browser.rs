@@ -34,8 +34,8 @@ pub fn host(request: &Parts, is_allowed: impl FnOnce(&str) -> bool) -> Option<Ho
     }
 }
 
-/// Whether a page at the request's own address has sent it. `same-site` is not enough, because it covers
-/// every port of localhost.
+/// Whether the request comes from a page at the same address. `same-site` is not enough, because it
+/// covers every port of localhost.
 pub fn is_same_origin(request: &Parts) -> bool {
     if let Some(site) = header(request, "sec-fetch-site") {
         return site == "same-origin";
@@ -59,7 +59,7 @@ pub fn header<'a>(request: &'a Parts, name: &str) -> Option<&'a str> {
         .map(|it| it.to_str().unwrap_or_default())
 }
 
-/// HTTP/2 has no `Host` header.
+/// Returns the requested host. HTTP/2 has it in the URI, and not in a `Host` header.
 fn authority(request: &Parts) -> Option<&str> {
     header(request, HOST.as_str()).or_else(|| request.uri.authority().map(Authority::as_str))
 }

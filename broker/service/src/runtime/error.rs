@@ -108,15 +108,18 @@ pub enum BrokerError {
         partition: u32,
         rejection: Rejection,
     },
-    /// One partition of a request has failed, and records of the request are or may be stored.
+    /// One partition of a request has failed, but other records of the request are stored, or may
+    /// be.
     #[error("{cause}; {}", stored_text(stored_partitions))]
     PartlyStored {
-        /// Differs from the cause's reason if that would misstate whether a retry is safe.
+        /// Usually the cause's reason. It differs if that one would mislead the client about
+        /// whether a retry is safe.
         reason: Reason,
         cause: Box<BrokerError>,
         stored_partitions: Vec<u32>,
     },
-    /// A warning of `Poll`, which needs no join from the client.
+    /// A change of membership that `Poll` reports as a warning. The client need not join again
+    /// itself.
     #[error("member {member:?} {problem}")]
     Membership {
         reason: Reason,

@@ -66,9 +66,10 @@ pub const QUEUE_REMOVAL_REPORT: Duration = Duration::from_secs(3_600);
 pub const QUEUE_LIST_PAGE_SIZE_MAX: usize = 100;
 /// Maximum deliveries of a `Pull` or an `Acknowledge`, and maximum credit of a `Receive` stream.
 pub const DELIVERIES_MAX: usize = 10_000;
-/// With their topics and receipts, these stay below the 4 MiB that clients accept by default.
+/// Maximum deliveries in one `Receive` message. With their topics and receipts, this many stay
+/// below the 4 MiB that clients accept by default.
 pub const RECEIVE_DELIVERIES_PER_MESSAGE_MAX: usize = 1_000;
-/// Covers the headers that a dead letter adds: two names, a reason and three numbers.
+/// Upper bound of the headers that a dead letter adds: two names, a reason and three numbers.
 pub const DEAD_LETTER_HEADERS_BYTES: u32 = 4 << 10;
 /// Maximum number of records that one call of `Redrive` appends.
 pub const REDRIVE_RECORDS_MAX: u64 = 10_000;
@@ -87,11 +88,12 @@ pub const HTTP_CONNECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time in which a TLS handshake must complete, in which a gRPC connection must start HTTP/2, and in
 /// which a connection must log in if that is required.
 pub const ADMISSION_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time that the gRPC port waits for a TLS handshake or an HTTP/1 request to start. The SDK of
-/// version 0.1 with several addresses sends nothing until the server has, and waits a second for that.
+/// Time for which the gRPC port waits for the start of a TLS handshake or an HTTP/1 request, before
+/// it assumes plain HTTP/2. It must be short: with several addresses, the SDK of version 0.1 lets
+/// the server speak first, and waits only a second for that.
 pub const TLS_SILENCE_MAX: Duration = Duration::from_millis(250);
-/// The same on loopback if logins are required. Version 0.1 of the command line waits 5 s for the
-/// server's first bytes in its tunnel to a pod.
+/// Replaces [`TLS_SILENCE_MAX`] on loopback if logins are required. Version 0.1 of the command line
+/// waits 5 s for the server's first bytes in its tunnel to a pod.
 pub const TLS_SILENCE_IN_TUNNEL_MAX: Duration = Duration::from_secs(3);
 /// Bytes that are read from a connection before it has logged in. They hold the largest token.
 /// A TLS handshake has the same limit.
@@ -121,7 +123,8 @@ pub const FETCH_QUOTA_SECONDS: u64 = 2;
 pub const AUDIT_FLUSH_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum distinct audit events whose repeats are counted in one interval.
 pub const AUDIT_EVENTS_MAX: usize = 2_000;
-/// Distinct denials of each principal that are written beyond that, up to as many again in total.
+/// Distinct denials that are written for each principal even when the general limit is reached.
+/// Together, these may at most double that limit.
 pub const AUDIT_EVENTS_PER_PRINCIPAL_MIN: usize = 100;
 /// Maximum anonymous clients that a broker remembers.
 pub const ANONYMOUS_CLIENTS_MAX: usize = 1_000;
@@ -211,12 +214,14 @@ pub const VALIDATE_WINDOW_DIVISOR: u64 = 4;
 /// Maximum time that a response may stay unread while others wait for its memory. A healthy reader
 /// consumes the largest response in a second.
 pub const UNREAD_RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Interval at which a request that waits for memory looks for such responses.
+/// Interval at which a request that waits for memory looks for responses that have stayed unread
+/// too long.
 pub const UNREAD_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// Maximum time that a fetch or a gRPC message waits for memory. It exceeds
 /// [`UNREAD_RESPONSE_TIMEOUT`], and ends before a client's request or a keepalive ping times out.
 pub const MEMORY_WAIT_MAX: Duration = Duration::from_secs(20);
-/// Fetches may run one disk read for this much of the memory limit, within the next two bounds.
+/// One concurrent disk read is allowed for each this many bytes of the memory limit, within the
+/// bounds below.
 pub const MEMORY_PER_DISK_READ_BYTES: u64 = 32 * MIB;
 pub const DISK_READS_MIN: usize = 4;
 pub const DISK_READS_MAX: usize = 128;
@@ -224,11 +229,12 @@ pub const DISK_READS_MAX: usize = 128;
 pub const STARVED_READS_MAX: usize = 2;
 /// Maximum concurrent fetches from other brokers without a reservation.
 pub const STARVED_FORWARDED_READS_MAX: usize = 8;
-/// The response budget divided by this serves only responses of up to [`FETCH_STARVED_BYTES`].
+/// This fraction of the response budget is set aside for responses of up to
+/// [`FETCH_STARVED_BYTES`].
 pub const SMALL_BUDGET_DIVISOR: u64 = 32;
-/// The response budget divided by this serves lists and descriptions.
+/// This fraction of the response budget is set aside for lists and descriptions.
 pub const LIST_BUDGET_DIVISOR: u64 = 8;
-/// Memory that a list reserves until its size is known: about 5,000 entries.
+/// Memory that a list response reserves until its real size is known. It holds about 5,000 entries.
 pub const LIST_RESPONSE_BYTES: usize = 1 << 20;
 /// Interval at which the resident memory is compared with its limit.
 pub const PRESSURE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
@@ -236,15 +242,18 @@ pub const PRESSURE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 pub const PRESSURE_WARNING_INTERVAL: Duration = Duration::from_secs(10);
 /// A read of this size makes a connection's buffers grow.
 pub const LARGE_READ_BYTES: usize = 4 << 10;
-/// Connections that each tenant keeps when memory is nearly full: with large buffers, and as many without.
+/// When memory is nearly full, each tenant keeps at least this many connections with large buffers,
+/// and as many without.
 pub const PRESSURE_CONNECTIONS_MIN: usize = 100;
 /// Memory of an open gRPC call: its tasks, its HTTP/2 stream and [`CALL_UNRESERVED_BYTES`].
 pub const CALL_BYTES: usize = 12 << 10;
-/// Size of a call's unprocessed messages that needs no reservation, so that heartbeats never wait.
+/// A call's unprocessed messages need no reservation up to this size, so that heartbeats never wait
+/// for memory.
 pub const CALL_UNRESERVED_BYTES: usize = 2 << 10;
 /// Memory of one partition of a subscription.
 pub const CURSOR_BYTES: usize = 256;
-/// Connections above `limits.connections_max` that may log in, in order to replace another tenant's.
+/// Connections that are accepted beyond `limits.connections_max`. Each may only log in, and then
+/// replace a connection of another tenant.
 pub const SPARE_CONNECTIONS: usize = 64;
 /// Interval at which the logs of namespaces with a storage quota are measured.
 pub const STORAGE_QUOTA_INTERVAL: Duration = Duration::from_secs(1);
@@ -252,7 +261,8 @@ pub const STORAGE_QUOTA_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum number of plain records and headers in one message, in either direction. Each takes a
 /// hundred bytes of memory, regardless of its content.
 pub const PLAIN_RECORDS_MAX: usize = 100_000;
-/// Maximum pairs of a topic and a rack whose rotation of keyless records a broker remembers.
+/// A broker remembers where the next record without a key goes, for at most this many pairs of a
+/// topic and a rack.
 pub const KEYLESS_TURNS_MAX: usize = 1_024;
 
 /// Size of a fetch when the response budget is exhausted: small, but enough to make progress.
@@ -298,7 +308,8 @@ pub const REPLICATION_RESPONSE_BYTES_MAX: usize = REQUEST_BYTES_MAX + 2 * REPLIC
 /// the next response to be received while the previous one is written to disk.
 pub const REPLICATION_RESPONSES_IN_FLIGHT: usize = 2;
 
-/// A fetcher leaves larger responses to the shards, which append while it reads the next one.
+/// A fetcher appends responses of up to this size itself. It leaves larger ones to the shards, so
+/// that it can read the next response meanwhile.
 pub(crate) const FETCHER_APPEND_BYTES_MAX: usize = 256 * 1024;
 /// If receiving a fetch response takes longer than this, its memory reservation is released, so
 /// that a slow leader does not block the responses of other leaders.
@@ -343,16 +354,17 @@ pub const POLL_PROCESSING_MS_DEFAULT: u32 = 60_000;
 pub const POLL_READ_BYTES_MIN: usize = 16 << 10;
 /// Maximum number of partitions for which a `Poll` response has a warning.
 pub const POLL_WARNINGS_MAX: usize = 16;
-/// Maximum size of a JSON request without its records. Parsed, it can be a hundred times larger.
+/// Maximum size of a JSON request, not counting its records. Once parsed, it can take a hundred
+/// times as much memory.
 pub const JSON_FIELDS_BYTES_MAX: usize = 256 << 10;
 /// Concurrent conversions between large JSON and protobuf messages.
 pub const JSON_CONVERSIONS_MAX: usize = 2;
-/// A smaller message is converted on the runtime's threads.
+/// A message up to this size is converted on the runtime's own threads.
 pub const JSON_INLINE_BYTES_MAX: usize = 8 << 10;
 /// An idle HTTP/1 connection is closed after this time, because it has no keepalive pings.
 pub const HTTP1_IDLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// An HTTP/1 connection ends after the first response beyond this age, or is closed a little later.
-/// Nothing else detects a client that stops reading.
+/// An HTTP/1 connection of this age ends after its next response, or is closed a little later. This
+/// is the only way to get rid of a client that has stopped reading.
 pub const HTTP1_LIFETIME: Duration = Duration::from_secs(3_600);
 /// Buffer of an HTTP/1 connection, which must hold a request's headers with the largest token.
 pub const HTTP1_BUFFER_BYTES: usize = 32 << 10;
@@ -374,8 +386,9 @@ pub const TIER_READS_MAX: usize = 16;
 /// Maximum tasks that read ahead. Each read starts one, which lives until its requests have ended.
 pub const TIER_READ_AHEADS_MAX: usize = 128;
 
-/// A fetch divides its response evenly among at most this many partitions that need the tier. Of
-/// more, it serves those whose turn it is: small shares would multiply the requests.
+/// A fetch divides its response evenly among at most this many partitions that need the tier. If
+/// there are more, they take turns, because smaller shares would multiply the requests to the
+/// store.
 pub const COLD_PARTITIONS_SHARED_MAX: usize = 32;
 
 /// A fetch starts no further tier read after this time, so that it ends before a client's request
@@ -417,10 +430,11 @@ pub const REPORT_BYTES_MAX: usize = 32 << 20;
 /// Maximum size of a request to `MirrorService`, enough for a thousand of the longest topic names in
 /// each of its lists. Decoded, empty patterns take twelve times their size.
 pub const MIRROR_REQUEST_BYTES_MAX: usize = 1 << 20;
-/// Maximum concurrent verifications of mirrored partitions. Each keeps a key table outside the budgets.
+/// Maximum concurrent verifications of mirrored partitions. Each has a table of keys, whose memory
+/// no budget counts.
 pub const MIRROR_VERIFICATIONS_MAX: usize = 2;
-/// Maximum concurrent planned promotions, each of which may verify. They have their own permits,
-/// because clients are down while they wait.
+/// Maximum concurrent planned promotions, each of which may run a verification. They do not share
+/// the permits of other verifications, because clients are stopped while a promotion waits.
 pub const MIRROR_PROMOTIONS_MAX: usize = 2;
 /// Timeout of a mirror's request to this cluster. It exceeds [`MEMORY_WAIT_MAX`].
 pub const MIRROR_LOCAL_TIMEOUT: Duration = Duration::from_secs(60);
@@ -519,7 +533,7 @@ pub const HTTP2_CONNECTION_WINDOW_BYTES: u32 = 64 << 20;
 
 /// Maximum HTTP/2 frame size for clients and peers, so that a batch of ordinary size fits in one frame.
 pub const HTTP2_FRAME_BYTES: u32 = 1 << 20;
-/// The frame size of the connections for whose large frames no memory is left. It is HTTP/2's default.
+/// The frame size of a connection that gets no memory for large frames. It is HTTP/2's default.
 pub const HTTP2_SMALL_FRAME_BYTES: u32 = 16 << 10;
 
 /// Maximum size of a quorum message. The largest is a snapshot of the metadata image, sent to a
@@ -553,9 +567,11 @@ pub const RETIREMENT_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 /// milliseconds.
 pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Minimum average time between the metadata entries with which a broker confirms its leaderships for readers.
+/// Minimum average time between two barriers: the metadata entries with which a broker confirms,
+/// for readers, that it still leads.
 pub const SHARED_BARRIER_INTERVAL: Duration = Duration::from_millis(100);
-/// Number of those entries without a pause, for a client that fetches its offsets one partition at a time.
+/// Number of barriers that may follow each other without a pause. A client that fetches its offsets
+/// one partition at a time needs many.
 pub const SHARED_BARRIER_BURST: u32 = 200;
 /// Timeout for retrying a change that keeps conflicting with other changes of the same topic. Below
 /// the 30 s that Kafka clients wait.
@@ -646,30 +662,36 @@ pub const TRANSACTIONS_PAGE_MAX: usize = 1_000;
 pub(crate) const QUEUE_REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// A broker forgets a queue's position in a partition that no fetch has named for this long.
 pub(crate) const QUEUE_IDLE_TIME: Duration = Duration::from_secs(10);
-/// Minimum interval between the watches of a queue at the end of its logs, where each record outdates
-/// the watch. A redelivery can be late by this much.
+/// Minimum interval between two watches of a queue that has reached the end of its logs. There,
+/// each new record would otherwise cause a new watch. A redelivery can be late by this much.
 pub(crate) const QUEUE_WATCH_INTERVAL: Duration = Duration::from_millis(200);
 /// Maximum number of one queue's waiting calls to its coordinator, and to each leader.
 pub(crate) const QUEUE_WATCHES_MAX: usize = 8;
-/// At that limit, a partition waits this long for a call to end, before one call replaces all.
+/// Once a queue has [`QUEUE_WATCHES_MAX`] calls, it waits this long for one of them to end. Then it
+/// replaces them all with a single call.
 pub(crate) const QUEUE_WATCH_MERGE_DELAY: Duration = Duration::from_millis(50);
-/// Bounds of a read of new records, which the following fetches share.
+/// Bounds on the size of a read of new records. Several fetches share one read.
 pub(crate) const QUEUE_READ_BYTES_MIN: usize = 64 << 10;
 pub(crate) const QUEUE_READ_BYTES_MAX: usize = 1 << 20;
-/// Size of a read for a redelivery, whose neighbours are probably done.
+/// Size of a read for a redelivery. It is small, because the neighbouring records are probably
+/// done.
 pub(crate) const QUEUE_REREAD_BYTES: usize = 16 << 10;
-/// The first refresh after this time drops the rest of a read.
+/// Time for which the unused part of a read is kept for later fetches. The next refresh after that
+/// drops it.
 pub(crate) const QUEUE_BUFFER_TIME: Duration = Duration::from_millis(500);
-/// An acquisition names this many more records than it needs, because other brokers acquire too.
+/// An acquisition offers this many more records than it needs, because other brokers may have
+/// acquired the first ones.
 pub(crate) const QUEUE_OFFER_EXTRA_RECORDS: u64 = 512;
 /// Maximum number of concurrent reads for one queue, and of concurrent offset lookups.
 pub(crate) const QUEUE_JOBS_MAX: usize = 16;
-/// After this long, a read no longer keeps the next partition waiting.
+/// A read that has run for this long counts as slow, and no longer keeps the next partition from
+/// being read.
 pub(crate) const QUEUE_SLOW_READ: Duration = Duration::from_millis(50);
-/// A fetch with a shorter wait still waits this long for the reads of records that exist.
+/// Even a fetch with a shorter wait waits this long for existing records to be read.
 pub(crate) const QUEUE_READ_WAIT: Duration = Duration::from_secs(1);
 /// Maximum time for which a fetch that has records waits for further reads.
 pub(crate) const QUEUE_FILL_TIME: Duration = Duration::from_millis(5);
 
-/// A client's rack stays in memory during its call. Zones on Kubernetes have at most 63 bytes.
+/// Maximum length of a client's rack, which stays in memory during its call. Zone names on
+/// Kubernetes have at most 63 bytes.
 pub const CLIENT_RACK_BYTES_MAX: usize = 255;

@@ -51,7 +51,8 @@ pub struct Memory {
     pub followers: FollowerMemory,
     /// State of the consumer groups coordinated here.
     pub groups: GroupMemory,
-    /// gRPC messages that should not wait for `ingest`, because their connection carries parts of others.
+    /// Memory for gRPC messages whose connection also carries incomplete ones. Waiting for `ingest`
+    /// would pause the connection, and stall those too.
     pub interleaved: Pool,
     /// The part of `ingest` and `interleaved` whose messages have not fully arrived.
     pub incomplete: Pool,

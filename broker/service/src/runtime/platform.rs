@@ -50,7 +50,7 @@ pub fn boot_id() -> String {
 /// Raises the file descriptor limit to the system's maximum, and returns it.
 pub fn raise_descriptor_limit() -> usize {
     let mut limit = getrlimit(Resource::Nofile);
-    // macOS reports no hard limit, but enforces this one.
+    // macOS reports no hard limit, but enforces the one in this kernel setting.
     let maximum = limit
         .maximum
         .or_else(|| sysctl("kern.maxfilesperproc").ok()?.parse().ok());
@@ -66,7 +66,8 @@ pub fn raise_descriptor_limit() -> usize {
     })
 }
 
-/// Runs the program, because the system call has no safe binding.
+/// Reads a kernel setting by running the `sysctl` program, because the system call has no safe
+/// binding.
 fn sysctl(name: &str) -> io::Result<String> {
     let output = std::process::Command::new("/usr/sbin/sysctl")
         .args(["-n", name])

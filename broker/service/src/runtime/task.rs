@@ -6,8 +6,9 @@ use futures::future::BoxFuture;
 use tokio::task::JoinHandle;
 use tokio_util::task::AbortOnDropHandle;
 
-/// Like [`tokio::spawn`], which is compiled again for each type of future. This boxes the future
-/// instead, so it suits the tasks that do not start for each batch.
+/// Like [`tokio::spawn`], but boxes the future, so that the task code is not compiled again for
+/// each type of future. That costs an allocation, so do not use it for tasks that start for each
+/// batch.
 pub fn spawn(task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
     spawn_boxed(Box::pin(task))
 }
@@ -16,10 +17,11 @@ fn spawn_boxed(task: BoxFuture<'static, ()>) -> JoinHandle<()> {
     tokio::spawn(task)
 }
 
-/// Starts `work` in place, and moves it to a task if it has to wait. Dropping the result cancels it.
+/// Starts `work` in place, and moves it to a task if it has to wait. Dropping the result cancels
+/// it.
 ///
-/// HTTP/2 stops polling a response stream while the client's window is full. Work that is suspended
-/// there would keep its permits, its memory and its place in queues.
+/// HTTP/2 stops polling a response stream while the client's window is full. Without its own task,
+/// work that is suspended there would keep its permits, its memory and its place in queues.
 pub async fn spawn_if_pending<T: Send + 'static>(mut work: BoxFuture<'static, T>) -> T {
     if let Poll::Ready(output) = futures::poll!(&mut work) {
         return output;

@@ -5,7 +5,8 @@ use std::io;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::oneshot;
 
-/// Dropping it cancels the tasks and ends the thread, without waiting for either.
+/// A runtime on a thread of its own. Dropping it cancels the tasks and ends the thread, without
+/// waiting for either.
 pub struct RuntimeThread {
     handle: Handle,
     _stop: oneshot::Sender<()>,
@@ -15,7 +16,8 @@ impl RuntimeThread {
     pub fn start(name: String) -> io::Result<RuntimeThread> {
         let (stop, stopped) = oneshot::channel();
         let (started, handle) = std::sync::mpsc::channel();
-        // Tokio panics if a task drops a runtime, as it would if the thread failed to start.
+        // Build the runtime on the new thread. If it were built here and the thread failed to
+        // start, the calling task would drop it, and Tokio panics on that.
         let run = move || match Builder::new_current_thread().enable_all().build() {
             Ok(runtime) => {
                 drop(started.send(Ok(runtime.handle().clone())));

@@ -147,7 +147,8 @@ impl Tls {
         (certificate, loaded.ca_fingerprints.clone())
     }
 
-    /// Rereads the files forever. Only the sessions of a removed client CA end.
+    /// Rereads the files forever. A reload ends no session, except those whose client CA was
+    /// removed.
     pub async fn watch(self: Arc<Tls>) {
         loop {
             tokio::time::sleep(self.settings.reload_interval).await;

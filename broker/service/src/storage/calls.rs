@@ -17,8 +17,8 @@ pub(crate) enum QueuedCall {
     DeadLetters(DeadLetterCall, mpsc::UnboundedSender<Input>),
 }
 
-/// The channel is unbounded, but each call stands for a waiting batch, a stored participant or a
-/// partition of a queue.
+/// The channel needs no limit of its own: each call stands for a waiting batch, a stored
+/// participant or a partition of a queue, and those are limited.
 pub struct CallQueue {
     sender: mpsc::UnboundedSender<QueuedCall>,
     receiver: Mutex<mpsc::UnboundedReceiver<QueuedCall>>,

@@ -11,7 +11,8 @@ use tokio::time::{Instant, timeout};
 const LATENCY_FACTOR: u32 = 3;
 const DELAY_MIN: Duration = Duration::from_millis(100);
 
-/// Each successful read earns one credit, so a store that is overloaded gets at most 5% more requests.
+/// A hedge costs this many credits, and each successful read earns one. So an overloaded store gets
+/// at most 5% more requests.
 const CREDITS_PER_HEDGE: u32 = 20;
 const CREDITS_MAX: u32 = 8 * CREDITS_PER_HEDGE;
 
@@ -39,7 +40,7 @@ impl Hedger {
             Err(_) => first.await?,
         };
         let mut state = self.lock();
-        // The limit keeps one outlier from delaying the next hedges.
+        // Cap the sample at the hedge delay, so that one outlier does not delay the next hedges.
         state.latency = (state.latency * 7 + started.elapsed().min(delay)) / 8;
         state.credits = CREDITS_MAX.min(state.credits + 1);
         Ok(response)

@@ -66,8 +66,9 @@ impl Monitor {
         result
     }
 
-    /// Runs a call whose prompt success proves nothing, because it may have sent no request. Silence
-    /// is recorded at once: the attempts of a request take minutes to time out.
+    /// Runs a call that may send no request, so a prompt success says nothing about the store. A
+    /// call that stays silent is recorded as failing before it ends, because the attempts of a
+    /// request take minutes to time out.
     async fn call<T>(
         &self,
         kind: RequestKind,

@@ -58,8 +58,8 @@ pub struct StoreOptions {
     pub retry_delay_min: Duration,
     /// Maximum backoff before a retry.
     pub retry_delay_max: Duration,
-    /// Maximum concurrent read, list and stat requests. Above the limits of reads and read-ahead
-    /// together, so that a replay cannot hold back the verification of uploads.
+    /// Maximum concurrent read, list and stat requests. It is more than reads and read-ahead can
+    /// use together, so that a replay cannot hold back the verification of uploads.
     pub reads_max: usize,
     /// Maximum concurrent writes and deletions. Separate from reads, so that uploads never block
     /// consumers.

@@ -1,4 +1,5 @@
-//! Records the name of a running cluster, which may be older than lineages or than its tier.
+//! Records the name of a running cluster in its bucket. The cluster may have none there yet, if it
+//! was created before lineages existed, or before it had a tier.
 
 use anyhow::Context as _;
 use headwater_tier::lineage::Lineage;

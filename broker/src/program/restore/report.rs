@@ -83,7 +83,8 @@ impl GroupsReport {
 pub struct SettingsReport {
     /// The defaults that differ from the built-in ones, each as `key=value`.
     pub topic_defaults: Vec<String>,
-    /// Topics with tiering off. No group goes back to write their lost records again.
+    /// Topics with tiering off. Their records are lost, and no group is rewound to write them
+    /// again.
     pub untiered_topics: Vec<String>,
     /// Retention, compaction and garbage collection wait for this long after the first start.
     pub cleanup_pause_ms: u64,

@@ -1,4 +1,4 @@
-//! Selects the cluster to restore among those in a bucket, or explains why the user must.
+//! Selects the cluster to restore among those in a bucket, or explains why the user must choose.
 
 use std::collections::BTreeSet;
 

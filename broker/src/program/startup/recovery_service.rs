@@ -29,7 +29,8 @@ pub(super) struct RecoveryServer {
     pub(super) restart: CancellationToken,
     /// Held while files of a recovery are written.
     pub(super) files: Arc<Mutex<()>>,
-    /// Set once the tier has it, because the operator repeats its request in every reconciliation.
+    /// Set once the lineage is in the tier. The operator repeats its request in every
+    /// reconciliation, and this spares those the bucket.
     pub(super) lineage: OnceCell<Lineage>,
 }
 

@@ -43,7 +43,8 @@ pub(super) fn run(
         network_runtime: network_runtime.clone(),
         clock: data.clock.clone(),
         connect: Arc::new(move |image, broker| {
-            // A connection runs where it is created, and the quorum's must not wait for the disk.
+            // A connection runs on the runtime that creates it. If the quorum shares this one,
+            // create it on the network runtime, because a fetcher's thread can wait for the disk.
             let is_shared = TrafficClass::Replication.connection(image) == TrafficClass::Quorum;
             let _entered = is_shared.then(|| network_runtime.enter());
             peers.channel_for(image, broker, TrafficClass::Replication)

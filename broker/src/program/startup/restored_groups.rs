@@ -20,7 +20,8 @@ use crate::storage::partition::registry::Registry;
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
-/// A survivor's damaged partition must not keep the broker from serving the others.
+/// Longest wait for a partition to load, so that a survivor's damaged partition does not keep the
+/// broker from serving the others.
 const LOAD_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Commits the offsets left by a restore or a recovery, before any client connects.
@@ -95,7 +96,8 @@ async fn wait_for_logs(
                 continue;
             };
             handle.publisher.wait_opened().await;
-            // A leader that serves has replaced any records that conflict with the tier.
+            // Wait until the leader serves. By then it has replaced any records that conflict with
+            // the tier.
             let is_pending = || {
                 handle
                     .published()

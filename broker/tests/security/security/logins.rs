@@ -17,8 +17,8 @@ fn password_logins(user: &'static str, password: &'static str) -> [Login; 3] {
     ]
 }
 
-/// Starts a cluster with optional authentication, in which a fallback to `anonymous` would show.
-/// Only `anonymous` sees the topic `other`.
+/// Starts a cluster with optional authentication. Only `anonymous` sees the topic `other`, so a
+/// client that wrongly falls back to `anonymous` is noticed.
 async fn start(settings: &[(&str, &str)]) -> TestCluster {
     let mut cluster = TestCluster::open(1, settings).await;
     cluster.create("own").await;

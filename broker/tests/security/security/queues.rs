@@ -34,7 +34,7 @@ async fn grant_as_needed(
     for &(action, topic) in needs {
         let revision = cluster.brokers[0].broker.image().revision();
         let error = call().await;
-        // Kafka clients are not told the name.
+        // Errors for Kafka clients do not name the topic, so compare without the name.
         let error = error.replace(&format!("topic default/{topic}"), "this topic");
         assert!(
             error.contains(&format!("no {} permission on this topic", action.name())),

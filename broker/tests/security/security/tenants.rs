@@ -164,7 +164,8 @@ impl Site {
         std::fs::read_to_string(self.files.path("audit.log")).unwrap()
     }
 
-    /// `bank` has its own address, as a pod would. Before a login, only that tells tenants apart.
+    /// Connects with TLS. `bank` uses its own source address, as a pod would, because only that
+    /// tells tenants apart before a login.
     async fn tls(&self, address: SocketAddr, login: &Login) -> Option<Box<dyn Stream>> {
         let socket = tokio::net::TcpSocket::new_v4().unwrap();
         if cfg!(target_os = "linux") && matches!(login, Login::Plain("bank/app", _)) {

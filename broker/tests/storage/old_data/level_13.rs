@@ -88,7 +88,8 @@ async fn verify(root: &Path) {
 }
 
 async fn verify_bucket(root: &Path) {
-    // The lineages select the cluster, and the log ends select the earlier of two offsets.
+    // This relies on the fixture's lineages to select the cluster, and on its log ends to select
+    // the earlier of two offsets.
     let report = preview(root).await.unwrap();
     assert_eq!(
         (report.problems_total, report.unread_objects),
@@ -122,7 +123,8 @@ async fn verify_bucket(root: &Path) {
 
 async fn verify_broker(root: &Path, name: &str, committed: &[&str], group_offset: i64) {
     let dir = copy_of(&root.join(name));
-    // Read before the start, which ends a pause whose time has passed.
+    // Check the pause before starting the broker, because a start ends a pause whose time has
+    // passed.
     let metadata = LocalBackend::open(Arc::new(OsDisk::open(dir.path()).unwrap())).unwrap();
     assert!(metadata.image().is_cleanup_paused());
     drop(metadata);
@@ -159,7 +161,7 @@ async fn verify_broker(root: &Path, name: &str, committed: &[&str], group_offset
     harness.broker.stop().await.unwrap();
 }
 
-/// The drill has only the start offsets.
+/// `has_states` is false for the drill, which has only the queue's start offsets.
 async fn verify_queue(harness: &mut Harness, has_states: bool) {
     let (offsets, count, letters) = if has_states {
         (17..18, 2, 39..40)
@@ -176,7 +178,8 @@ async fn verify_queue(harness: &mut Harness, has_states: bool) {
     assert_eq!(harness.values("q.dlq", 0).await, flights(40)[letters]);
 }
 
-/// The drill has the mirror without its record, which never reached the tier.
+/// `has_data` is false for the drill. It has the mirror, but not its record, which never reached
+/// the tier.
 async fn verify_mirror(harness: &mut Harness, has_data: bool) {
     assert_eq!(
         harness.read_only("copied").await,

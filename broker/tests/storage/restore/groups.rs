@@ -23,7 +23,8 @@ async fn a_group_resumes_at_its_offsets_clamped_to_the_restored_records() {
 
     let dir = tempfile::tempdir().unwrap();
     let options = || RestoreOptions::new(&bucket.url(), dir.path().to_owned());
-    // The lost records may be the group's output, and it has no earlier backup.
+    // The lost records may be the group's output, and it has no earlier backup. So it must read its
+    // input again.
     let preview = RestoreOptions {
         dry_run: true,
         ..options()

@@ -48,7 +48,7 @@ async fn a_queue_delivers_everything_from_its_start_offset_again() {
         .unwrap();
     let settings = old.queue("q").await.settings;
 
-    // A backup that has this topic is newer than the acknowledgements.
+    // Add a topic as a signal: a backup that has it was taken after the acknowledgements.
     let later: Uuid = old.create("later", 1).await.topic_id.parse().unwrap();
     old.declare("q", &["later"], Default::default())
         .await
@@ -76,7 +76,8 @@ async fn a_queue_delivers_everything_from_its_start_offset_again() {
     again.retain(|it| it.record.as_ref().unwrap().partition == 0);
     assert_eq!(delivered_offsets(&again), Vec::from_iter(30..end));
 
-    // The old cluster had accepted another record at this offset.
+    // The old cluster had accepted another record at this offset. The new one must still be
+    // delivered.
     assert_eq!(new.produce("t", 0, &["new"]).await, end);
     assert_eq!(delivered_values(&new.pull("q", 1).await), ["new"]);
 }

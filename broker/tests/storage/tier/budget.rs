@@ -151,7 +151,8 @@ async fn exhaustive_cold_readers_stay_within_their_share_of_the_memory() {
     let mut reader = harness.dedicated_consumer().await;
     let mut cold = spawn_readers(&reader, 200, PARTITIONS);
     bucket.await_hung_request().await;
-    // This request follows those of the readers on their connection.
+    // This request follows those of the readers on the same connection, so its response shows that
+    // they have arrived.
     reader
         .fetch(fetch_from_earliest("hot", 0..1, 1))
         .await

@@ -163,7 +163,7 @@ async fn old_upload_backlog_is_a_finding_and_in_the_metrics_until_uploaded() {
 async fn tier_becomes_reachable_again_after_a_failed_read_without_traffic() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.start_with_cold_topic(200).await;
-    // The writes of the startup precede this upload.
+    // Wait for an upload, so that the writes of the startup are done before the fault begins.
     harness.tier_control_topic().await;
     bucket.server.inject(Fault::every(FaultKind::Denied));
     let cold = harness.fetch("t", 0, earliest()).await.unwrap();

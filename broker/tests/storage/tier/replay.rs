@@ -95,7 +95,8 @@ async fn a_replay_of_more_partitions_than_the_cache_holds_is_concurrent_and_fetc
     for is_stream in [true, false] {
         bucket.server.clear_faults();
         harness = harness.restart(&borrowed(&settings)).await;
-        // Only the keys of segments have their base offset after a slash and before a dash.
+        // Slow down only the reads of segments. Only their keys have the base offset between a
+        // slash and a dash.
         let slow = Fault::every_operation(FaultKind::Slow(Duration::from_millis(100)), "GetObject");
         bucket.server.inject(slow.on_key(&format!("/{:020}-", 0)));
         if is_stream {

@@ -60,7 +60,7 @@ async fn assert_superseded(bucket: &Bucket, harness: &mut Harness) {
     let segments = bucket.segments();
     let before = harness.tier_status("t").await[0].tier_end_offset;
     harness.fill("t", 0, 300..500).await;
-    // Meanwhile, a broker that owns its tier starts, uploads and commits.
+    // A control case: in this time, a broker that owns its tier starts, uploads and commits.
     let mut control = Harness::start_with(&FS).await;
     control.tier_control_topic().await;
     control.broker.stop().await.unwrap();

@@ -10,9 +10,11 @@ use crate::{Owner, RequestKind, StoreError, TierError, keys};
 
 impl Driver {
     /// Probes the store and takes ownership of the objects, if that has not succeeded yet or the
-    /// store has since returned a permanent error. Otherwise, if a kind of request is failing and
-    /// none has been sent recently, sends a test request to detect recovery. A silent store gets one
-    /// too, because it may hang.
+    /// store has since returned a permanent error.
+    ///
+    /// Otherwise it sends a test request in two cases. If a kind of request is failing and none has
+    /// been sent recently, that detects the recovery. If the store has been silent, it detects a
+    /// hang.
     pub(super) fn probe(&mut self) {
         let now = self.parts.host.now();
         if self.is_probing || now.monotonic_ms < self.next_probe_at_ms {

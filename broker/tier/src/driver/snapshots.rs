@@ -8,10 +8,12 @@ use headwater_core::metadata::{Image, Topic, TopicDefaults};
 
 use crate::bucket::Snapshot;
 
-/// Maximum delay before a new or changed topic is uploaded. It is short because a restore cannot
-/// recover the data of a topic that is in no snapshot. A security change has the same delay, or a
-/// restore would revive a revoked user, and so have the topic defaults. Changes that only advance tier heads are frequent, so they
-/// wait for `tier.snapshot_interval`.
+/// Maximum delay before a new or changed topic is uploaded. It is short, because a restore cannot
+/// recover the data of a topic that is in no snapshot.
+///
+/// Changes of the topic defaults have the same delay. So do security changes, or a restore could
+/// bring back a revoked user. Changes that only advance tier heads are frequent, so they wait for
+/// `tier.snapshot_interval`.
 const TOPIC_DELAY_MS: u64 = 1_000;
 
 /// Tracks which metadata has been uploaded.
@@ -108,7 +110,7 @@ impl Snapshots {
     pub(super) fn record_result(&mut self, update: &Update, success: bool) {
         self.topics_in_flight = None;
         if success {
-            // The snapshot lacks only the changes after its planning.
+            // The bucket now lacks only the changes made after this snapshot was planned.
             self.pending_since_ms = self.last_planned_ms;
             self.uploaded_revision = Some(Revision(update.snapshot.revision));
             self.uploaded_defaults.clone_from(&update.defaults);

@@ -6,10 +6,11 @@ use std::collections::VecDeque;
 
 use crate::state::{Backlog, Shortfall};
 
-/// A store that keeps up has received a segment within this time.
+/// If the store keeps up, each segment is uploaded within this time.
 const UPLOAD_DELAY_MS_MAX: u64 = 10_000;
 
-/// Bounds on the period over which the rates are taken. It has a backlog throughout.
+/// Bounds on the period over which the rates are measured. There must be a backlog throughout that
+/// period.
 const PERIOD_MS_MIN: u64 = 20_000;
 const PERIOD_MS_MAX: u64 = 60_000;
 
@@ -31,7 +32,8 @@ impl BacklogTrend {
         self.uploaded_bytes += bytes;
     }
 
-    /// Returns the rates if uploads are late, and either the tier lacks more than it did or none ends.
+    /// Records a sample. Returns the rates if the store is too slow: uploads are late, and either
+    /// the untiered bytes have grown, or no upload has finished.
     pub(super) fn observe(&mut self, backlog: Backlog, now_ms: u64) -> Option<Shortfall> {
         let uploaded_bytes = self.uploaded_bytes;
         let age_ms = |sample: &Sample| now_ms.saturating_sub(sample.time_ms);

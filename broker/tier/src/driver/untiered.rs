@@ -44,7 +44,8 @@ impl UntieredRecords {
         }
     }
 
-    /// `log_start` is `None` unless the tier has records below it.
+    /// Notes when the tier first lagged behind a deletion of records. `log_start` is `None` unless
+    /// the tier has records below it.
     pub(super) fn observe_deletion(
         &mut self,
         log_start: Option<Offset>,
@@ -73,8 +74,9 @@ impl UntieredRecords {
         self.segments.front().map(|(_, times)| *times.start())
     }
 
-    /// Returns an upper bound on the time of the oldest record or deletion. With a lower bound,
-    /// every election would seem to miss a short recovery point.
+    /// Returns an upper bound on the time of the oldest untiered record or deletion. A new leader's
+    /// lower bounds can be far too early, so with those, every election would seem to miss a short
+    /// recovery point.
     pub(super) fn oldest_change_ms(&self) -> Option<i64> {
         let appended_ms = self.segments.front().map(|(_, times)| *times.end());
         appended_ms

@@ -1,17 +1,19 @@
-//! Limits the bytes that uploads have in flight to what the store has recently taken.
+//! Limits the bytes that uploads have in flight to the amount that the store has recently accepted.
 //!
 //! Too many uploads on a slow link would all time out together, again and again.
 
 use std::collections::VecDeque;
 
-/// The time in which the store should take the bytes in flight: a third of a request's timeout.
+/// The store should be able to accept all bytes in flight within this time. It is a third of a
+/// request's timeout.
 const PERIOD_MS: u64 = 10_000;
 
-/// An upload within either of these limits starts even if the store's rate is unknown.
+/// Even if the store's rate is unknown, this many uploads may run, or more as long as they stay
+/// within [`WINDOW_BYTES_MIN`].
 const UPLOADS_MIN: usize = 2;
 const WINDOW_BYTES_MIN: u64 = 4 << 20;
 
-/// An upload sends two parts at a time.
+/// The most bytes that one upload has in flight, because it sends two parts at a time.
 const UPLOAD_BYTES_IN_FLIGHT_MAX: u64 = 10 << 20;
 
 pub(super) struct UploadQueue<T> {
@@ -79,7 +81,7 @@ impl<T> UploadQueue<T> {
         self.waiting.pop_front().map(|it| it.upload)
     }
 
-    /// Ends a running upload. Only one that has succeeded has a duration.
+    /// Ends a running upload. `duration_ms` is `None` if it has failed.
     pub(super) fn finish(&mut self, bytes: u64, duration_ms: Option<u64>, now_ms: u64) {
         self.running_count -= 1;
         self.bytes_in_flight -= bytes.min(UPLOAD_BYTES_IN_FLIGHT_MAX);

@@ -45,8 +45,9 @@ impl Tier {
                         .to_owned(),
                 });
             };
-            // After an accepted loss, the offsets beyond the object may belong to other transactions.
-            // A transaction that an earlier object has as committed may have been aborted since.
+            // Limit each abort to this object's offsets. After an accepted loss, later offsets may
+            // belong to other transactions, and a transaction that an earlier object has as
+            // committed may have been aborted since.
             let aborted = footer
                 .aborted
                 .as_slice()

@@ -7,12 +7,14 @@ use headwater_record::{Offset, headers};
 use crate::error::TierError;
 use crate::tier::Tier;
 
-/// A partition with more objects between two markers fills one within seconds.
+/// Maximum footers that are searched for a marker. A partition with more objects between two
+/// markers fills an object within seconds, so the object's own time is precise enough.
 const FOOTERS_MAX: usize = 16;
 
 impl Tier {
     /// Returns the time of the last marker at or below `offset`, or else the upper bound of its
-    /// object. `local_ms` is a replica's lower bound, which is far off if it has skipped the record.
+    /// object. `local_ms` is a replica's lower bound. That can be far too early, if the replica has
+    /// never had the record.
     pub async fn append_time_ms(
         &self,
         key: PartitionKey,

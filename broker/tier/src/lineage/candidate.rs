@@ -73,7 +73,8 @@ impl Candidate {
             .is_some_and(|lineage| lineage.parameters.drill)
     }
 
-    /// A hold or a fence is the only evidence of a restore by a version without lineages.
+    /// Whether this cluster was restored from `other`. Older versions wrote no lineage, so a hold
+    /// or a fence is the only evidence of their restores.
     pub(super) fn descends_from(&self, other: &Candidate) -> bool {
         self.parent() == Some(other.cluster)
             || self
@@ -84,8 +85,9 @@ impl Candidate {
             || other.adopter == Some(self.cluster.to_string())
     }
 
-    /// Returns whether this cluster took the place of `other`, which has written no snapshot since.
-    /// Before its own first snapshot, the bucket may have only some of its topics.
+    /// Whether this cluster has replaced `other`, and `other` has written no snapshot since. This
+    /// cluster must have a snapshot of its own, because before that the bucket may have only some
+    /// of its topics.
     pub fn succeeds(&self, other: &Candidate) -> bool {
         let seen = self
             .lineage

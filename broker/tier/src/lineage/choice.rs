@@ -1,5 +1,5 @@
-//! Chooses the cluster to restore: the only one without a successor. No clock takes part, because a
-//! forgotten drill can write later than the cluster that it copied.
+//! Chooses the cluster to restore: the only one without a successor. The time of the last write is
+//! no guide, because a forgotten drill can write later than the cluster that it copied.
 
 use std::collections::BTreeSet;
 
@@ -10,10 +10,12 @@ use super::{Candidate, Lineage, RestoreParameters};
 /// The search of a new cluster for its source.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Search {
-    /// Its own fence, from an earlier attempt, excludes no cluster.
+    /// The id of the cluster being created. A fence that it left in an earlier attempt does not
+    /// exclude a candidate.
     pub new_cluster: Uuid,
-    /// The name of a Cluster resource. Its manifest outlives a restore, so `parameters.cluster`
-    /// includes that cluster's successors, and `parameters.until_ms` applies once.
+    /// The name of a Cluster resource. The resource keeps its `restoreFrom` after a restore, and is
+    /// used again after the next disaster. So with a name, `parameters.cluster` also stands for
+    /// that cluster's successors, and `parameters.until_ms` applies only once.
     pub name: Option<String>,
     /// Whether the new cluster may start empty if the bucket has none of its name.
     pub is_optional: bool,
@@ -25,7 +27,7 @@ pub struct Search {
 pub struct Choice {
     /// The new cluster's lineage. Its parent is the cluster to restore, or `None` for a first start.
     pub lineage: Lineage,
-    /// The point in time, unless the parent has resulted from it.
+    /// The point in time to restore to. `None` if the parent was itself restored to that time.
     pub until_ms: Option<i64>,
 }
 
@@ -41,7 +43,7 @@ pub enum NoChoice {
     NothingRestorable,
     /// Each of these clusters may have records that the others lack.
     Ambiguous(Vec<Uuid>),
-    /// No cluster has the name, but one without a name may be the lost one.
+    /// No cluster has the requested name, but one without a name may be the lost one.
     Unnamed,
 }
 
@@ -76,7 +78,8 @@ impl Search {
         let source = self.newest(&scope)?;
         lineage.parent = Some(source.cluster);
         if !self.parameters.drill {
-            // The choice also settles earlier forks, so that the next restore needs no decision.
+            // The new cluster also replaces the other branches of earlier forks, so that the next
+            // restore needs no decision from the user.
             let is_replaced = |candidate: &&Candidate| match (candidate.name(), &self.name) {
                 (Some(other), Some(own)) => other == own,
                 _ => descendants(candidate, &eligible).contains(&source.cluster),

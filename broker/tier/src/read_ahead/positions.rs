@@ -1,11 +1,13 @@
-//! The positions of recent readers. A reader has no identity, but continues where its last read ended.
+//! The positions of recent readers. Requests do not identify their reader, but a reader continues
+//! where its last read ended.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-/// About 1 MiB. A reader that is forgotten starts again with a small window.
+/// The positions that are remembered, in about 1 MiB. A reader that is forgotten starts again with
+/// a small window.
 const POSITIONS_MAX: usize = 8_192;
 
 #[derive(Default)]

@@ -1,8 +1,10 @@
-//! Chooses the offsets at which the groups resume, so that none skips input whose output was lost.
+//! Chooses the offsets at which the groups resume, so that no group skips input whose output was
+//! lost.
 //!
-//! Any record may be a group's output, even in a topic that it reads. But all output was appended
-//! before the group's commit, and so is below the log ends in the backup of that commit. Each group
-//! therefore resumes from the newest backup whose log ends have all been recovered.
+//! We cannot know which records are a group's output: any topic may hold it, even one that the
+//! group reads. But a group appends its output before it commits, and each backup of offsets also
+//! records the log ends at that time. If all logs are recovered up to those ends, no output of
+//! those commits is lost. So each group resumes from the newest backup for which that holds.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +25,8 @@ pub enum OffsetChoice {
     /// Groups may repeat input, but skip none.
     #[default]
     Consistent,
-    /// Groups repeat the least, but do not write their lost output again.
+    /// Groups resume at their newest offsets. They repeat the least input, but output that was lost
+    /// is not produced again.
     Newest,
 }
 
@@ -36,7 +39,8 @@ pub(super) struct SurvivingCopies {
     pub(super) partitions: BTreeSet<PartitionKey>,
     /// The copies that were complete at `revision`, each with the partition's loss epoch.
     pub(super) complete: BTreeMap<PartitionKey, LeaderEpoch>,
-    /// The coordinators whose stored offsets have all their output on this disk.
+    /// The coordinators whose offsets on this disk are safe to keep: the disk has every record that
+    /// was written before their commits.
     pub(super) coordinators: BTreeSet<u32>,
     /// Whether the bucket has newer metadata.
     pub(super) is_stale: bool,
@@ -49,7 +53,8 @@ pub struct OffsetPlan {
     /// The offsets that were past the end of their partition.
     pub lowered_offsets: Vec<LoweredOffset>,
     pub repeated_records: Vec<RepeatedRecords>,
-    /// The groups that may skip input: their backup has no log ends, or they were to be ignored.
+    /// The groups that may skip input whose output was lost. Either their backup has no log ends to
+    /// check, or [`OffsetChoice::Newest`] chose it although records are missing.
     pub unchecked_groups: Vec<String>,
     /// Unreadable backups for which an older one was used.
     pub unreadable_objects: Vec<UnreadableObject>,
@@ -74,7 +79,8 @@ impl OffsetPlanner<'_> {
         Ok(plan)
     }
 
-    /// The newest backup defines the groups. Older ones are read until one is usable.
+    /// Plans the groups of one coordinator. The newest backup says which groups exist. Their
+    /// offsets come from the newest backup whose log ends are all recovered.
     async fn plan_coordinator(
         &self,
         coordinator: u32,
@@ -143,7 +149,8 @@ impl OffsetPlanner<'_> {
             .partition(key)
             .and_then(|scan| scan.manifest.as_ref());
         let tier_end = manifest.map_or(Offset::ZERO, |manifest| {
-            // After a loss, a later leader has reused the offsets for other records.
+            // After a loss of records, a later leader may have reused these offsets for other
+            // records. So count the tier only up to where a later epoch starts.
             let later = manifest
                 .epochs
                 .entries()
@@ -155,7 +162,9 @@ impl OffsetPlanner<'_> {
         end.offset <= tier_end
     }
 
-    /// A copy leaves the ISR in the metadata before a record is committed without it.
+    /// Whether the surviving disk has the partition up to `end`. A replica leaves the ISR before
+    /// any record is committed without it. So a copy that was still complete at a later revision
+    /// than the backup's has those records, unless the partition has lost records since.
     fn is_on_disk(&self, key: PartitionKey, end: PartitionEnd, revision: Revision) -> bool {
         let loss_epoch = self.copies.complete.get(&key);
         revision <= self.copies.revision
@@ -165,11 +174,13 @@ impl OffsetPlanner<'_> {
     /// Whether a topic that existed at `revision` was deleted later, as opposed to being lost.
     fn is_deleted(&self, topic: TopicId, revision: Revision) -> bool {
         let source = &self.scan.source;
-        // An image from after a quorum recovery also lacks the topics that were lost in it.
+        // A later image that lacks the topic proves a deletion only if no quorum recovery lies in
+        // between, because a recovery can lose topics too.
         let shows_deletions = |later: Revision| {
             revision <= later && revision.recovery_count() == later.recovery_count()
         };
-        // A survivor keeps its copy of a vanished topic, which must not rewind the groups further.
+        // A vanished topic counts as deleted even if the survivor keeps its copy. Otherwise its
+        // missing objects would rewind the groups further.
         source
             .vanished_topics
             .iter()
@@ -179,8 +190,9 @@ impl OffsetPlanner<'_> {
                     || shows_deletions(self.copies.revision)))
     }
 
-    /// Adds a group with the lower of its newest and its earlier offsets. Without an earlier one it
-    /// gets the log start, because a client that finds no offset may start at the end.
+    /// Adds a group to the plan. Each partition gets the lower of its offsets in the newest and in
+    /// the chosen backup. If the chosen backup has none, it gets the log start, because a client
+    /// that finds no offset may start at the end.
     fn resume(&self, newest: GroupOffsets, earlier: Option<&GroupOffsets>, plan: &mut OffsetPlan) {
         let mut earlier: BTreeMap<_, _> = earlier
             .iter()
@@ -233,8 +245,9 @@ impl OffsetPlanner<'_> {
     }
 }
 
-/// Returns the end of the uploads that precede the first quorum recovery after `epoch`. Later uploads
-/// may hold output that the recovery has aborted, and later deletions hide what it has lost.
+/// Returns the end of the uploads that were made before the first quorum recovery after `epoch`.
+/// Later uploads prove nothing: they may hold output that the recovery has aborted, and later
+/// deletions hide which records it has lost.
 fn end_before_recovery(manifest: &Manifest, epoch: LeaderEpoch) -> Offset {
     let is_before = |other: LeaderEpoch| {
         other.0 / RECOVERY_LEADER_EPOCH_GAP <= epoch.0 / RECOVERY_LEADER_EPOCH_GAP
@@ -242,7 +255,7 @@ fn end_before_recovery(manifest: &Manifest, epoch: LeaderEpoch) -> Offset {
     if is_before(manifest.leader_epoch) {
         return manifest.end;
     }
-    // Pages do not record their epochs, so they do not count.
+    // Only the manifest's own entries count, because pages do not record their epochs.
     let mut entries = manifest.entries.iter();
     let last = entries.rfind(|entry| is_before(entry.leader_epoch));
     last.map_or(Offset::ZERO, |entry| entry.end)

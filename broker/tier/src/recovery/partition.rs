@@ -196,8 +196,9 @@ pub(super) async fn scan(
     })
 }
 
-/// Returns the longest complete manifest with the parent and the leader epoch of `newest`. A commit
-/// that has timed out may still have made it the head, after its leader has written another.
+/// Returns the longest complete manifest that has the same parent and leader epoch as `newest`. The
+/// highest number need not be the head: after a commit times out, the leader writes another
+/// manifest, but the first commit may still have succeeded.
 async fn longest_sibling(
     old: &Tier,
     newest: Manifest,
@@ -226,7 +227,8 @@ async fn longest_sibling(
     Ok(longest)
 }
 
-/// Whether all objects exist. Those of a manifest that never became the head are collected.
+/// Whether all objects of a manifest exist. If it never became the head, garbage collection may
+/// have deleted some.
 async fn is_complete(old: &Tier, manifest: &Manifest) -> Result<bool, TierError> {
     let mut problems = Problems::default();
     for entry in read_entries(old, manifest, &mut problems).await? {

@@ -1,10 +1,11 @@
 //! Finds the end of a partition at a point in time.
 //!
-//! The log marks append times once a minute. Between the marks around that time, the timestamps of
-//! the records decide. Producers choose those, so a batch stays unless it is clearly later.
+//! The log records an append time, a mark, once a minute. Between the two marks around the
+//! requested time, the records' timestamps decide. Producers choose those and may be wrong, so a
+//! batch is kept unless it is clearly later.
 //!
-//! A follower marks a batch with an upper bound of its append time. Such a mark can show that a batch
-//! is earlier, but never that it is later.
+//! A follower's mark is only an upper bound of the append time. It can prove that a batch was
+//! appended before the requested time, but never that it was appended after it.
 
 use headwater_log::planted::{self, Bug};
 use headwater_record::{Offset, headers};
@@ -23,7 +24,7 @@ pub(super) struct Cut {
     pub(super) end: Option<Offset>,
     /// Whether the last batches that stay may be later.
     pub(super) is_uncertain: bool,
-    /// The newest timestamp so far that is not later.
+    /// The newest timestamp seen so far that is not after the requested time.
     newest_earlier_ms: Option<i64>,
 }
 
@@ -37,7 +38,9 @@ impl Cut {
             self.end.get_or_insert(offset);
             return;
         } else if self.end.is_none() || self.newest_earlier_ms <= Some(timestamp_ms) {
-            // Earlier timestamps continue to rise, so a later one in between may be a wrong clock.
+            // This timestamp is too old to prove anything. But if such timestamps keep rising, a
+            // later one between them may come from a wrong clock. Keep the batches, and report the
+            // doubt.
             self.end = None;
             self.is_uncertain = true;
         }
@@ -68,8 +71,8 @@ pub(super) async fn cut_at(
     Ok(cut)
 }
 
-/// Rounds up to the end of a batch. A batch that reaches beyond a partition's end would make readers
-/// skip the next records.
+/// Rounds an offset up to the end of its batch. If a partition ended inside a batch, readers of
+/// that batch would skip the next records that are appended.
 pub(super) async fn batch_boundary(
     tier: &Tier,
     manifest: &Manifest,
@@ -101,7 +104,8 @@ async fn scan(
     let markers = &footer.append_markers;
     let (earlier, later) = markers.split_at(markers.partition_point(|(_, ms)| *ms <= until_ms));
     let start = entry.start.max(manifest.start);
-    // The uploader's marks are exact for the batches that it appended as the leader.
+    // A mark is exact only if the uploader appended that batch as the leader, and not as a
+    // follower.
     let is_exact = |(offset, _): &&(Offset, i64)| {
         let is_own = footer.epochs.at(*offset) == Some(entry.leader_epoch);
         planted::substitute(Bug::UntilTrustsAppendTime, is_own, true)

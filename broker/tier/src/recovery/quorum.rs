@@ -1,4 +1,4 @@
-//! Recovers a lost quorum from one surviving disk, and from all that the bucket has beyond it.
+//! Recovers a lost quorum from one surviving disk, and from any newer data in the bucket.
 
 use std::collections::BTreeMap;
 
@@ -32,23 +32,26 @@ pub enum LocalCopy {
 /// A planned recovery.
 pub struct QuorumRecovery {
     own_id: BrokerId,
-    /// The newest metadata within reach, with the lost brokers still in it.
+    /// The newest metadata from the survivor and the bucket. It still lists the lost brokers.
     pub image: Image,
     /// The topics that the survivor lacked, or had with older settings.
     pub topics_from_tier: Vec<String>,
     /// Whether the tier has uploads that an earlier recovery of this survivor did not read.
     pub has_missed_uploads: bool,
-    /// The topics that only one of the survivor and the tier knows to be deleted.
+    /// The topics that one of the survivor and the tier still has, while the other knows that they
+    /// were deleted.
     pub vanished_topics: Vec<VanishedTopic>,
     pub unreadable_objects: Vec<UnreadableObject>,
     /// Missing or damaged objects.
     pub problems: Vec<ProblemReport>,
-    /// They replace the survivor's offsets.
+    /// The offsets from the bucket's backups, which replace the survivor's.
     pub offsets: OffsetPlan,
-    /// Whether the survivor's offsets that have no backup return to the log start.
+    /// Whether offsets that only the survivor has, without a backup, are moved back to the log
+    /// start.
     pub rewinds_other_offsets: bool,
     local_copies: BTreeMap<PartitionKey, LocalCopy>,
-    /// The local log of these partitions may be the only copy of records that count as tiered.
+    /// The partitions with missing or damaged objects. The local log may be the only copy of those
+    /// records, so it is saved in the quarantine.
     damaged_in_tier: Vec<PartitionKey>,
 }
 
@@ -102,7 +105,8 @@ impl QuorumRecovery {
         recovery.advance_heads(&scan)?;
         recovery.has_missed_uploads = was_recovered && recovery.has_heads_from_before_loss(own);
         if has_forked || recovery.has_missed_uploads {
-            // The survivor's revisions are not comparable with those of the backups.
+            // The survivor's history differs from the bucket's, so its revisions cannot be compared
+            // with those of the backups. Do not rely on its copies to be complete.
             copies = SurvivingCopies {
                 partitions: copies.partitions,
                 ..SurvivingCopies::default()
@@ -147,8 +151,9 @@ impl QuorumRecovery {
         Ok(image)
     }
 
-    /// Describes the disk as of its own metadata. Its offsets count only if it has every tiered
-    /// partition, because any other may have held their output.
+    /// Describes the surviving disk according to its own metadata. Its committed offsets are
+    /// trusted only if it has a complete copy of every tiered partition, because a missing one may
+    /// have held a group's output.
     fn surviving_copies(&mut self, choice: OffsetChoice) -> SurvivingCopies {
         let own = &self.image;
         let mut copies = SurvivingCopies {
@@ -157,14 +162,16 @@ impl QuorumRecovery {
         };
         let defaults = EffectiveConfig::default();
         let groups = own.groups_topic().and_then(|id| own.topic_by_id(id));
-        // A transaction's offsets can be committed before its other markers. If its coordinator's
-        // decision is lost, its output on this disk is then aborted.
+        // A transaction's offsets can be committed before its markers reach the other partitions.
+        // If the coordinator's decision is then lost, the transaction's output on this disk is
+        // aborted. So output is safe only if the disk has all partitions of the groups topic.
         let mut coordinators = groups.into_iter().flat_map(Topic::keyed_partitions);
         let has_decisions =
             coordinators.all(|(key, _)| self.local_copy(key) == LocalCopy::Complete);
         for topic in own.all_topics() {
-            // An in-sync replica that does not sync can lose records in a power loss. For the
-            // groups topic, that only repeats input.
+            // A replica that does not fsync can lose records in a power loss, even if it is in
+            // sync. So its copy does not count as complete. The groups topic is an exception:
+            // losing its last commits only repeats input.
             let is_synced =
                 own.effective_config(topic, &defaults).durability != Durability::Replicated;
             let keeps_output = own.groups_topic() == Some(topic.id) || (is_synced && has_decisions);
@@ -195,7 +202,9 @@ impl QuorumRecovery {
 
     fn merge(&mut self, own: &Image, source: &SourceMetadata, has_forked: bool) {
         self.image.catch_up(&source.image);
-        // The survivor's last entries may never have been committed. A snapshot always was.
+        // Prefer the bucket's snapshot if it is as new or the histories differ. A snapshot holds
+        // only committed entries, whereas the survivor's last entries may never have been
+        // committed.
         let is_superseded = has_forked || source.complete_revision() >= own.revision();
         if is_superseded {
             self.image.import_cluster_settings(&source.image);
@@ -221,7 +230,8 @@ impl QuorumRecovery {
             }
         }
         for stored in &source.topics_without_objects {
-            // The survivor keeps such a topic. Its own settings may be outdated, and delete records.
+            // The survivor keeps a topic whose objects are missing. Take its settings from the
+            // snapshot, because outdated ones could delete records.
             if let Some(known) = own
                 .topic_by_id(stored.id)
                 .filter(|known| is_superseded && known.config != stored.config)
@@ -232,7 +242,8 @@ impl QuorumRecovery {
             }
         }
         for topic in own.topics() {
-            // Missing objects alone prove no deletion. The broker quarantines the local records.
+            // Missing objects alone do not prove that a topic was deleted, so remove it only if the
+            // snapshot lacks it too. The broker then moves its local records to the quarantine.
             let is_in_snapshot = source.image.topic_by_id(topic.id).is_some()
                 || source
                     .vanished_topics
@@ -270,7 +281,8 @@ impl QuorumRecovery {
         })
     }
 
-    /// Takes the uploads that the metadata does not record. Garbage collection would delete them.
+    /// Advances each partition's head to the newest manifest in the bucket. Garbage collection
+    /// would delete uploads that the metadata does not record.
     fn advance_heads(&mut self, scan: &BucketScan) -> Result<(), RecoveryError> {
         for scanned in &scan.partition_scans {
             self.problems.extend_from_slice(&scanned.report.problems);

@@ -78,7 +78,8 @@ impl RestorePlan {
         self.write_backups(new).await
     }
 
-    /// Without these, a disaster before the new cluster's uploads would find no usable backup.
+    /// Writes the new cluster's first offset backups. Without them, a second disaster before its
+    /// own first backup would find none to use.
     async fn write_backups(&self, new: &Tier) -> Result<(), RecoveryError> {
         let ends = self.heads.iter().map(|(key, head)| {
             let end = PartitionEnd {

@@ -25,7 +25,8 @@ pub struct SourceMetadata {
     pub newer_topics: BTreeMap<TopicId, String>,
     /// Topics in the snapshot that have since been deleted.
     pub vanished_topics: Vec<VanishedTopic>,
-    /// Those of them that only lack their objects, as the snapshot has them.
+    /// The vanished topics that the snapshot still has, but whose objects are missing. Each is in
+    /// the state of the snapshot.
     pub(super) topics_without_objects: Vec<Topic>,
     /// Unreadable objects for which an older version was used.
     pub unreadable_objects: Vec<UnreadableObject>,
@@ -167,15 +168,15 @@ impl SourceMetadata {
         }
     }
 
-    /// Whether a recovery that did not read the bucket has left this topic out. The snapshot would
-    /// mark a deleted topic for as long as it has objects.
+    /// Whether an earlier recovery that did not read the bucket has lost this topic. It was not
+    /// deleted: the snapshot would list a deleted topic for as long as it has objects.
     fn was_missed_by_recovery(&self, topic: &Topic) -> bool {
         topic.revision.recovery_count() < self.image.revision().recovery_count()
             && self.image.topic(&topic.name).is_none()
             && self.image.deleted_topic(topic.id).is_none()
     }
 
-    /// The bucket knows every topic that existed at this revision.
+    /// Returns the revision of the snapshot, at which the bucket knows every topic that existed.
     pub(super) fn complete_revision(&self) -> Revision {
         Revision(self.snapshot.map_or(0, |it| it.revision))
     }

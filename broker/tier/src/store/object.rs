@@ -31,8 +31,8 @@ const DETAIL_BYTES_MAX: usize = 512;
 /// opendal's message for a complete response that has less than the requested range.
 const SHORT_READ: &str = "reader got too little data";
 
-/// Returns an operator for one upload, which sets the cell to the CRC-32C that the store reports for
-/// the object. opendal discards it.
+/// A function that wraps an operator for one upload, and stores the CRC-32C that the store reports
+/// in the cell. opendal itself discards that checksum.
 pub type ChecksumObserver = fn(&Operator, Arc<OnceLock<u32>>) -> Operator;
 
 /// Options for multipart uploads.
@@ -153,7 +153,8 @@ impl ObjectStore {
         let reader = self.operator.reader(key).await?;
         let mut pieces = reader.clone().into_stream(range.clone()).await?;
         let length = range.end - range.start;
-        // A larger range is only an upper bound on the size of a small object.
+        // Allocate in advance only for a short range. A longer one may be just an upper bound, for
+        // a small object of unknown size.
         let mut bytes = Vec::with_capacity(if length <= VERIFY_PIECE_BYTES {
             length as usize
         } else {

@@ -13,7 +13,7 @@ const HOUR_MS: i64 = 3_600_000;
 /// The second of the three segments has no marker.
 const MARKERS: [(u64, i64); 3] = [(0, HOUR_MS), (5, 2 * HOUR_MS), (25, 9 * HOUR_MS)];
 
-/// Offsets 15 to 24 are fillers.
+/// A segment in which offsets 15 to 24 are fillers.
 struct Segment(Range<Offset>);
 
 #[async_trait]

@@ -59,7 +59,8 @@ fn a_write_succeeds_only_once_a_restore_can_read_its_revision() {
                 assert!(failures <= count, "{kind:?} fails without a fault");
             }
             assert_eq!(kind.restored_revision(&fixture), Some(2), "{kind:?}");
-            // The choice between clusters of one name reads their revisions from these keys.
+            // The damaged object's key must stay, because a restore reads revisions from these keys
+            // to choose between clusters of one name.
             assert!(fixture.keys().contains(&kind.key(2)), "{kind:?}");
             kind.put(&fixture, 3, "third").unwrap();
             assert_eq!(kind.restored_revision(&fixture), Some(3), "{kind:?}");
@@ -78,7 +79,8 @@ fn a_damaged_object_of_an_earlier_attempt_does_not_count_as_written() {
     }
 }
 
-/// A topic object also has the tier heads of its time, which change without the topic's revision.
+/// The same revision can have other bytes: a topic object also has the tier heads, which change
+/// without the topic's revision.
 #[test]
 fn an_intact_object_of_the_same_revision_needs_no_copy() {
     for kind in KINDS {

@@ -35,7 +35,8 @@ struct PartitionArgs {
 }
 
 impl PartitionArgs {
-    /// Needs all three parts in one word, because `shop/0` is a topic.
+    /// Splits `namespace/name/partition`. All three parts are required, because `shop/0` would name
+    /// a topic.
     fn split(&self) -> Outcome<(&str, u32)> {
         let joined = || {
             let (topic, partition) = self.topic.rsplit_once('/')?;

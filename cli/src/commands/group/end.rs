@@ -38,12 +38,14 @@ impl GroupEnd {
         })
     }
 
-    /// A partition that was added since the start has only later records.
+    /// Returns a partition's end. One that was added since the command started has only records
+    /// beyond the end.
     fn offset(&self, partition: &GroupPartition) -> u64 {
         self.offsets.get(partition).copied().unwrap_or(0)
     }
 
-    /// Removes the records from the end on, and leaves them to the group's next consumer.
+    /// Removes the records at or beyond the end from the batch, and leaves them to the group's next
+    /// consumer.
     pub(super) fn truncate(&mut self, batch: &mut ConsumerBatch, consumer: &mut GroupConsumer) {
         let partition = GroupPartition {
             topic: batch.topic.clone(),
@@ -59,7 +61,7 @@ impl GroupEnd {
         }
     }
 
-    /// These partitions resume at their committed offsets.
+    /// Handles newly assigned partitions, which resume at their committed offsets.
     pub(super) fn on_assigned(
         &mut self,
         partitions: &[GroupPartition],

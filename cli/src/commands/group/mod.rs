@@ -69,7 +69,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         Command::Delete { group, yes } => {
             let (admin, target) = session.admin("delete a group").await?;
             let name = target.qualify_name(&group);
-            // Deleting it as a group would leave its settings behind.
+            // Refuse to delete a queue as a group, which would leave its settings behind.
             if admin.get_queue(&name).await.is_ok() {
                 return Err(queue_failure("delete", &name, session));
             }
@@ -93,7 +93,7 @@ fn group_failure(action: &str, name: &str, error: &Error) -> Failure {
     Failure::from_client(&format!("{action} group {name}"), error)
 }
 
-/// `GroupKind` is released, and cannot gain a variant.
+/// Whether the group is a queue. The released `GroupKind` cannot gain a variant for that.
 fn is_queue(group: &Group) -> bool {
     group.kind() == GroupKind::Unspecified && group.protocol == "share"
 }
@@ -105,7 +105,8 @@ fn queue_failure(subcommand: &str, name: &str, session: &Session) -> Failure {
 
 fn queue_command(subcommand: &str, name: &str, session: &Session) -> String {
     let name = shell_word(name);
-    // A backtick would end the command, and the flags would land inside its name.
+    // Use a placeholder for a name with a backtick. It would end the quoted command early, and the
+    // connection flags would be inserted inside the name.
     let name = if name.contains('`') { "QUEUE" } else { &name };
     session.with_connection_flags(&format!("`headwater queue {subcommand} {name}`"))
 }

@@ -16,7 +16,8 @@ use crate::signal::interrupted;
 
 /// Equal to the SDK's default.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(5);
-/// No event reports that a position has passed offsets without records, or that a group is stable.
+/// The end is polled, because no event reports that a position has passed offsets without records,
+/// or that a group is stable.
 const END_POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Keeps a stalled reader or broker from blocking Ctrl-C.
 const EXIT_COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -83,7 +84,8 @@ pub(crate) async fn read(
     outcome.and(left)
 }
 
-/// Never awaits while a batch is partly written, so a commit may follow its cancellation.
+/// It never awaits while a batch is partly written. So it can be cancelled at any point, and a
+/// commit afterwards is correct.
 async fn consume_batches(
     consumer: &mut GroupConsumer,
     session: &Session,

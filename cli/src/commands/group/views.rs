@@ -254,7 +254,7 @@ impl Printable for GroupView {
 /// A group's total and per-partition lag.
 #[derive(Serialize)]
 pub(super) struct LagView {
-    /// A lower bound if some partitions are unknown, and then never 0.
+    /// If some partitions are unknown, this is a lower bound, and `None` instead of 0.
     lag: Option<u64>,
     partitions: Vec<PartitionView>,
 }

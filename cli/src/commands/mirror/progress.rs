@@ -15,7 +15,8 @@ use crate::units::pluralize;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Minimum time between two lines of progress.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
-/// Starts the broker's entry in [`Mirror::ignored`] for a topic that is not in [`Mirror::topics`] yet.
+/// The broker's entry in [`Mirror::ignored`] starts with this while a topic is being adopted. The
+/// topic is not in [`Mirror::topics`] yet.
 const ADOPTION_NOTE_PREFIX: &str = "adoption in progress: ";
 
 /// Returns the mirror once `is_done` holds, it has a problem, or the timeout has expired.
@@ -108,7 +109,8 @@ async fn poll(admin: &Admin, name: &str, timeout: Duration) -> Outcome<Mirror> {
     }
 }
 
-/// A busy topic rarely has lag 0, so it also suffices to have reached the source's ends of the previous poll.
+/// Whether a topic has caught up. A busy topic rarely has lag 0, so it is enough to have reached
+/// the ends that the source had at the previous poll.
 fn is_caught_up(topic: &MirroredTopic, previous: Option<&MirroredTopic>) -> bool {
     let has_reached = |previous: &MirroredTopic| {
         let mut partitions = topic.partitions.iter().zip(&previous.partitions);
@@ -124,7 +126,8 @@ fn is_caught_up(topic: &MirroredTopic, previous: Option<&MirroredTopic>) -> bool
     }
 }
 
-/// Fails in the states that only an operator can end.
+/// Fails if the mirror or a topic is in a state that only a person can end, such as paused or
+/// failed.
 fn check_is_copying(mirror: &Mirror, session: &Session) -> Outcome {
     let name = &mirror.name;
     let find = |state| mirror.topics.iter().find(|it| it.state == state);

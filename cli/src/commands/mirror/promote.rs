@@ -108,7 +108,8 @@ fn prompt(mirror: &Mirror, topics: &[&MirroredTopic], accept_loss: bool) -> Stri
     )
 }
 
-/// The checks cannot see an idle producer, so the source must reject its next write.
+/// Explains how to deny writes at the source. The promotion's checks cannot see an idle producer,
+/// so the source must reject its next write.
 fn deny_instructions(mirror: &Mirror, topics: &[&MirroredTopic], session: &Session) -> String {
     let flags = topics
         .iter()

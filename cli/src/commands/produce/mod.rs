@@ -302,7 +302,8 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         Some(path) => Source::open(path)?,
         None => Source::stdin(),
     };
-    // Scripts may rely on the lines of such a file.
+    // Only warn, and do not switch the format: scripts may rely on such a file being read line by
+    // line.
     if options.is_inferred
         && matches!(options.layout, InputLayout::Text(_))
         && matches!(args.extension().as_deref(), Some("csv" | "tsv"))

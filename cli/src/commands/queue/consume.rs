@@ -17,11 +17,11 @@ use crate::signal::interruptible;
 use crate::ui::Ui;
 use crate::units::{parse_count, parse_duration, pluralize};
 
-/// No event reports that the backlog has become 0.
+/// The backlog is polled, because no event reports that it has become 0.
 const BACKLOG_POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Keeps a stalled broker from blocking Ctrl-C.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
-/// No further record joins a write of this size.
+/// Records are printed together until their output reaches this size.
 const WRITE_BYTES_MAX: usize = 256 << 10;
 
 const EXAMPLES: &str = "\
@@ -76,7 +76,8 @@ pub(crate) struct Args {
     schemas: SchemaArgs,
 }
 
-/// The broker would reject a longer delay only after a delivery.
+/// Validates the delay now. The broker would reject one that is too long only after a record has
+/// been delivered.
 fn parse_delay(text: &str) -> Result<Duration, String> {
     let delay = parse_duration(text)?;
     if delay > Duration::from_secs(24 * 60 * 60) {
@@ -118,7 +119,7 @@ impl JobPrinter {
         let shows_topic = args.output == RecordFormat::Pretty
             && get(&admin, "read", &name).await?.topics.len() > 1;
         if args.exit {
-            // Listing the brokers makes them the fallbacks of the requests for the backlog.
+            // List the brokers, so that the requests for the backlog can fall back to them.
             drop(admin.brokers().await);
         }
         let max = args.max.and_then(|max| max.try_into().ok());
@@ -183,7 +184,7 @@ impl JobPrinter {
     }
 
     async fn acknowledge(&self, jobs: Vec<Job>) -> Outcome {
-        // All outcomes are queued before the first wait.
+        // Queue all outcomes before waiting for the first.
         let confirmations = Vec::from_iter(jobs.into_iter().map(|job| self.finish(job)));
         let mut lost = Vec::new();
         for confirmation in confirmations {
@@ -211,7 +212,7 @@ impl JobPrinter {
     }
 }
 
-/// Outlasts a failover, as the worker does.
+/// Waits until the backlog is 0. It keeps retrying during a failover, as the worker does.
 async fn wait_until_empty(admin: &Admin, name: &str) -> Outcome {
     loop {
         sleep(BACKLOG_POLL_INTERVAL).await;

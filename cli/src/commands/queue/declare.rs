@@ -92,7 +92,7 @@ pub(super) async fn edit(args: EditArgs, session: &Session) -> Outcome {
     let (admin, target) = session.admin("change a queue").await?;
     let name = target.qualify_name(&args.queue);
     let failed = failed("change", &name);
-    // A declaration with topics would create a missing queue.
+    // Check that the queue exists, because a declaration with topics would create it.
     let before = get(&admin, "change", &name).await?;
     let mut removed = None;
     if let Some(topic) = &args.remove_topic {

@@ -52,8 +52,8 @@ impl LocalBroker {
         };
         let kafka = match args.kafka {
             Some(address) => address,
-            // Port 9092 may be the source's even if it can be bound: Kafka may be restarting, or
-            // behind a container's port mapping.
+            // Do not take port 9092 while mirroring. It may belong to the source even if it can be
+            // bound: Kafka may be restarting, or behind a container's port mapping.
             None if is_mirroring => SocketAddr::new(listen.ip(), 0),
             None => or_free_port(local::default_kafka(listen), "--kafka"),
         };

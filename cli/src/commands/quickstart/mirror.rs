@@ -128,7 +128,8 @@ async fn configure(
     configured.map_err(failed("configure the mirror"))
 }
 
-/// Keeps a file with the same address, because the user may have added a login to it.
+/// Writes the source's properties file. An existing file with the same address is kept, because the
+/// user may have added a login to it.
 fn write_source(data_dir: &Path, servers: &str, existing: Option<&Mirror>) -> Outcome {
     let file = source_file(data_dir);
     let line = format!("bootstrap.servers={servers}");

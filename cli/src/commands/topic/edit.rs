@@ -86,7 +86,8 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         "changed"
     };
     session.ui.note(format!("{} {done}", changed.topic.name));
-    // A new replication factor takes effect only as the replicas move.
+    // Leave the replication factor out of the comparison: a new one takes effect only as the
+    // replicas move.
     let requested = Topic {
         config: Some(config),
         ..Topic::default()
@@ -95,7 +96,8 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     print_topic(args.output, changed)
 }
 
-/// Fails before any other setting changes, and also in a dry run.
+/// Fails if a mirror owns the topic. This is checked up front, so that it fails before any other
+/// setting changes, and in a dry run too.
 async fn check_not_mirrored(admin: &Admin, name: &str) -> Outcome {
     let state = admin.topic_read_only(name).await;
     let state = state.map_err(|error| topic_failure("change", name, &error))?;

@@ -52,7 +52,8 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     }
     let sizes = stream::iter(topics).map(|it| TopicSize::fetch(&admin, it.topic));
     let mut topics: Vec<_> = sizes.buffered(CONCURRENT_REQUESTS_MAX).collect().await;
-    // The disk and the tier overlap, so their sum would count segments twice.
+    // Sort by the larger of the two sizes. The disk and the tier overlap, so their sum would count
+    // segments twice.
     topics.sort_by_key(|it| Reverse(it.size_bytes.max(it.tiered_bytes)));
     if topics
         .iter()

@@ -6,7 +6,8 @@ use headwater_settings::TOPIC_SETTINGS;
 
 use crate::ui::Ui;
 
-/// Compares the request with the resulting topic. They differ after `--if-not-exists`.
+/// Warns where the resulting topic differs from the request. That happens when `--if-not-exists`
+/// finds an existing topic.
 pub(super) fn warn(ui: Ui, requested: &Topic, actual: &Topic) {
     let differs = |flag: &str, value: String| {
         ui.warn(format!(

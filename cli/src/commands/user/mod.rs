@@ -260,7 +260,8 @@ async fn default_namespace(admin: &Admin) -> Outcome<String> {
         .default_namespace)
 }
 
-/// Skips the call unless a namespace is listed, because it needs a permission on the cluster.
+/// Requests the options only if a namespace is listed, because the call needs a permission on the
+/// cluster.
 async fn options_of(admin: &Admin, principals: &[Principal]) -> Outcome<SecurityOptions> {
     if !principals
         .iter()

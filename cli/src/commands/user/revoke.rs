@@ -47,7 +47,8 @@ pub(super) async fn run(
     apply(admin, "remove the rules", changes).await?;
     session.ui.note(format!("rules of {principal} removed"));
     for rule in rules.iter().filter(|it| !it.deny) {
-        // The check fails if the caller has just revoked its own permission, or for an empty prefix.
+        // This check is best effort. It fails if the caller has just revoked its own permission, or
+        // for an empty prefix.
         let action = main_action(rule);
         let name = qualified_name(rule);
         if let Ok(remaining) = admin
@@ -66,11 +67,12 @@ pub(super) async fn run(
     Ok(())
 }
 
-/// Returns the stored rules to remove. The shared actions stay while another role needs them.
+/// Returns the stored rules to remove. The actions that all roles share stay as long as another
+/// role needs them.
 fn select<'a>(stored: &'a [Rule], revoked: &Rule, default_namespace: &str) -> Vec<&'a Rule> {
     let target = |rule: &Rule| {
         let it = in_kafka_spelling(rule, default_namespace);
-        // A stored rule for the cluster is the empty prefix.
+        // A rule for the cluster is stored as an empty prefix, so treat an empty name as a prefix.
         (
             it.kind,
             it.deny,

@@ -171,7 +171,8 @@ pub(super) fn in_kafka_spelling(rule: &Rule, default_namespace: &str) -> Rule {
     }
 }
 
-/// Kafka's group ids and transactional ids have no namespace, so a grant of `shop/*` includes `shop.*`.
+/// Adds rules for Kafka's group ids and transactional ids. Those have no namespace, so a grant of
+/// `shop/*` also needs one for `shop.*`.
 pub(super) fn with_kafka_ids(rules: Vec<Rule>, default_namespace: &str) -> Vec<Rule> {
     let has_ids = |it: &&Rule| {
         it.kind() != ResourceKind::Topic

@@ -20,7 +20,8 @@ pub(super) struct Columns {
 }
 
 impl Columns {
-    /// Names an empty third heading `column_3`, and a second `id` `id_2`.
+    /// Makes the names unique. An empty third heading becomes `column_3`, and a second `id` becomes
+    /// `id_2`.
     pub(super) fn new(
         header: &[String],
         format: &CsvFormat,
@@ -130,7 +131,7 @@ impl Columns {
     }
 }
 
-/// Concatenated files have further byte order marks.
+/// Strips a byte order mark. Concatenated files have one before each header.
 fn heading(cell: &str) -> &str {
     cell.trim_start_matches('\u{feff}').trim()
 }

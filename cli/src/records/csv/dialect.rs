@@ -11,8 +11,8 @@ use crate::records::input::{Input, InputError};
 const DELIMITERS: [u8; 4] = *b",;\t|";
 const SAMPLE_BYTES_MAX: usize = 256 << 10;
 
-/// Enough to see past a title. A slow pipe's first record waits for them, unless flags settle
-/// the delimiter and the header.
+/// Lines that are read to detect the format, enough to see past a title. From a slow pipe, the
+/// first record waits for all of them, unless flags give the delimiter and the header.
 const SAMPLE_LINES: usize = 20;
 
 type Sample = Vec<(u64, ByteRecord)>;
@@ -111,7 +111,7 @@ fn declared_delimiter(line: &[u8]) -> Option<u8> {
         .then_some(delimiter)
 }
 
-/// Chooses the delimiter that splits the most rows like the first.
+/// Chooses the delimiter with which the most rows have as many cells as the first.
 fn choose_delimiter(
     split: impl Fn(u8) -> Sample,
     is_header_known: bool,
@@ -146,13 +146,15 @@ fn choose_delimiter(
     Ok(best)
 }
 
-/// Rejects a first row that fills far fewer cells than a later one.
+/// Rejects a first row that fills far fewer cells than a later one. It is probably a title, and not
+/// the header.
 fn reject_title(rows: &[(u64, ByteRecord)]) -> Result<(), InputError> {
     let filled = |row: &ByteRecord| row.iter().filter(|it| !is_blank(it)).count();
     let Some((line, first)) = rows.first() else {
         return Ok(());
     };
-    // pandas and R leave the first column unnamed.
+    // A single filled cell suggests a title, unless the first cell is blank: pandas and R leave the
+    // first column unnamed.
     let is_lone_cell = filled(first) == 1 && !is_blank(&first[0]);
     let filled_max = if is_lone_cell { 1 } else { 2 * filled(first) };
     match rows.iter().rev().max_by_key(|(_, row)| filled(row)) {

@@ -18,7 +18,8 @@ struct Recorder<R> {
 
 impl<R: Read> Read for Recorder<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        // The parser needs up to eight bytes for each, and no larger row fits into a batch.
+        // The parser needs up to eight bytes of memory per input byte, and a larger row would not
+        // fit into a batch anyway.
         const ROW_BYTES_MAX: u64 = ITEM_BYTES_MAX / 4;
         if self.bytes.len() as u64 > ROW_BYTES_MAX {
             return Err(io::Error::other(format!(
@@ -99,7 +100,7 @@ impl<R: Read> Rows<R> {
     }
 }
 
-/// DOS programs end a file with Ctrl-Z.
+/// Ctrl-Z counts as blank, because DOS programs end a file with it.
 pub(super) fn is_blank(cell: &[u8]) -> bool {
     matches!(cell.trim_ascii(), b"" | b"\x1a")
 }

@@ -25,10 +25,10 @@ enum Disaster {
     RecoverFromStale,
 }
 
-/// All that was acknowledged by some time.
+/// Everything that had been acknowledged by some time.
 #[derive(Clone, Default)]
 struct Acknowledged {
-    /// Each topic has the numbers below its count.
+    /// Each topic holds the numbers from 0 up to its count.
     counts: BTreeMap<String, u64>,
     configs: BTreeMap<String, TopicConfig>,
     copied: u64,
@@ -112,7 +112,8 @@ async fn run_drill(seed: u64) {
     );
 }
 
-/// The default minimum ISR follows the number of replicas.
+/// Returns the settings to compare. The minimum ISR is left out, because its default follows the
+/// number of replicas.
 async fn stored_config(site: &Site, topic: &str) -> TopicConfig {
     TopicConfig {
         min_in_sync_replicas: None,

@@ -11,9 +11,9 @@ use tempfile::TempDir;
 use crate::fixture::{WAIT, json, start};
 
 pub(super) struct Site {
-    /// Commands go to the last one, so that the first can be a stale survivor.
+    /// Commands go to the last broker, so that the first can become a stale survivor.
     pub(super) brokers: Vec<Broker>,
-    /// The settings of every broker. A restored one has no others.
+    /// The settings of every broker. A restored broker gets only these.
     tier_settings: Vec<String>,
     directory: TempDir,
     _secret: TempDir,

@@ -67,7 +67,7 @@ fn a_removal_that_has_stopped_continues() {
     let remedies = remedies(&brokers[0]);
     create_on(&brokers[0], "1,4");
     brokers[0].run("topic create everywhere --partitions 4 --replication-factor 2");
-    // Without an empty broker, this only marks the old one as leaving.
+    // There is no empty broker to replace it, so the command only marks the old one as leaving.
     brokers[3].stop();
     wait_until_live(&brokers[0], 3);
     brokers[0].run("broker replace 4 --yes");

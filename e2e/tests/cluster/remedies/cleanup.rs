@@ -72,7 +72,8 @@ fn retention_and_compaction_wait_after_a_restore_until_they_are_resumed() {
             "produce {topic} --key-separator = --batch-size 8KiB --file {file}"
         ));
     }
-    // Local copies are still dropped. That takes longer here than the topics' retention.
+    // Local copies are still dropped during the pause. Waiting for that takes longer than the
+    // topics' retention, so retention would have deleted records by then.
     let assert_all_kept = |broker: &Broker, local_start| {
         fill(broker);
         wait_for_offset(broker, "local_start_offset", local_start);

@@ -23,7 +23,7 @@ fn lose_log_start() -> Broker {
     produce(&broker, "one", 10, "");
     broker.run("topic delete-records t --partition 0 --before 4 --yes");
     let file = directory(&broker).join("start");
-    // A clean stop would store a second copy of the log start.
+    // Kill the broker, because a clean stop would store a second copy of the log start.
     broker.kill();
     fs::write(file, "damaged").unwrap();
     broker.restart();
@@ -54,7 +54,7 @@ fn a_restart_clears_a_lost_log_start_without_a_deletion() {
 fn a_restart_clears_a_damaged_journal() {
     let mut broker = Broker::start();
     broker.run("topic create t --partitions 1");
-    // A checkpoint before the kill makes the frame obsolete.
+    // Repeat until it works: a checkpoint just before the kill makes the damaged frame obsolete.
     WAIT.until_blocking("a needed frame is damaged", || {
         for prefix in ["one", "two", "two"] {
             produce(&broker, prefix, 1, "");

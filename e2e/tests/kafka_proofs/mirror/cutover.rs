@@ -17,7 +17,7 @@ fn a_group_a_streams_store_and_a_flink_savepoint_skip_and_repeat_nothing() {
     let old = &kafka.bootstrap();
     create_topics(old, &format!("input\noutput\n{WORDS}\n{COUNTS}"));
     write(old, 0..50);
-    // The source's leader epochs then exceed those of the copy.
+    // Restart a node, so that the source's leader epochs exceed those of the copy.
     kafka.kill(0);
     kafka.restart(0);
     let sources = Sources::new(old);
@@ -29,7 +29,7 @@ fn a_group_a_streams_store_and_a_flink_savepoint_skip_and_repeat_nothing() {
 
     write(old, 50..100);
     count_words(old, directory, 100);
-    // This offset lies inside a batch.
+    // Stop at an offset that lies inside a batch.
     consume(old, 0..70);
     let savepoint = run_flink(old, directory, "sink", "", 100);
     write(old, 100..200);
@@ -41,7 +41,8 @@ fn a_group_a_streams_store_and_a_flink_savepoint_skip_and_repeat_nothing() {
     write(new, 200..300);
     consume(new, 70..300);
     count_words(new, directory, 300);
-    // Under its old uid, the sink would commit Kafka's last transaction again, which is unknown here.
+    // Give the sink a new uid. Under its old one, it would commit its last transaction on Kafka
+    // again, which is unknown here.
     run_flink(new, directory, "new-sink", savepoint.trim(), 300);
 
     // The next instance restores its store from the changelog.
@@ -50,7 +51,8 @@ fn a_group_a_streams_store_and_a_flink_savepoint_skip_and_repeat_nothing() {
     count_words(new, directory, 400);
 }
 
-/// The words of the first records recur only in the last ones, so their counts come from Kafka.
+/// The words of the first records recur only in the last ones. So their counts are right only if
+/// the state from Kafka was carried over.
 fn word(number: u32) -> String {
     match number {
         0..50 | 350.. => format!("rare{}", number % 5),

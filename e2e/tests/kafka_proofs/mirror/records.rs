@@ -15,7 +15,7 @@ use crate::servers::{Headwater, ThreeBrokers};
 const FLIGHTS: usize = 336_776;
 /// Each compresses an equal share of the flights.
 const CODECS: [&str; 4] = ["gzip", "snappy", "lz4", "zstd"];
-/// The flights have their times of 2013.
+/// Turns retention off, because the flights have timestamps of 2013.
 const PROPERTIES: &str = "log.retention.ms=-1\nlog.cleaner.backoff.ms=2000";
 
 #[test]
@@ -75,7 +75,7 @@ fn check(mut kafka: ApacheKafka, brokers: &mut [Broker], new: &str) {
     promote(&brokers[0]);
 
     compare([old, new], "flights", |it| it);
-    // A killed source can store a batch twice.
+    // Count distinct values, because a source that is killed can store a batch twice.
     let values = kcat(new, "-C -e -t flights", "");
     assert_eq!(BTreeSet::from_iter(values.lines()).len(), FLIGHTS);
     // Each side compacts at its own time.

@@ -245,7 +245,7 @@ async fn a_cluster_in_a_recreated_namespace_asks_for_the_operators_role() {
         manage(&kube, namespace);
         kube.delete_namespace(namespace).await;
         kube.create_namespace(namespace).await;
-        // The next operator has no watch from the time of the Role.
+        // Restart the operator, so that it has no watch left from the time when it had the Role.
         kube.kill_operator().await;
         kube.apply(namespace, &cluster("shop", "{storage: {size: 1Gi}}"))
             .await

@@ -242,7 +242,8 @@ fn volumes(valid: &ValidCluster) -> Vec<Volume> {
             secret_name: Some(mirror_secret_name(&valid.name)),
             items: None,
             default_mode: Some(0o440),
-            // The first Mirror creates the Secret, and must restart no broker.
+            // Optional, because only the first Mirror creates the Secret, and that must not restart
+            // any broker.
             optional: Some(true),
         }),
         ..Volume::default()

@@ -1,5 +1,6 @@
-//! Pure decision for a cluster whose clients trust a CA that the operator has no key of. Another CA
-//! would cut them off, so it takes the two confirmations of a planned replacement.
+//! Decides, without I/O, what to do if clients trust a CA whose key the operator no longer has.
+//! Switching to a new CA at once would cut them off, so it needs the same two confirmations as a
+//! planned replacement.
 
 use headwater_crds::{Cluster, Readiness, Reason};
 use kube::ResourceExt as _;
@@ -10,7 +11,7 @@ use crate::cluster::dereference::ObservedState;
 use crate::cluster::retained::{self, CA_ANNOTATION};
 use crate::secrets;
 
-/// The key of the CA's Secret that holds its fingerprint until it may sign.
+/// A new CA may not sign yet while its Secret has this key, which holds its fingerprint.
 pub(super) const PENDING_KEY: &str = "pending";
 
 pub(super) enum Step {

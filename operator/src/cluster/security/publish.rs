@@ -74,7 +74,8 @@ async fn read_external_ca(api: &Api<Secret>, cluster: &Cluster) -> kube::Result<
                 .filter(|ca| ca.fingerprints().is_ok());
             ca.map(|ca| certificates::only_certificates(&ca))
         }
-        // The brokers still present the certificate that they have mounted.
+        // Keep the last known CA, because the brokers still present the certificate that they have
+        // mounted.
         None => cluster
             .status
             .as_ref()
@@ -127,7 +128,8 @@ pub(in crate::cluster) async fn ensure_certificates(
     }
 }
 
-/// Returns the bundle to publish, and the confirmation that the one after it needs, if any.
+/// Returns the bundle to publish now, and the confirmation that is needed before the next bundle,
+/// if any.
 async fn next_bundle(
     context: &Context,
     api: &Api<Secret>,

@@ -14,7 +14,8 @@ use crate::wire::{Field, read};
 use crate::writer::Writer;
 use crate::{ApiKey, Response, messages as ours};
 
-/// The share APIs' fields of versions that the reference lacks, with their defaults.
+/// Fields of the share APIs, with their defaults, that exist only in versions newer than the
+/// reference's.
 const NEWER_FIELDS: [&str; 4] = [
     "share_acquire_mode: 0,",
     "is_renew_ack: false,",

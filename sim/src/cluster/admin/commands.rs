@@ -29,7 +29,8 @@ macro_rules! command_kinds {
                 }
             }
 
-            /// Whether only brokers, remedies and workloads propose the command. A long run fails if none has.
+            /// Whether the command comes only from brokers, remedies and workloads, and not from
+            /// the administrator. A long run fails if none of them has proposed it.
             pub(super) fn is_internal(self) -> bool {
                 matches!(self, $(CommandKind::$internal)|*)
             }

@@ -87,7 +87,8 @@ impl Simulation {
             let is_short =
                 |it: &Partition| it.final_replicas().len() < topic.min_in_sync() as usize;
             let mut partitions = topic.partitions.iter();
-            // A mirror cannot add partitions with more replicas than there are brokers.
+            // A mirror would be stuck too: it cannot add partitions with more replicas than there
+            // are brokers.
             let blocks_mirror = topic.unpromoted_link().is_some()
                 && topic.replication_factor as usize > image.remaining_brokers().count();
             if partitions.any(|it| is_recovered(it) && (is_short(it) || blocks_mirror)) {
@@ -195,8 +196,9 @@ impl Simulation {
         let disk = machine.disk.snapshot();
         let survivor =
             Survivor::open(Arc::new(disk.clone())).expect("the quorum's log is readable");
-        // The checker cannot follow if a deleted topic returns.
-        // A former leader can reach the same revision with other, uncommitted entries.
+        // Recover only from a current survivor, because the checker cannot follow if a deleted
+        // topic returns. Compare digests too: a former leader can reach the same revision with
+        // other, uncommitted entries.
         let committed = &self.check.image;
         let digest = survivor.digests.get(&committed.revision());
         let is_current = survivor.image.revision() >= committed.revision()

@@ -1,5 +1,5 @@
-//! Provokes losses, also in the groups topic: one broker falls behind, it returns as a partition's ISR
-//! is cut off, and an impatient operator elects it.
+//! Provokes losses, also in the groups topic, in three steps. One broker falls behind. It returns
+//! just as a partition's ISR is cut off. Then an impatient operator elects it.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::placement::Operation;
@@ -8,7 +8,7 @@ use crate::cluster::faults::Fault;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
 
-/// Long enough for a failover and some transactions.
+/// The duration of the isolation, which is long enough for a failover and some transactions.
 const ISOLATION_MS: u64 = 9_000;
 
 impl Simulation {

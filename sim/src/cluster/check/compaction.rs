@@ -113,8 +113,8 @@ impl Simulation {
             "compaction: replicas copied again after a loss"
         } else {
             let (end, progress) = (state.view.end(), state.view.compaction());
-            // A new leader may know a higher tombstone removal offset than the one from which the
-            // copy began.
+            // A replica that is still copying may have to start again: a new leader may know a
+            // higher tombstone removal offset than the one at which its copy began.
             let is_copying = history
                 .compaction
                 .tombstone_removal_offsets_when_empty

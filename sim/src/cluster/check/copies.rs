@@ -19,8 +19,8 @@ impl Simulation {
         Some(self.serving(id)?.replicas.state(key)?.view.clone())
     }
 
-    /// Checks a move that has ended in the step that requested it. During a longer one, a broker may
-    /// stop right after it has reported.
+    /// Checks that a move leaves a running replica. Only a move that ends in the step that
+    /// requested it is checked: during a longer one, a broker may stop right after it has reported.
     pub(super) fn check_running_replica_remains(
         &mut self,
         key: PartitionKey,
@@ -35,7 +35,8 @@ impl Simulation {
         {
             return;
         }
-        // A broker that is fenced or impaired, or has registered again, may first have left the ISR.
+        // Ignore a broker that is fenced or impaired, or has registered again. It may have left the
+        // ISR before the move removed it.
         let image = self.check.image.clone();
         let mut removed = before.isr.iter().filter(|id| {
             let brokers = previous.broker(**id).zip(image.broker(**id));
@@ -69,7 +70,7 @@ impl Simulation {
             return;
         }
         let missing = match &view {
-            // Its epochs are not those of the history.
+            // Such a log cannot be compared, because its epochs are not those of the history.
             Some(view) if history.may_hold_lost_records(view) => None,
             Some(view) => history.first_missing(view, tier_end),
             None => history.last_guaranteed_batch(),

@@ -50,7 +50,7 @@ pub(in crate::cluster) struct History {
     pub(super) acknowledged_sequences: BTreeMap<i64, i32>,
     /// The first leader epoch after the last disaster.
     pub(in crate::cluster) first_epoch: LeaderEpoch,
-    /// The end of the records that have returned after it.
+    /// The end of the records that have returned after the last disaster.
     inherited_end: Offset,
     /// The outcomes of the batches that were in the tier at a disaster or loss. They need no marker.
     tiered_outcomes: BTreeMap<Offset, TransactionOutcome>,
@@ -84,9 +84,10 @@ pub(in crate::cluster) struct History {
     rewrite_ends: BTreeMap<Offset, Offset>,
     /// The machine whose replica has a flipped bit.
     pub(in crate::cluster) damaged_on: Option<MachineId>,
-    /// The offsets of the batch with that bit.
+    /// The offsets of the batch with the flipped bit.
     pub(in crate::cluster) damaged_batch: Option<Range<Offset>>,
-    /// The damage with which the only in-sync replica has restarted. No log has these batches any more.
+    /// The offsets that were damaged when the only in-sync replica restarted. No log has these
+    /// batches any more.
     pub(super) destroyed: Vec<Range<Offset>>,
     /// Records below this offset may have been deleted.
     pub(in crate::cluster) deletable_end: Offset,
@@ -201,8 +202,9 @@ impl History {
         self.batches.insert(offset, batch);
     }
 
-    /// Whether the first copy was destroyed on the only in-sync replica, and is deleted since. That
-    /// replica never knew it after its restart, and has no damage left to repair.
+    /// Whether the batch repeats one that was destroyed on the only in-sync replica, and has been
+    /// deleted since. That replica did not know the first copy after its restart, and has no damage
+    /// left that would cause a repair.
     fn repeats_destroyed_batch(&self, batch: &Batch) -> bool {
         self.destroyed_batches().map(Batch::header).any(|first| {
             first.base_offset < self.highest_log_start && first.producer == batch.header().producer
@@ -228,8 +230,9 @@ impl History {
         ranges.flat_map(|range| self.batches.range(range).map(|(_, batch)| batch))
     }
 
-    /// Whether a producer may continue after its lost batches. Compaction may have removed all its
-    /// earlier ones from the elected log, whose leader then does not know it.
+    /// Whether a producer may continue with a gap after its lost batches. Compaction may have
+    /// removed all its earlier batches from the elected log, and the leader then does not know the
+    /// producer.
     fn may_skip_to(&self, producer: i64, sequence: i32) -> bool {
         let has_loss = self.has_lost() || self.loss_epoch > LeaderEpoch::default();
         let may_skip = self.compaction.is_keyed || self.cursor_producers.contains(&producer);
@@ -248,8 +251,8 @@ impl History {
         let offsets = end..std::mem::replace(&mut self.end, end);
         self.highest_log_start = log_start;
         let lost: Vec<Batch> = self.batches.split_off(&end).into_values().collect();
-        // A coordinator that has deleted all comparable records may have rewritten the state from
-        // before an earlier loss.
+        // If a coordinator has deleted all records that could be compared, its log may hold a
+        // rewrite of the state from before an earlier loss. That counts as a loss from there.
         let earlier = self.losses.iter().map(|loss| loss.state_start).min();
         let fork = earlier.filter(|_| self.is_internal && end <= log_start);
         if !offsets.is_empty() || fork.is_some() {

@@ -200,7 +200,8 @@ impl Simulation {
         let Some(mut brokers) = self.undisturbed_majority(RECORDS_BOUND_MS) else {
             return;
         };
-        // No follower can copy past the damage, so the intact replicas must suffice.
+        // Leave out the damaged replica. No follower can copy past its damage, so the intact
+        // replicas must suffice.
         let damaged = damaged_on.and_then(|id| self.machine(id).broker);
         brokers.retain(|id| Some(*id) != damaged);
         let may_lead = |(id, since_ms): (&BrokerId, &u64)| {

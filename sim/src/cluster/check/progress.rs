@@ -1,4 +1,5 @@
-//! Bounds a recovery by its progress. A backlog may take any time, but it must keep shrinking.
+//! Limits the time of a recovery by its progress. A backlog may take any time, but it must keep
+//! shrinking.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,8 @@ use headwater_record::Offset;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
 
-/// Covers a pause of 35 s that outlasts the other faults, and a failover.
+/// The longest stall that is tolerated. It covers a pause of 35 s that outlasts the other faults,
+/// and a failover.
 const STALL_MS_MAX: u64 = 60_000;
 
 /// An offset in a partition that rises during a recovery.
@@ -27,8 +29,8 @@ enum Cursor {
     TierTombstoneRemovalOffset,
 }
 
-/// Only a new maximum counts, and only within the backlog. A cluster that repeats work, or keeps
-/// writing, therefore stalls too.
+/// Progress is a new maximum of an offset, within the backlog at the start. So a cluster that only
+/// repeats work, or only writes new records, counts as stalled too.
 #[derive(Default)]
 pub(super) struct RecoveryProgress {
     /// The committed ends when the recovery began.
@@ -36,7 +38,8 @@ pub(super) struct RecoveryProgress {
     cursors: BTreeMap<(PartitionKey, Cursor), Offset>,
     stage: Option<usize>,
     advanced_ms: u64,
-    /// The number of objects from before `advanced_ms`, and the last time at which it changed.
+    /// The number of objects written before `advanced_ms`. `collected_ms` is the last time that it
+    /// changed.
     old_object_count: usize,
     collected_ms: u64,
 }
@@ -67,8 +70,8 @@ impl Simulation {
         stalled_ms > STALL_MS_MAX + self.open_transaction_ms_max()
     }
 
-    /// A transaction that its coordinator has lost has no timeout. It stays open for up to two rounds
-    /// of the search for its owner.
+    /// Returns the longest time for which a transaction may stay open. One that its coordinator has
+    /// lost has no timeout, and stays open for up to two rounds of the search for its owner.
     fn open_transaction_ms_max(&self) -> u64 {
         let mut histories = self.check.histories.values();
         let may_have_orphans = self.scenario.transactions.is_some()

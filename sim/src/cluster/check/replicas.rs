@@ -16,7 +16,8 @@ impl Simulation {
         let Some(state) = local.published() else {
             return;
         };
-        // A reset that fails halfway publishes no new view before the broker stops.
+        // Skip a stale view. A reset that fails halfway publishes no new one before the broker
+        // stops.
         if state.view.is_stale() && self.serving(id).is_some_and(|it| it.storage.has_failed()) {
             return;
         }
@@ -230,7 +231,9 @@ impl Simulation {
                 let is_only_copy = partition.is_some_and(|it| it.isr == own_id.as_slice());
                 let history = self.check.history(key);
                 if is_only_copy && history.damaged_on == Some(id) {
-                    // Recovery replays the deleted batches of the first segment, but reports no damage there.
+                    // A damaged batch that is already deleted counts as destroyed too. Recovery
+                    // replays the deleted batches of the first segment, but reports no damage
+                    // there.
                     let batch = history.damaged_batch.clone();
                     let deleted = batch.filter(|it| it.end <= history.highest_log_start);
                     history.destroyed.extend(deleted);

@@ -1,7 +1,8 @@
 //! A client of `ProduceRecords`, with the production code that a broker runs for each of its calls.
 //!
-//! It repeats a request on a random broker until a response arrives. The history
-//! finds a batch that a partition has stored twice, and this file a record that changes its partition.
+//! It repeats a request on a random broker until a response arrives. The history checks that no
+//! partition stores a batch twice. This file checks that a repeated record does not change its
+//! partition.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,8 @@ use super::{BatchId, BatchSource, ProduceRequest, ProduceResponse};
 use crate::cluster::network::Message;
 use crate::cluster::simulation::{Event, Phase, Simulation};
 
-/// The number in its batches, plus the number of disasters. Producers of partitions have lower ones.
+/// This client's batches carry this producer number, plus the number of disasters so far. The other
+/// producers have lower numbers.
 pub(super) const FIRST_NUMBER: usize = 1 << 19;
 const RESPONSE_LOST_PER_MILLE: u64 = 250;
 

@@ -14,7 +14,7 @@ pub(super) struct TableReader {
 
 struct LastValue {
     offset: Offset,
-    /// A time before it was read.
+    /// A time at or before which the value was read.
     read_ms: u64,
     /// The largest difference between the brokers' clocks at a leader change since then.
     skew_ms: u64,
@@ -73,7 +73,8 @@ impl TableReader {
         let offsets = position..batch.header().end_offset();
         for (tombstone, key) in history.final_tombstones(offsets) {
             if let Some(value) = self.values.remove(key) {
-                // In the tier, one leader's clock records a pass, and its successor's clock ages it.
+                // Allow for clock skew in the tier. There, one leader's clock records the time of a
+                // pass, and its successor's clock measures its age.
                 let is_removed_in_tier = tombstone < history.tier_tombstone_removal_offset;
                 let skew_ms = if is_removed_in_tier { value.skew_ms } else { 0 };
                 let offset = value.offset;

@@ -60,7 +60,7 @@ enum Method {
 }
 
 struct PointInTime {
-    /// No clock was ahead of this Unix time.
+    /// The Unix time to restore to. No broker's clock was ahead of it at that moment.
     until_ms: i64,
     committed_ends: Ends,
 }
@@ -69,7 +69,7 @@ struct PointInTime {
 struct SurvivingDisk {
     machine: MachineId,
     image: Arc<Image>,
-    /// The records below were synced, and known to be committed.
+    /// The records below these offsets were synced, and known to be committed.
     ends: Ends,
 }
 
@@ -107,7 +107,8 @@ impl Simulation {
         }
     }
 
-    /// A transaction without records can still time out, and its marker restarts the wait.
+    /// Waits until the cluster has been idle for a whole recovery point. A transaction without
+    /// records can still time out, and its marker restarts the wait.
     fn await_idle_recovery_point(&mut self) {
         let mut earlier = None;
         loop {
@@ -121,7 +122,8 @@ impl Simulation {
         }
     }
 
-    /// Brokers get no new faults meanwhile: if each election triggers a power loss, none can upload.
+    /// Waits until the bucket has a snapshot. Brokers get no new faults meanwhile, because none
+    /// could upload if each election triggered a power loss.
     fn await_snapshot(&mut self) {
         self.disasters.awaits_snapshot = true;
         self.wait_until("the bucket has no snapshot", |simulation| {

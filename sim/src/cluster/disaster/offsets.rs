@@ -89,7 +89,8 @@ impl Simulation {
         for (offsets, holder) in &expected.offsets {
             for (entry @ (group, key), offset) in offsets {
                 if keys.contains(key) && !self.disasters.edited_groups.contains(group) {
-                    // A restore raises an offset to the log start, which makes no difference.
+                    // Compare from the log start on. A restore raises a lower offset to it, which
+                    // makes no difference to the group.
                     let start = self.check.history(*key).deletable_end;
                     let actual = stored.get(entry).map(|actual| start.max(*actual));
                     assert!(

@@ -1,5 +1,5 @@
-//! The least that must return after a disaster. Only the comparison of a recovery with a restore
-//! uses the planner.
+//! Works out the minimum that must return after a disaster, independently of the production
+//! planner. The planner is used only to check that a recovery yields as much as a restore.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use super::Method;
 use super::offsets::{Offsets, flatten};
 use crate::cluster::simulation::Simulation;
 
-/// An offset that must be reached, with the holder of the records below it.
+/// An offset that must be reached, and a description of what holds the records below it.
 pub(super) type Bound = (Offset, &'static str);
 
 pub(super) struct Expected {
@@ -28,9 +28,10 @@ pub(super) struct Expected {
     /// The images from `known` on. The new cluster may take its settings from any of them.
     pub(super) candidates: Vec<Arc<Image>>,
     pub(super) ends: BTreeMap<PartitionKey, Bound>,
-    /// The latest timestamp of the last batch, for the partitions that a restore reports as exact.
+    /// For each partition that a restore reports as exact, the latest timestamp that its last batch
+    /// may have.
     pub(super) until_ms: BTreeMap<PartitionKey, i64>,
-    /// Sets of offsets that the groups must reach, each with its holder.
+    /// Sets of offsets that the groups must reach, each with a description of what holds it.
     pub(super) offsets: Vec<(Offsets, &'static str)>,
 }
 
@@ -46,7 +47,8 @@ impl Expected {
         for scan in &restore.scan.partition_scans {
             self.require(scan.key, scan.seed.end, "a restore");
         }
-        // A restore can use a backup from before the previous disaster, which has rewound the group.
+        // Require no more than the offset at which a group last resumed. A restore can use a backup
+        // from before the previous disaster, which has since rewound the group.
         let mut offsets = flatten(&restore.offsets.groups);
         for (entry, offset) in &mut offsets {
             *offset = resumed.get(entry).map_or(*offset, |it| *it.min(offset));
@@ -81,7 +83,8 @@ impl Simulation {
             .collect()
     }
 
-    /// A cluster with `idle_offsets` was idle for its recovery point, so it must lose nothing.
+    /// Works out what must return. `idle_offsets` is set if the cluster was idle for its recovery
+    /// point, and so must lose nothing.
     pub(super) fn expect(&mut self, method: &Method, idle_offsets: Option<Offsets>) -> Expected {
         let last = self.check.image.clone();
         let is_idle = idle_offsets.is_some();

@@ -79,7 +79,8 @@ impl Simulation {
             .partition_scans
             .iter()
             .filter(|scan| !scan.exceeds_time);
-        // A leader with a slow clock takes later records for earlier ones.
+        // Allow for the slowest clock. A leader with a slow clock takes later records for earlier
+        // ones.
         let clocks = self.machines.iter().map(|machine| machine.clock.wall_ms());
         let true_ms = WALL_MS.saturating_add_unsigned(self.now_ms);
         let lag_ms = true_ms - clocks.fold(true_ms, i64::min);
@@ -107,7 +108,7 @@ impl Simulation {
         };
         plan.write_logs(&disk)?;
         let image = plan.write_metadata(&disk, cluster, adopt)?;
-        // A finished restore is durable.
+        // A finished restore must survive a power loss.
         self.exit(self.founder, Exit::PowerLoss);
         Ok(image)
     }
@@ -122,7 +123,8 @@ impl Simulation {
         let disk = machine.disk.clone();
         let own_id = machine.broker.expect("the survivor has served");
         let survivor = Survivor::open(Arc::new(disk.clone()))?;
-        // Its log may end with requests of the administrator that were never committed.
+        // The survivor's log may end with deletions of topics that were never committed. Expect
+        // nothing of those topics.
         let own = &survivor.image;
         if own.revision() > expected.known.revision() {
             expected

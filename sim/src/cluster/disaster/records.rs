@@ -29,7 +29,8 @@ impl Simulation {
     ) {
         for (key, history) in histories {
             if expected.last.topic_by_id(TopicId(key.topic)).is_none() {
-                // If its deletion is lost, some of its objects may be gone.
+                // The topic was deleted. It may return if that deletion is lost, but some of its
+                // objects may be gone.
                 self.check.history(key).is_abandoned = true;
             } else if image.partition(key).is_none() {
                 self.record_lost_batches(&history, Offset::ZERO);

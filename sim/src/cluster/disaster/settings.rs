@@ -79,8 +79,8 @@ impl Expected {
         self.candidates.iter().map(|image| &**image).chain(newer)
     }
 
-    /// A topic's own settings and the defaults reach the bucket separately, so they may be of
-    /// different times.
+    /// Returns the settings that a topic may have. Its own settings and the defaults reach the
+    /// bucket separately, so they may be from different times.
     fn allowed_settings(&self, topic: &Topic) -> Vec<EffectiveConfig> {
         let built_in = EffectiveConfig::default();
         let mut defaults: Vec<_> = self

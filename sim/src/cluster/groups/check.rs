@@ -41,7 +41,7 @@ pub(super) struct Exchange<'a> {
 #[derive(Debug, Default)]
 pub(super) struct GroupCheck {
     sequence: Sequence,
-    /// The sequence before the last arrival of each millisecond.
+    /// For each millisecond, the sequence number before its last arrival.
     arrivals: BTreeMap<u64, Sequence>,
     offsets: OffsetCheck,
     ownership: OwnershipCheck,
@@ -55,7 +55,8 @@ pub(super) struct GroupCheck {
     last_request_ms: BTreeMap<MemberId, u64>,
     /// The number of losses in the group's log.
     loss_count: usize,
-    /// The time of the last one. Epochs repeat after it, so earlier ones are not comparable.
+    /// The time of the last loss. Epochs repeat after a loss, so earlier epochs are not comparable
+    /// with later ones.
     last_loss: Sequence,
     /// The partitions whose commits were all lost, so that a member may start at the log end.
     reset_partitions: BTreeSet<PartitionKey>,

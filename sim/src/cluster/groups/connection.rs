@@ -55,8 +55,8 @@ impl Call {
         }
     }
 
-    /// Checks a heartbeat against the group as its deposed coordinator knew it. That coordinator
-    /// responds without a write, so it cannot learn of its successor's joins before its lease ends.
+    /// Checks a heartbeat against the group as its deposed coordinator knew it. A heartbeat needs
+    /// no write, so that coordinator does not notice its successor's joins until its lease ends.
     pub(super) fn allow_stale_heartbeat(&mut self, check: &GroupCheck, deposed_ms: u64) {
         let is_heartbeat = matches!(
             self.query,

@@ -131,7 +131,8 @@ impl Simulation {
     /// heartbeat also delivers the assignment.
     pub(super) fn notify_assigned(&mut self, key: &GroupKey, id: &MemberId) {
         let group = self.groups.groups.iter().position(|it| it.key == *key);
-        // A survivor remembers the members from before a disaster.
+        // The group may be unknown here, because a survivor remembers the members from before a
+        // disaster.
         if group.is_none() && self.disasters.count > 0 {
             return;
         }

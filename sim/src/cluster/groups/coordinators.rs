@@ -399,7 +399,8 @@ impl Simulation {
                             let check = &self.groups.groups[call.group].check;
                             call.allow_stale_heartbeat(check, last_current_ms);
                         }
-                        // An unclean election does not wait for it, and may discard what it acknowledges.
+                        // An unclean election does not wait for the old coordinator, and may
+                        // discard what that acknowledges.
                         let is_superseded = context
                             .led_epoch
                             .is_some_and(|epoch| epoch < self.check.history(key()).loss_epoch);

@@ -19,7 +19,7 @@ use crate::cluster::simulation::Simulation;
 pub(super) struct TopicFacts {
     pub(super) source_name: String,
     source_id: Option<TopicId>,
-    /// The number of the source's truncations and recreations that precede the copy.
+    /// The number of times that the source was truncated or recreated before the copy began.
     former_count: usize,
     was_writable: bool,
     /// Whether an adoption or a restore has linked it after it was writable.
@@ -42,7 +42,8 @@ impl Simulation {
             if let Some(link) = topic.link.as_deref().or(first_link) {
                 let name = &link.source_name;
                 let source = &world.source;
-                // The command may have been planned before a recreation.
+                // The link may be outdated: its command may have been planned before the source's
+                // topic was recreated.
                 let is_current = link.source_id == source.topics[name].id
                     && topic.partitions.len() <= source.topics[name].logs.len();
                 let facts = world.topics.entry(topic.id).or_insert_with(|| TopicFacts {

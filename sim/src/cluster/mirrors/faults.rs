@@ -26,7 +26,7 @@ pub(in crate::cluster) enum MirrorFault {
     FetcherStalled,
 }
 
-/// The maximum probability of each fault per second, in 1,000.
+/// The maximum probability of each fault per second, in thousandths.
 const PERIODIC_RATES_MAX: &[(MirrorFault, u64)] = &[
     (MirrorFault::SourceOutage, 80),
     (MirrorFault::SourceElection, 300),

@@ -46,7 +46,8 @@ pub(super) struct MirrorWorld {
     tasks: BTreeMap<u64, MirrorTask>,
     /// Every topic that was ever linked.
     topics: BTreeMap<TopicId, TopicFacts>,
-    /// The links with which topics were proposed. One step may apply both a creation and the link's removal.
+    /// The links with which topics were proposed. The image may never show them, because one step
+    /// can apply both a topic's creation and the removal of its link.
     proposed_links: BTreeMap<TopicId, MirrorLink>,
     offsets: OffsetFacts,
 }
@@ -84,7 +85,7 @@ impl MirrorWorld {
 }
 
 impl Drop for MirrorWorld {
-    /// Pending calls hold the runtime, which holds them.
+    /// Breaks a reference cycle: pending calls hold the runtime, which holds them.
     fn drop(&mut self) {
         self.tasks.clear();
         while self.runtime.pop(u64::MAX).is_some() {}

@@ -33,7 +33,8 @@ pub(super) struct OffsetFacts {
 }
 
 impl OffsetFacts {
-    /// A promotion that has failed leaves the offsets to later checkpoints.
+    /// Forgets a topic's final offsets. After a failed promotion, later checkpoints change them
+    /// again.
     pub(super) fn on_mirroring(&mut self, topic: TopicId) {
         self.finals.retain(|(_, key), _| key.topic != topic.0);
     }
@@ -81,14 +82,16 @@ impl Simulation {
         )
     }
 
-    /// A promotion may be forced at any time, so the output must be committed before the offset is.
+    /// Checks that the job's output is committed before its offset is. A promotion may be forced at
+    /// any time, so this must always hold.
     fn check_checkpoint(&mut self, commit: &CommitMirrored) -> Option<()> {
         let output = self.first_partition(OUTPUT)?;
         let world = self.mirror_world();
         let since = world.topics[&TopicId(output.topic)].checkpointed_since;
         since.filter(|since| *since <= commit.serial && world.source.former_count(OUTPUT) == 0)?;
         let offset = commit.offsets.first()?;
-        // A planned promotion of the input alone does not wait for other topics.
+        // Skip a commit from a planned promotion of the input alone, which does not wait for other
+        // topics.
         world.topics[&TopicId(offset.partition.topic)]
             .checkpointed_since
             .filter(|since| *since <= commit.serial)?;

@@ -35,7 +35,7 @@ pub(super) struct MirrorTask {
 /// A batch that waits for its replica.
 pub(in crate::cluster) struct MirroredAppend {
     reply: oneshot::Sender<Result<(), Rejection>>,
-    /// The partition, if the replica had already been told that clients may write.
+    /// Set to the partition if its replica had already been told that clients may write.
     released: Option<PartitionKey>,
 }
 
@@ -134,8 +134,8 @@ impl Simulation {
         self.submit_by(host, now_ms)
     }
 
-    /// A stalled thread resumes early if its topic is promoted, because only then does its batch
-    /// still fit the log's end.
+    /// Submits the stalled batches by the deadline. A stalled thread resumes early if its topic is
+    /// promoted, because only at that moment does its batch still fit the log's end.
     fn submit_by(&mut self, host: SimHost, deadline_ms: u64) -> Option<()> {
         let id = self
             .is_running(host.process)
@@ -240,7 +240,7 @@ impl Simulation {
         response
     }
 
-    /// Stands in for the cluster's defaults, whose segments would never fill.
+    /// Sets small local settings, because segments of the cluster's default size would never fill.
     fn randomize_local_settings(&mut self, config: &mut TopicConfig) {
         let mut drawn = TopicConfig::default();
         if let Some(tier) = &self.tier {

@@ -60,7 +60,8 @@ impl Simulation {
         let may_have_diverged = self.may_have_diverged(topic.id);
         if let Err(missing) = self.has_caught_up(name, topic) {
             let findings = self.mirror_findings();
-            // An adoption also fails if the source has deleted or compacted too much.
+            // A topic without a link has a cause too: its adoption fails if the source has deleted
+            // or compacted too much.
             let has_cause = may_have_diverged || topic.link.is_none();
             if !has_cause
                 || !findings
@@ -83,7 +84,7 @@ impl Simulation {
             || is_in_doubt
             || self.mirror_world().topics[&topic.id].has_missed_tombstone
         {
-            // Its checks may rightly block a planned promotion.
+            // The checks may rightly block a planned promotion of this topic, so try both kinds.
             let operations = [Operation::PromoteAsPlanned, Operation::PromoteWithLoss];
             return Ok(Some(
                 self.mirror_world()

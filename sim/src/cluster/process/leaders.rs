@@ -33,7 +33,8 @@ impl Leader {
     }
 }
 
-/// Each poll of a task needs the leaders, and few of them follow a change. Clones share the cache.
+/// Caches the leaders, because each poll of a task needs them, and they rarely change between
+/// polls. Clones share the cache.
 #[derive(Clone, Default)]
 pub(super) struct LeaderCache(Rc<RefCell<Option<Leaders>>>);
 

@@ -64,9 +64,8 @@ pub(super) struct Process {
     address: Address,
     rack: String,
     addresses: AddressBook,
-    /// `Some` if the process has started as a member of a quorum.
-    /// With the registration of the start. A later one would name an unconfirmed incarnation, and so
-    /// count as another process.
+    /// Set if the process has started as a member of a quorum. It keeps the registration from the
+    /// start: a newer one would name an unconfirmed incarnation, and so count as another process.
     discovery: Option<(Discovery, RegisterBroker)>,
     /// `None` once the logs are open.
     startup: Option<Startup>,

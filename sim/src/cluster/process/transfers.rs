@@ -61,7 +61,7 @@ impl Simulation {
         let running = self.process(id).filter(|it| it.id == process);
         let now_ms = running.map(|it| it.clock.now().monotonic_ms);
         match event {
-            // The store also applies the request of a process that has stopped.
+            // The store applies the request even if its process has stopped since.
             TransferEvent::Put(upload) => {
                 let response =
                     TransferEvent::Uploaded(upload.object.sequence, self.put_transfer(upload));

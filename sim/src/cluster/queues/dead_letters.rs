@@ -23,7 +23,8 @@ impl Simulation {
         let process = self.process(broker).expect("the broker is running").id;
         self.note(format_args!("{broker} starts {call:?}"));
         let stamp = self.stamp(broker, index);
-        // A survivor continues its old state until the first start resets it.
+        // Skip the check during a rebuild. A survivor continues with its old state until the first
+        // start resets it.
         if self.phase != Phase::Rebuilding {
             self.queues.queues[index]
                 .check

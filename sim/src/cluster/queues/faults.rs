@@ -42,7 +42,8 @@ impl Simulation {
     pub(super) fn draw_queue_faults(&mut self) {
         let faults = QueueFault::value_variants().iter().copied();
         self.queues.enabled_faults = faults.filter(|_| self.rng.per_mille(600)).collect();
-        // Crashes would keep the operator from electing stale replicas.
+        // Half of the runs have no crashes, because those would keep the operator from electing
+        // stale replicas.
         if self.scenario.is_healthy || self.rng.below(2) == 0 {
             self.queues.next_crash_ms = u64::MAX;
         }

@@ -72,7 +72,8 @@ impl Simulation {
                 if history.needs_tier(requested, metadata.loss_epoch)
                     && let Some(head) = metadata.tier
                 {
-                    // The newest head stands in for the leader's, which holds only for the current one.
+                    // The newest head stands in for the leader's own. That is valid only for the
+                    // current leader.
                     if metadata.leader_epoch != leader_epoch {
                         return None;
                     }

@@ -151,7 +151,7 @@ impl Simulation {
         let first = self.rng.below(topics.len() as u64);
         topics.rotate_left(first as usize);
         topics.truncate(2);
-        // Groups and transactions use the same few coordinators.
+        // Use one of the few coordinators that groups and transactions use too.
         let number = self.queues.queues.len();
         let partition = PartitionIdx(self.rng.below(3) as u32);
         let key = (0..u32::MAX)
@@ -173,7 +173,8 @@ impl Simulation {
         });
     }
 
-    /// Repeats the declaration, because topics are created again, and a loss can remove the queue.
+    /// Declares the queue again, because topics may have been recreated, and a loss can remove the
+    /// queue.
     fn operate_queue(&mut self, index: usize) {
         let delay_ms = self.rng.within(100, 700);
         self.after_queue_event(delay_ms, QueueEvent::Operate(index));

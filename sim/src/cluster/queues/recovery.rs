@@ -10,7 +10,8 @@ use super::QueueCase;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
 
-/// Acquisitions stop below the limit. Their records can still get a stored copy, and a holder or a reason each.
+/// Memory may exceed its limit by this factor. Acquisitions stop below the limit, but each acquired
+/// record can still add a stored copy, and a holder or a reason.
 const MEMORY_FACTOR_MAX: usize = 3;
 
 impl Simulation {

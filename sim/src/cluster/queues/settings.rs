@@ -12,7 +12,7 @@ pub(super) const SESSION_TIMEOUT_MS: u32 = 5_000;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Settings {
-    /// Never the default.
+    /// Always differs from the default.
     pub(super) lock_duration_ms: u32,
     pub(super) delivery_limit: u32,
     pub(super) unfinished_max: u32,
@@ -21,7 +21,8 @@ pub(super) struct Settings {
     /// This and the next setting concern only the fetch.
     pub(super) isolation: Isolation,
     pub(super) starts_at_end: bool,
-    /// Workers fail the record at each multiple of this offset, also after the faults have ended.
+    /// Workers fail every record whose offset is a multiple of this, even after the faults have
+    /// ended.
     pub(super) poison_interval: u64,
 }
 

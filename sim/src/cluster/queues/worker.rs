@@ -1,4 +1,5 @@
-//! Workers. A member owns its locks by its id, as a Kafka client does. Others get an owner with each acquisition.
+//! Workers. A worker that is a member owns its locks under its member id, as a Kafka client does.
+//! Any other gets a new owner id with each acquisition.
 
 use std::collections::BTreeMap;
 

@@ -41,7 +41,7 @@ impl Scenario {
             broker_count: *rng.choose(&[1, 3, 3, 3, 3, 4, 4, 5]),
             topic_count: rng.within(1, 2),
             replication_factor_max: 3,
-            // With the smallest divisor, segments roll by age.
+            // The smallest divisor makes segments so large that they roll by age.
             segment_bytes_divisor: Some(*rng.choose(&[2, 16, 64])),
             duration_ms: rng.within(20_000, 40_000),
             fault_interval_ms_max: Some(*rng.choose(&[6_000, 15_000, 40_000])),
@@ -55,7 +55,8 @@ impl Scenario {
             scenario = scenario.with_compaction(rng);
         }
         if profile == Profile::Mixed || rng.below(4) > 0 {
-            // Only the producers are drawn, because some of those seeds have losses or no faults.
+            // Take only the producers from a scenario with transactions. The rest of it may have
+            // losses, or no faults.
             scenario.transactions = scenario.clone().with_transactions(seed, rng).transactions;
         }
         if let Some(compaction) = &mut scenario.compaction {

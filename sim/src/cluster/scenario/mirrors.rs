@@ -3,7 +3,8 @@
 use super::{Profile, Scenario};
 use crate::rng::Rng;
 
-/// Each multiple of this number has disasters. It is even, so these seeds have a tier.
+/// Seeds that are multiples of this number have disasters. The number is even, so these seeds have
+/// a tier.
 const DISASTER_SEED_INTERVAL: u64 = 4;
 
 impl Scenario {

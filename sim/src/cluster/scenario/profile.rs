@@ -29,7 +29,8 @@ pub enum Profile {
 }
 
 impl Profile {
-    /// Picks one of `profiles`. Taking turns would tie it to the seed's remainders, which select scenarios.
+    /// Picks one of `profiles` at random. Taking turns would tie each profile to certain remainders
+    /// of the seed, and remainders also select scenarios.
     pub fn for_seed(profiles: &[Profile], seed: u64) -> Profile {
         *Rng::new(seed.rotate_left(32)).choose(profiles)
     }

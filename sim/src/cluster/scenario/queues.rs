@@ -4,9 +4,10 @@ use super::{Profile, Scenario};
 use crate::cluster::admin::{Action, CommandKind};
 use crate::rng::Rng;
 
-/// Each multiple of this number has disasters. It is even, so these seeds have a tier.
+/// Seeds that are multiples of this number have disasters. The number is even, so these seeds have
+/// a tier.
 const DISASTER_SEED_INTERVAL: u64 = 6;
-/// Holds one queue with about 100 unfinished records.
+/// A memory limit that fits one queue with about 100 unfinished records.
 const SCARCE_MEMORY_BYTES: usize = 12 << 10;
 
 impl Scenario {
@@ -26,7 +27,8 @@ impl Scenario {
             self = self.with_compaction(rng);
         }
         if let Some(compaction) = &mut self.compaction {
-            // A topic that awaits the upgrade would also keep queues from starting.
+            // Do not delay the upgrade, because a topic that awaits it would also keep queues from
+            // starting.
             compaction.is_upgraded_late = false;
         }
         match rng.below(5) {

@@ -8,10 +8,12 @@ use super::{MessageFaults, Scenario};
 use crate::cluster::transfers::TransferFault;
 use crate::rng::Rng;
 
-/// Each multiple of this number has only faults of transfers, so no ISR may shrink.
+/// Seeds that are multiples of this number have only faults of transfers, so no ISR may shrink in
+/// them.
 const HEALTHY_SEED_INTERVAL: u64 = 5;
-/// A forwarded batch holds its memory until the commit. The other profiles' smallest budget admits one
-/// batch per flush, which is less than one producer sends. A real broker has over 100 times this size.
+/// The least memory for forwarding in this profile. A forwarded batch holds its memory until the
+/// commit, which waits for a flush. The other profiles' smallest budget would admit one batch per
+/// flush, which is less than one producer sends. A real broker has over 100 times this size.
 const FORWARD_MEMORY_BYTES_MIN: usize = 16 * REQUEST_OVERHEAD_BYTES;
 
 #[derive(Clone, Debug)]
@@ -34,7 +36,8 @@ impl Scenario {
             self = self.with_compaction(rng);
         }
         if let Some(compaction) = &mut self.compaction {
-            // The setting needs a later feature level.
+            // Do not delay the upgrade, because replication through the bucket needs a later
+            // feature level.
             compaction.is_upgraded_late = false;
         }
         if rng.below(4) == 0 {

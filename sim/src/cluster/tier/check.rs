@@ -69,7 +69,8 @@ impl TierCheck {
     }
 
     pub(super) fn on_topic_deleted(&mut self, topic: TopicId, now_ms: u64) {
-        // Adopted objects are under the prefix of another cluster.
+        // Match the topic's directory under any prefix, because adopted objects are under that of
+        // another cluster.
         let directory = format!("/{}/", topic.0);
         self.protected_until_ms
             .retain(|key, _| !key.contains(&directory));

@@ -66,7 +66,8 @@ impl Simulation {
         for entry in partition.iter().flat_map(|it| &it.entries) {
             let served = entry.start.max(start).max(offsets.start)..entry.end.min(offsets.end);
             let object = entry.object_key(key);
-            // Readers stop at damage. To skip it would hide tombstones that they cannot miss.
+            // Use the object's contents from before any damage. Readers stop at damage, so they
+            // cannot miss the tombstones in it, and skipping it would hide those.
             let undamaged = world.check.damaged.get(&object);
             let bytes = undamaged.or_else(|| Some(&world.bucket.get(&object)?.bytes));
             if let Some(bytes) = bytes.filter(|_| !served.is_empty()) {

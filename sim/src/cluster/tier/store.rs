@@ -120,7 +120,8 @@ impl Store for StoreClient {
                 return Ok(bytes);
             }
             world.check.corrupted_in_transit.insert(key.to_owned());
-            // One flipped bit could undo a corrupt write, which no verification can detect.
+            // Flip two bits. A single flip could undo that of a corrupt write, which no
+            // verification can detect.
             Ok(flip_bits(&world.runtime, &bytes, 0b11))
         })
         .await

@@ -438,7 +438,8 @@ impl Simulation {
                 );
                 let number = instance.transaction.expect("a transaction is open");
                 // With version 1, a late `AddPartitions` may have opened another transaction since
-                // the first attempt. The error, and an abort after it, would concern that one.
+                // the first attempt. An error of the retry, and an abort after it, would then
+                // concern that other transaction.
                 let is_ambiguous = version == Version::V1 && is_retry;
                 if step_outcome.is_some() && !is_ambiguous {
                     self.check_outcome(number, TransactionOutcome::Abort, "an error");

@@ -251,8 +251,9 @@ impl Simulation {
         );
     }
 
-    /// A deposed leader that has missed a marker adds the next batch of the same producer epoch to
-    /// the open transaction. Only the marker or its receipt could separate them, and both are lost.
+    /// Whether a batch has become part of the previous transaction. A deposed leader that has
+    /// missed a marker adds the next batch of the same producer epoch to the open transaction. Only
+    /// the marker or its receipt could separate them, and both are lost.
     fn has_joined_predecessor(
         &mut self,
         key: PartitionKey,
@@ -280,7 +281,8 @@ impl Simulation {
             self.check
                 .counts
                 .count("transactions: batches that have lost their marker");
-            // A leader cannot compare a deleted batch with a receipt, and no reader sees its outcome.
+            // A deleted batch may get any outcome: a leader cannot compare it with a receipt, and
+            // no reader sees it.
             let is_deleted = self.check.history(key).is_deleted(batch);
             if marker.outcome == TransactionOutcome::Abort || is_deleted {
                 return;
@@ -347,7 +349,8 @@ impl Simulation {
         self.may_be_lost(marker.copied().unwrap_or(written))
     }
 
-    /// Returns the end of the copied offsets, unless no commit follows the last exempt transaction.
+    /// Checks the copied ranges, and returns their end. Returns `None` if no commit follows the
+    /// last exempt transaction.
     fn check_copied_ranges(&mut self, start: Offset, numbers: &[usize]) -> Option<Offset> {
         let mut end = Some(start);
         for &number in numbers {

@@ -158,7 +158,8 @@ impl Simulation {
         from..end.min(self.check.committed_end(source.input)).max(from)
     }
 
-    /// Mostly avoids read-only topics, or hardly any transaction would commit.
+    /// Picks output partitions. It mostly avoids read-only topics, because otherwise hardly any
+    /// transaction would commit.
     fn output_partitions(&mut self) -> Vec<PartitionKey> {
         let all = self.check.user_partitions();
         let topics = self.check.image.topics();

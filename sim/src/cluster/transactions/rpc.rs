@@ -74,7 +74,8 @@ pub(in crate::cluster) enum Requester {
     /// The verification of an offset commit. The broker then stores the offset, also if the
     /// producer has moved on.
     OffsetCommit(Attempt, CommittedOffset),
-    /// Offsets that have reached their coordinator after this marker.
+    /// Offsets that have reached their coordinator only after their transaction's marker, which is
+    /// located here.
     LateOffsets(Attempt, CoordinatorRecords),
     Broker(ProcessId, CallOrigin, Call),
 }
@@ -207,7 +208,8 @@ impl Simulation {
                 transaction::look_up(&image, name)
                     .is_ok_and(|route| self.prepare_route(id, &image, route))
             }
-            // A broker confirms its image through the quorum before it returns stable offsets.
+            // Like a real broker, confirm the image through the quorum before returning stable
+            // offsets.
             Target::Group(
                 group,
                 group::Request::FetchOffsets {
@@ -261,7 +263,8 @@ impl Simulation {
         requester: Requester,
         outcome: Option<Outcome>,
     ) {
-        // The broker gets the current epoch through the quorum.
+        // A real broker gets the current epoch through the quorum. Here it comes from the committed
+        // image.
         let epoch = self.check.image.partition(key).map(|it| it.leader_epoch);
         let result = match outcome {
             Some(Outcome::Marked {

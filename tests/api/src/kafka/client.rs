@@ -26,7 +26,8 @@ impl Client {
     pub async fn connect(harness: &Harness) -> Client {
         let address = harness.broker.kafka_address().unwrap();
         let stream = TcpStream::connect(address).await.unwrap();
-        // Otherwise a request's body waits for the delayed acknowledgement of its length.
+        // Turn off Nagle's algorithm. Otherwise a request's body waits for the delayed
+        // acknowledgement of its length.
         stream.set_nodelay(true).unwrap();
         Client::new(stream)
     }

@@ -63,7 +63,7 @@ async fn a_queue_continues_after_deleted_records(mut harness: Harness) {
     harness.create_q(1).await;
     harness.produce("t", 0, &["old"; 4]).await;
     let held = harness.pull("q", 4).await;
-    // At the end of the log, the broker drops its read.
+    // Pull at the end of the log, so that the broker drops its buffered read.
     assert_eq!(harness.pull_now(1).await.deliveries, []);
     harness.produce("t", 0, &["new"; 6]).await;
     harness.delete_t_before(7).await;

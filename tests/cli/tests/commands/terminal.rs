@@ -39,7 +39,8 @@ fn run_on_terminal(broker: &Broker, line: &str, reply: &str) -> (Option<i32>, St
         .stdin(terminal.try_clone().unwrap())
         .stderr(terminal.try_clone().unwrap())
         .status();
-    // Processes of other tests may inherit the terminal, so a mark stands for its end.
+    // Write a mark to signal the end of the output. The terminal may not close, because processes
+    // of other tests may have inherited it.
     terminal.write_all(b"~").unwrap();
     let bytes = std::io::BufReader::new(user).bytes().map(Result::unwrap);
     let screen = bytes.take_while(|it| *it != b'~').collect();

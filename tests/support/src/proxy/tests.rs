@@ -3,7 +3,8 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 
 use super::Proxy;
 
-/// A fault that takes effect late loses a race only sometimes, so the tests repeat it.
+/// The tests repeat each fault this often, because one that takes effect late would fail them only
+/// sometimes.
 const ROUNDS: usize = 300;
 
 struct Fixture {

@@ -71,7 +71,8 @@ fn tests() -> Vec<Unit> {
 
 /// Returns a unit that builds the program of the same name as its package.
 fn with_program(name: &str, minutes: u64, package: &'static str) -> Unit {
-    // A benchmark makes cargo enable the features of dev-dependencies, so the tests can share this build.
+    // Also build a benchmark. That makes cargo enable the features of dev-dependencies, so the
+    // tests can share this build.
     let targets = format!("--bin={package} --bench=instructions");
     Unit::new(name, minutes)
         .uses(package, Part::Code)

@@ -44,7 +44,8 @@ pub(super) fn units() -> Vec<Unit> {
             "long::lost_secrets:: long::lost_volumes:: long::rejected_edit::",
         ),
         long("kubernetes/rest", 12, "long::"),
-        // It stops the API server, which tests beside it would notice.
+        // This test has a unit of its own, because it stops the API server, which other tests would
+        // notice.
         unit("operator/api-outage", 3)
             .needs(&[Nodes])
             .tests(suite.take("security::users_of_another_namespace")),

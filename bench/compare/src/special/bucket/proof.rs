@@ -9,7 +9,7 @@ use super::racks::{RECORDS_PER_SECOND, Racks, WAIT, WARM_UP_RECORDS};
 use crate::metrics::{Metric, Sample};
 use crate::progress::log_progress;
 
-/// Longer than the 10 s for which a follower may lag.
+/// The duration of the outage, which exceeds the 10 s for which a follower may lag.
 const OUTAGE_SECONDS: u64 = 12;
 
 fn measure(transport: &str) -> Result<Sample> {
@@ -38,7 +38,8 @@ fn the_bytes_between_brokers_fall_by_90_percent() -> Result<()> {
     let bucket = measure("bucket")?;
     assert!(bucket[&Metric::MibPerSecond] >= 9.5);
     assert!(bucket[&Metric::PeerBytesPerByte] <= 0.1 * direct[&Metric::PeerBytesPerByte]);
-    // Each broker flushes ten times per second, for two followers. The tier adds a few requests.
+    // Three brokers flush ten times per second each, and two followers download each object. The
+    // tier adds a few more requests.
     assert!(bucket[&Metric::PutsPerSecond] <= 33.0 && bucket[&Metric::GetsPerSecond] <= 66.0);
     Ok(())
 }
@@ -57,10 +58,12 @@ fn an_outage_loses_no_record_and_shrinks_no_isr() -> Result<()> {
         load.join().expect("the load does not panic")
     })?;
     log_progress(format_args!("with an outage: {report:?}"));
-    // Commits stall for 10 s before an ISR shrinks, so none has shrunk between two polls.
+    // An ISR shrinks only after commits have stalled for 10 s. So this latency proves that none has
+    // shrunk unseen, between two polls.
     assert!(report.p999_us.is_some_and(|us| us < 5e6));
 
-    // Followers serve the lost broker's partitions, and another broker deletes its objects.
+    // After a broker is lost, its followers must serve its partitions, and another broker must
+    // delete its transfer objects.
     assert!(racks.store.transfer_object_count() > 0);
     racks.headwater.destroy_last();
     WAIT.until_blocking("all transfer objects are deleted", || {

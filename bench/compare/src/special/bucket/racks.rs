@@ -14,7 +14,7 @@ use crate::systems::{BROKERS, Headwater, LoadReport, Records, System as _, block
 
 pub(super) const RECORD_BYTES: u64 = 1 << 10;
 pub(super) const RECORDS_PER_SECOND: u64 = 10 << 10;
-/// A leader needs up to two seconds of traffic before it uses the bucket.
+/// Three seconds of records. A leader needs up to two seconds of traffic before it uses the bucket.
 pub(super) const WARM_UP_RECORDS: u64 = 3 * RECORDS_PER_SECOND;
 pub(super) const WAIT: Wait = Wait::seconds(90).every_ms(200);
 
@@ -41,7 +41,8 @@ impl Racks {
                 .into(),
             ..BrokerOptions::default()
         });
-        // A broker that is still fenced would lead no partition.
+        // Wait for all brokers, because one that is still fenced would lead no partition of the
+        // topic.
         WAIT.try_until_blocking("all brokers are live", || {
             let listed = headwater.command(&["cluster", "brokers"]).ok()?;
             let live = listed["brokers"]
@@ -116,7 +117,8 @@ impl Racks {
             |(connection, bytes): (&String, &u64)| bytes - before.get(connection).unwrap_or(&0);
         let peer_bytes: u64 = after.iter().map(growth).sum();
         let bytes = (count * RECORD_BYTES) as f64;
-        // The kernel forgets a connection when it closes.
+        // The kernel drops a connection's counters when it closes, which would make the traffic
+        // look too low. Check that both followers' copies are accounted for.
         let explained = peer_bytes as f64 + transferred() - transferred_before;
         ensure!(
             explained >= 2.0 * bytes,

@@ -16,7 +16,7 @@ use crate::slow_store::SlowStore;
 use crate::systems::{Cluster as _, Headwater, with_kafka_listener};
 use crate::work::BULK;
 
-/// Records per partition that follow the measured ones.
+/// Records per partition that are written after the measured ones, to seal their segments.
 const SEALING_RECORDS: u64 = 8;
 
 pub(super) struct TieredBroker {
@@ -61,7 +61,7 @@ impl TieredBroker {
             "--tiering=false",
         ])?;
         fill(headwater, topic, bytes, BULK.batch_bytes)?;
-        // The next append to each partition now seals its segment.
+        // Lower the segment size, so that the next append to each partition seals its segment.
         headwater.command(&["topic", "edit", topic, "--segment-bytes", "1100KiB"])?;
         let sealing_records = SEALING_RECORDS * partitions;
         fill(
@@ -100,7 +100,7 @@ impl TieredBroker {
         ] {
             self.headwater.broker.stop();
             self.headwater.broker.restart();
-            // The broker is ready before it leads all partitions.
+            // The broker reports ready before it leads all partitions. Wait for that with a probe.
             java.run(
                 "probe",
                 self.headwater.kafka_port(0, false)?,
@@ -112,7 +112,7 @@ impl TieredBroker {
             let broker = &self.headwater.broker;
             let sent_bytes = self.store.take_sent_bytes();
             ensure!(mib(sent_bytes) > 0.99 * tiered, "the read was not cold");
-            // Clients retry this error in silence.
+            // Clients silently retry `TIER_UNAVAILABLE`, so look for it in the broker's metrics.
             let metrics = broker.http_get("/metrics").context("no metrics")?;
             let is_error =
                 |line: &&str| line.contains("errors_total") && line.contains("TIER_UNAVAILABLE");
@@ -148,7 +148,8 @@ impl TieredBroker {
                 if client == Metric::JavaLargePollMibPerSecond {
                     arguments += " poll-records 5000";
                 }
-                // Its own time excludes closing the consumer, which waits for a last empty fetch.
+                // Use the time that the Java client reports. It excludes closing the consumer,
+                // which waits for a last empty fetch.
                 let report: Value =
                     serde_json::from_str(&java.run("verify", port, None, &arguments)?)?;
                 return report["seconds"].as_f64().context("no time in the report");

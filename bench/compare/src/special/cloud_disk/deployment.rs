@@ -79,7 +79,8 @@ fn start_headwater(
                 format!("node_name=broker-{number}"),
                 format!("internal.secret_file={}", secret_file.display()),
                 format!("listen.internal=127.0.0.1:{internal}"),
-                // The other brokers use this host too.
+                // The other brokers connect to the advertised host too, so their traffic passes
+                // through the relay.
                 format!("listen.advertised={RELAY_HOST}:{client}"),
                 format!("listen.kafka=127.0.0.1:{kafka}"),
                 format!("listen.kafka_advertised=127.0.0.1:{kafka}"),

@@ -14,10 +14,11 @@ use super::throttle::{BYTES_PER_SECOND, Throttle, WRITES_PER_SECOND};
 use crate::process::output;
 use crate::progress::log_progress;
 
-/// The image is sparse. Headwater would shrink its journal on a small disk.
+/// Large, because Headwater would shrink its journal on a small disk. The image is sparse, so it
+/// takes little space.
 const IMAGE_BYTES: u64 = 32 << 30;
 
-/// Lazy initialisation would write during the measurements.
+/// Turns lazy initialisation off, because it would write during the measurements.
 const MKFS_OPTIONS: &str =
     "-q -b 4096 -N 65536 -J size=64 -E lazy_itable_init=0,lazy_journal_init=0";
 
@@ -26,7 +27,8 @@ const SECTOR_BYTES: f64 = 512.0;
 
 const PROBE_SECONDS: u64 = 2;
 
-/// The kernel grants 100 ms of a limit in advance.
+/// A probe may exceed a limit by this factor, because the kernel grants 100 ms of a limit in
+/// advance.
 const PROBE_TOLERANCE: f64 = 1.1;
 
 /// Unmounted and removed on drop, so its users must stop first.
@@ -79,7 +81,7 @@ impl<'a> Disk<'a> {
         run("fstrim", "", &[self.path()]).map(drop)
     }
 
-    /// Fails if a writer that never syncs exceeds a limit.
+    /// Checks that the throttle works: even a writer that never syncs must stay within the limits.
     pub(super) fn probe(&self) -> Result<()> {
         let file = tempfile::tempfile_in(self.path())?;
         let write = |file: &File, count: u64, bytes: usize, stride: u64| {
@@ -87,7 +89,8 @@ impl<'a> Disk<'a> {
             let work = || Ok((0..count).try_for_each(|at| file.write_all_at(&block, at * stride))?);
             count_writes(std::slice::from_ref(self), work).map(|((), writes)| writes)
         };
-        // Single pages keep the page cache from using large folios, which are written back whole.
+        // Write single pages. Larger writes would make the page cache use large folios, which are
+        // written back whole.
         let dense = write(
             &file,
             (PROBE_SECONDS * BYTES_PER_SECOND) >> 12,
@@ -124,7 +127,8 @@ impl<'a> Disk<'a> {
 
 impl Drop for Disk<'_> {
     fn drop(&mut self) {
-        // A limit would outlast the image, and slow the device's next user.
+        // Remove the limit first. It belongs to the loop device, and would slow that device's next
+        // user.
         let mut results = vec![
             self.attribute("dev")
                 .and_then(|it| self.throttle.remove_limit(&it)),

@@ -9,12 +9,13 @@ use std::sync::mpsc::sync_channel;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// Headwater advertises its internal listener's own port, so a relay differs in the host.
+/// Headwater always advertises the port of its internal listener. So a relay must use the same
+/// port, on another host address.
 pub(super) const RELAY_HOST: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 
 const ROUND_TRIP: Duration = Duration::from_millis(1);
 const CHUNK_BYTES: usize = 256 << 10;
-/// Chunks in flight per direction, more than can be read during the delay.
+/// Maximum number of chunks in flight per direction. It is more than can be read during the delay.
 const CHUNKS_MAX: usize = 256;
 
 /// Accepts connections until it is dropped.

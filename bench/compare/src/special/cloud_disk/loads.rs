@@ -1,4 +1,4 @@
-//! The loads on a cluster, and their floor.
+//! The loads on a cluster, and their floor: the same writes without a broker.
 
 use std::io::Write as _;
 use std::time::{Duration, Instant};
@@ -129,7 +129,8 @@ pub(super) fn measure(
     Ok((sample, "count, offsets, CRC of each batch"))
 }
 
-/// Keeps the images small, and the deletion out of the next measurement.
+/// Deletes the topic, waits for its files to go, and trims the disks. This keeps the images small,
+/// and the deletion out of the next measurement.
 fn delete_and_trim(session: &mut Session<'_>, disks: &[Disk<'_>], topic_bytes: u64) -> Result<()> {
     let free_before = on_each(disks, |disk| disk.free_bytes())?;
     session.delete()?;
@@ -137,7 +138,7 @@ fn delete_and_trim(session: &mut Session<'_>, disks: &[Disk<'_>], topic_bytes: u
         let wait = Wait::seconds(60).every_ms(50);
         wait.try_until_blocking("the topic's files are deleted", || {
             match interrupt::check().and_then(|()| disk.free_bytes()) {
-                // The metadata log grows meanwhile.
+                // Expect only 90% of the topic's size, because the metadata log grows meanwhile.
                 Ok(free) if free < before + topic_bytes * 9 / 10 => None,
                 done => Some(done),
             }
@@ -146,7 +147,8 @@ fn delete_and_trim(session: &mut Session<'_>, disks: &[Disk<'_>], topic_bytes: u
     on_each(disks, |disk| disk.trim()).map(drop)
 }
 
-/// Runs a loop on all disks at once, because the brokers also share the host's disk.
+/// Measures a plain loop of writes and syncs. It runs on all disks at once, because the brokers
+/// also share the host's disk.
 pub(super) fn floor(bench: &Bench, disks: &[Disk<'_>]) -> Outcome {
     let mut sample = Sample::new();
     for load in PACED {
@@ -161,8 +163,8 @@ pub(super) fn floor(bench: &Bench, disks: &[Disk<'_>]) -> Outcome {
     Ok((sample, "result of each write and sync"))
 }
 
-/// Returns each record's time from its scheduled arrival until it is synced. A stall thus counts
-/// for all the records that it delays, as it does for a producer.
+/// Returns each record's time from its scheduled arrival until it is synced. A stall therefore
+/// counts for every record that it delays, as it would for a producer.
 fn write_and_sync(disk: &Disk<'_>, records: u64, per_second: u64) -> Result<Vec<Duration>> {
     let mut file = tempfile::tempfile_in(disk.path())?;
     let started = Instant::now();

@@ -16,8 +16,9 @@ const V2_ROOT: &str = "/sys/fs/cgroup";
 
 /// Applies to this process, to the children that it starts later, and to their write-back.
 pub(super) enum Throttle {
-    /// Version 1 charges write-back and ext4's journal to the root cgroup, so a new cgroup would
-    /// not limit an unsynced writer. The rules are in the root, and each names only one device.
+    /// Cgroup v1 charges write-back and ext4's journal to the root cgroup, so a new cgroup would
+    /// not limit a writer that does not sync. The rules are therefore set in the root, each for one
+    /// device.
     V1,
     /// This process is in `group`, and returns to `origin` on drop.
     V2 { group: PathBuf, origin: PathBuf },
@@ -36,7 +37,8 @@ impl Throttle {
         let root = Path::new(V2_ROOT);
         let origin = root.join(group_of(&memberships, "").context("this scenario needs cgroups")?);
         let enabled = fs::read_to_string(root.join("cgroup.subtree_control")).unwrap_or_default();
-        // The memory controller attributes write-back to its writer.
+        // The memory controller is needed too, because it attributes write-back to the process that
+        // wrote the page.
         for controller in ["io", "memory"] {
             ensure!(
                 enabled.split_whitespace().any(|it| it == controller),

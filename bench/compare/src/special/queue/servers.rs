@@ -17,7 +17,8 @@ use crate::systems::{
 
 /// The name of the topic and of its queue.
 const QUEUE: &str = "jobs";
-/// NATS has no batches, so a full run would take several times as long.
+/// NATS gets this fraction of the jobs. It has no batches, so a full run would take several times
+/// as long.
 const NATS_DIVISOR: u64 = 4;
 
 #[derive(Clone, Copy, PartialEq)]
@@ -118,7 +119,7 @@ impl Servers {
             self.java(subject, "bulk", &arguments)?;
             (self.jobs, self.cluster(subject).pids())
         };
-        // The jobs' dirty pages would delay the syncs of acknowledgements.
+        // Flush the jobs' dirty pages now, or they would delay the syncs of acknowledgements.
         rustix::fs::sync();
         let before = usage(&pids)?;
         let report = self.work(subject, jobs)?;

@@ -20,7 +20,8 @@ use crate::group::messages::Rejection;
 use crate::group::state::{Change, GroupKind, Member, MemberProtocol, Membership, Ownership};
 use crate::names::GroupKey;
 
-/// The leader named in join responses. It is no member, because member ids end in a UUID.
+/// The leader that join responses name. No member can have this id, because member ids end in a
+/// UUID.
 pub const PLACEHOLDER_LEADER: &str = "(coordinator)";
 
 impl GroupCoordinator<'_> {

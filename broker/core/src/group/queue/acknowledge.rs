@@ -104,11 +104,13 @@ impl Partition {
             }
         }
         self.reason_bytes = reason_bytes;
-        // A locked record is stored as available.
+        // Locks are not stored: a locked record is stored as available. So renewing or returning it
+        // leaves nothing new to write.
         self.is_dirty |= !matches!(range.outcome, Outcome::Renew | Outcome::Return);
     }
 
-    /// The deliveries count, because one of the records may have crashed the worker.
+    /// Releases the records that the session holds. Each counts as a failed delivery, because one
+    /// of them may have crashed the worker.
     pub(super) fn close_session(&mut self, session: u64, settings: &QueueSettings, now_ms: u64) {
         for run in &mut self.runs {
             if matches!(&run.state, RecordState::Acquired { holder, .. } if holder.session == session)

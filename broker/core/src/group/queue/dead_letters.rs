@@ -11,16 +11,17 @@ use super::limits::{DEAD_LETTER_RETRY_MS, DEAD_LETTER_TIMEOUT_MS, DEAD_LETTERS_P
 use super::partition::{Partition, RecordState};
 use crate::names::GroupKey;
 
-/// Starts the name of each header that a dead letter adds, as in Kafka.
+/// The prefix of the headers that a dead letter adds. Kafka uses the same one.
 pub const HEADER_PREFIX: &str = "__dlq.errors.";
 
-/// The coordinator's own broker appends these dead letters in order, with `acks=all`, to the topic in
-/// the queue's settings. A partition has one call at a time.
+/// A request to the coordinator's own broker: append these dead letters in order, with `acks=all`,
+/// to the queue's dead-letter topic. A partition has one call at a time.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DeadLetterCall {
     pub group: GroupKey,
     pub partition: PartitionKey,
-    /// The offsets are those of this leader's log. A later one may have other records there.
+    /// The offsets refer to the log of this epoch's leader. A later leader may have other records
+    /// at the same offsets.
     pub leader_epoch: Option<LeaderEpoch>,
     /// Unique among the calls of one process for this partition and queue.
     pub attempt: u64,
@@ -40,7 +41,8 @@ pub struct DeadLetterResult {
     pub call: DeadLetterCall,
     /// The call's offsets below this one have a committed dead letter.
     pub written_end: Offset,
-    /// Without an error, the next call follows at once.
+    /// The cause of a failed append, which delays the next call. After a success, the next call
+    /// follows at once.
     pub error: Option<String>,
 }
 
@@ -59,7 +61,8 @@ impl DeadLetterCall {
             timestamp_ms: wall_ms,
             ..original.unwrap_or_default()
         };
-        // A producer must not choose the topic to which a redrive writes.
+        // A redrive writes to the topic that these headers name. Drop any that the original record
+        // has, so that its producer cannot choose that topic.
         record
             .headers
             .retain(|header| !header.name.starts_with(HEADER_PREFIX));
@@ -93,7 +96,8 @@ impl Partition {
         self.is_dirty = true;
     }
 
-    /// Returns the ranges of a call that replaces the previous one.
+    /// Starts a call, and returns the ranges that it must write. If an earlier call is still in
+    /// flight, it counts as timed out.
     pub(super) fn start_dead_letters(&mut self, attempt: u64, now_ms: u64) -> Vec<DeadLetterRange> {
         if self.attempt.replace(attempt).is_some() {
             self.status.dead_letter_error = Some("the append has timed out".to_owned());

@@ -1,7 +1,8 @@
 //! Finds the offset at which a new leader's log departs from the one that a queue has read.
 //!
-//! The end of the previous leader's epoch does not suffice. An unclean election can return to an earlier
-//! leader, whose unreplicated records then replace later ones below that end.
+//! It is not enough to check where the previous leader's epoch ends. An unclean election can bring
+//! back an earlier leader, whose unreplicated records then replace newer records below that end. So
+//! the queue compares the last few epochs of both logs.
 
 use headwater_record::{LeaderEpoch, Offset};
 

@@ -1,10 +1,11 @@
-//! The part of a fetch that runs on the broker of the client.
+//! The part of a queue fetch that runs on the broker to which the client is connected.
 
 use std::ops::Range;
 
 use headwater_record::{BatchHeader, LeaderEpoch, Offset};
 
-/// The place of a partition's next read. An outdated one is safe to use: it acquires less.
+/// The position of a partition's next read. An outdated position is safe to use: the read only
+/// acquires fewer records.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Position {
     /// The partition does not exist, or its topic is not in the queue.
@@ -13,12 +14,13 @@ pub enum Position {
     NoOffset,
     /// There is no start offset, and the partition is newer than the subscription.
     NewPartition,
-    /// The limit of unfinished records, of memory or of the disk is reached.
+    /// Nothing can be delivered: the limit of unfinished records is reached, or the coordinator's
+    /// memory or disk is full.
     Full,
     At {
         /// The first available offset, or the first that was never delivered.
         offset: Offset,
-        /// The state describes the log of this epoch's leader. `None` after a reset.
+        /// The epoch of the leader to whose log the queue's offsets refer. `None` after a reset.
         leader_epoch: Option<LeaderEpoch>,
     },
 }
@@ -36,7 +38,7 @@ pub enum FetchStep {
     Align {
         previous: Option<LeaderEpoch>,
     },
-    /// The leader was replaced.
+    /// The coordinator knows a newer leader epoch, so the broker must look up the leader again.
     RefreshLeader,
     Read(Offset),
 }
@@ -63,7 +65,8 @@ impl Position {
         }
     }
 
-    /// Whether a reader that waits at `known` must look again. It sees later offsets in the log.
+    /// Whether the change from `known` to this position must wake a waiting reader. A higher offset
+    /// need not, because the reader watches the log for later records anyway.
     pub(super) fn wakes(self, known: Position) -> bool {
         match (self, known) {
             (Position::Full, _) => false,
@@ -88,12 +91,14 @@ pub struct Read {
     /// The epoch of the leader that served it.
     pub leader_epoch: LeaderEpoch,
     pub offsets: Range<Offset>,
-    /// The parts of `offsets` that may have records, in ascending order. All others become done.
+    /// The parts of `offsets` that may have records, in ascending order. The coordinator marks the
+    /// offsets outside them as done.
     pub batches: Vec<Range<Offset>>,
 }
 
 impl Read {
-    /// Leaves out markers and fillers, because a client allocates memory for each acquired offset.
+    /// Builds a read from batch headers. It leaves out control batches (markers and fillers),
+    /// because a client would allocate memory for each of their offsets.
     pub fn of_batches(
         leader_epoch: LeaderEpoch,
         offsets: Range<Offset>,
@@ -111,7 +116,8 @@ impl Read {
         }
     }
 
-    /// `records` has the offset of every record in `offsets`.
+    /// Builds a read from single records. `records` must yield the offset of every record in
+    /// `offsets`.
     pub fn of_records(
         leader_epoch: LeaderEpoch,
         offsets: Range<Offset>,

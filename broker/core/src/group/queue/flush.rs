@@ -27,7 +27,9 @@ impl GroupCoordinator<'_> {
 
     pub(crate) fn flush_queues(&mut self) {
         let now_ms = self.context.now.monotonic_ms;
-        // Requests that change a partition are rejected meanwhile, so no response is deferred.
+        // Nothing can be written while the disk is full or the lease has expired, so timers and
+        // changes wait. No deferred response is released too early by this, because requests that
+        // change a partition are rejected in that time.
         if !self.context.storage_full && !self.context.lease_expired {
             let queues = &mut self.state.queues;
             let due = queues
@@ -94,7 +96,8 @@ impl GroupCoordinator<'_> {
             self.write(&slot.group, Change::QueuePartition(slot.partition, stored));
         }
         if let Some(call) = call {
-            // Otherwise a successor could deliver a record that already has a dead letter.
+            // Commit the record's failure before its dead letter is written. Otherwise the next
+            // coordinator could deliver a record that already has a dead letter.
             self.outbox
                 .release_after(self.outbox.end(), Output::DeadLetters(call));
         }
@@ -112,7 +115,8 @@ impl GroupCoordinator<'_> {
             return None;
         }
         let leader_epoch = partition.leader_epoch;
-        // The time sets it apart from the attempts of an earlier coordinator in this process.
+        // An earlier coordinator in this process may still have a call in flight. Starting from the
+        // time gives this call another number than that one.
         let attempt = (self.state.queues.last_attempt + 1).max(now_ms << 16);
         self.state.queues.last_attempt = attempt;
         let ranges = self.change_partition(slot, settings, |partition, _| {

@@ -2,17 +2,20 @@
 
 pub use crate::limits::QUEUE_DELAY_MS_MAX;
 
-/// Longest wait of a [`Request::Watch`](super::Request::Watch). Freed memory and changed settings do not end it.
+/// Longest wait of a [`Request::Watch`](super::Request::Watch). Freed memory and changed settings
+/// do not wake a watch, so it notices them only after this time.
 pub const WATCH_MS_MAX: u32 = 5_000;
 /// A worker's reason for a failure is truncated to this length.
 pub const REASON_BYTES_MAX: usize = 256;
-/// Limit of the reasons that wait in one partition, which is written whole. Further dead letters get
-/// the default message.
+/// Limit of the failure reasons that wait in one partition, because each write of the partition
+/// includes them all. Further dead letters get the default message.
 pub const PARTITION_REASON_BYTES_MAX: usize = 128 << 10;
-/// Leader epochs that each write of a partition includes. If a replica is elected whose log has diverged
-/// before these, the queue may miss its unreplicated records.
+/// The number of leader epochs that are stored with a partition, to detect a diverged log. If a new
+/// leader's log diverged before the oldest of them, the queue may miss that leader's unreplicated
+/// records.
 pub const RECENT_EPOCHS_MAX: usize = 8;
-/// Records per [`DeadLetterCall`](super::DeadLetterCall), which a failover may write twice.
+/// Records per [`DeadLetterCall`](super::DeadLetterCall). After a failover, up to this many dead
+/// letters may be written twice.
 pub const DEAD_LETTERS_PER_CALL_MAX: u64 = 500;
 /// A call without a result is repeated after this long. The broker reports its progress within half of it.
 pub const DEAD_LETTER_TIMEOUT_MS: u64 = 30_000;

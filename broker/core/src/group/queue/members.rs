@@ -16,7 +16,8 @@ use crate::ids::{PartitionIdx, TopicId};
 use crate::names::GroupKey;
 
 impl Membership {
-    /// A queue's member reads all partitions of its topics, so they are not stored.
+    /// Returns the member's assignment. A queue's member reads all partitions of its topics, so the
+    /// assignment is derived and not stored.
     pub(in crate::group) fn subscribed_partitions(&self, topology: &Topology) -> Vec<PartitionKey> {
         let topics = self
             .subscription
@@ -45,7 +46,8 @@ impl GroupCoordinator<'_> {
                 || self.state.pending.partitions(key).next().is_some()
         };
         match request {
-            // A survivor's log may have another type of group than the backup. It keeps its type.
+            // During a restore, a surviving log may already have this group with another type than
+            // the backup has. That is no error: the group keeps its type.
             _ if self.memory.context.is_restoring => Ok(()),
             Request::Queue(_) if !self.is_queue(key) && exists() => {
                 Err(QueueError::IsConsumerGroup { group: key.clone() })
@@ -143,7 +145,8 @@ impl GroupCoordinator<'_> {
             self.rebalance(key);
             return Ok(response);
         }
-        // A client sends its topics again after an error, and may then have missed a response.
+        // A client sends its topics again after an error. It may have missed the last assignment,
+        // so the response repeats it.
         let is_full = heartbeat.topics.is_some();
         if let Some(membership) =
             self.changed_membership(key, heartbeat, settings.session_timeout_ms)?

@@ -11,8 +11,9 @@ use crate::group::consumer;
 use crate::group::key::MemberId;
 use crate::ids::TopicId;
 
-/// `Heartbeat`, `Subscribe` and `Reset` create a missing queue. Some requests have one of the
-/// groups' general responses: `Consumer`, `Partitions` or `Done`.
+/// A request to a queue. `Heartbeat`, `Subscribe` and `Reset` create the queue if it is missing.
+/// The responses `Consumer`, `Partitions` and `Done` are variants of the general response of
+/// groups.
 #[derive(Clone, Debug)]
 pub enum Request {
     /// Kafka's ShareGroupHeartbeat, which has a member, an epoch, a client and topics. The response is `Consumer`.
@@ -26,8 +27,8 @@ pub enum Request {
     Topics,
     /// The response is [`Response::Positions`].
     Positions(Vec<PartitionKey>),
-    /// Like `Positions`, but waits until a partition may have records that a reader at its known
-    /// position would miss. New records do not end the wait.
+    /// Like `Positions`, but waits until a position changes so that a reader at the known position
+    /// would miss records, as after a release. Newly produced records do not end the wait.
     Watch {
         known: Vec<(PartitionKey, Position)>,
         wait_ms: u32,
@@ -68,14 +69,16 @@ pub enum Response {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Align {
     pub partition: PartitionKey,
-    /// The position's epoch. The request has no effect once that has changed.
+    /// The leader epoch of the position that the broker saw. If the partition has another one by
+    /// now, the request has no effect.
     pub previous: Option<LeaderEpoch>,
     pub leader_epoch: LeaderEpoch,
     pub log_start: Offset,
-    /// The end of `previous` in the leader's log, or the high watermark if that is `None`. From here
-    /// on, offsets may have other records than before. It is ignored if the two epochs are equal.
+    /// The offset at which the epoch `previous` ends in the leader's log, or the high watermark if
+    /// `previous` is `None`. From this offset on, the log may have other records than the queue has
+    /// read. Ignored if `previous` equals `leader_epoch`.
     pub end: Offset,
-    /// Ignored together with `end`.
+    /// The leader's recent epochs. Ignored if `previous` equals `leader_epoch`.
     pub epochs: RecentEpochs,
 }
 
@@ -137,7 +140,8 @@ impl AcknowledgedRange {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Outcome {
-    /// Also stands for Kafka's gap, an offset without a record.
+    /// The record is done. Kafka's acknowledgement type for a gap, an offset without a record, also
+    /// maps to this.
     Accept,
     /// Delivers the record again, unless it has reached the delivery limit.
     Release,
@@ -147,7 +151,8 @@ pub enum Outcome {
     Return,
 }
 
-/// A partition's records by state. All others below `end` are done.
+/// The number of a partition's records in each state. Records below `end` that are in none of these
+/// states are done.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct PartitionStatus {
     /// The first unfinished offset, or `end`.

@@ -22,7 +22,7 @@ pub(super) struct Run {
     pub(super) state: RecordState,
 }
 
-/// Times are monotonic.
+/// The state of an unfinished record. `until_ms` is on the monotonic clock.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum RecordState {
     Available,
@@ -37,10 +37,10 @@ pub(super) enum RecordState {
     Archiving {
         is_rejected: bool,
         reason: Option<Arc<str>>,
-        /// Whether it is part of the latest call.
+        /// Whether the latest dead-letter call includes the record.
         is_sent: bool,
     },
-    /// Lasts until [`Partition::settle`].
+    /// The record is finished. [`Partition::settle`] removes its run.
     Done,
 }
 
@@ -52,14 +52,15 @@ impl Run {
 
 #[derive(Debug, Default)]
 pub(super) struct Partition {
-    /// In ascending order. Other offsets below `status.end` are done, so a slow record takes no
-    /// more memory than any other.
+    /// The unfinished offsets, in ascending order. All other offsets below `status.end` are done
+    /// and need no memory, so one slow record does not make the list grow.
     pub(super) runs: Vec<Run>,
     pub(super) leader_epoch: Option<LeaderEpoch>,
     pub(super) epochs: RecentEpochs,
     /// Whether a change must be written.
     pub(super) is_dirty: bool,
-    /// No record is delivered until the groups topic is committed up to here, with the start offset.
+    /// The groups topic must be committed up to this offset before a record is delivered, so that
+    /// the partition's start offset is durable.
     pub(super) start_written_end: Offset,
     /// The dead-letter call in flight.
     pub(super) attempt: Option<u64>,
@@ -70,14 +71,15 @@ pub(super) struct Partition {
     /// [`Partition::settle`] derives the counts by state, and the following fields, from `runs`.
     pub(super) status: PartitionStatus,
     pub(super) first_available: Option<Offset>,
-    /// The first end of a lock or a delay.
+    /// The earliest time at which a lock or a delay ends.
     pub(super) due_ms: Option<u64>,
     pub(super) reason_bytes: usize,
     pub(super) holder_bytes: usize,
 }
 
 impl Partition {
-    /// Counts each record as a run, because acknowledgements split runs and are never refused for memory.
+    /// Returns the memory to account for. An acknowledgement can split a run, and is never refused
+    /// for lack of memory. So this assumes the worst case of one run per record.
     pub(super) fn bytes(&self) -> usize {
         PARTITION_BYTES
             + self.status.unfinished() as usize * size_of::<Run>()
@@ -86,7 +88,8 @@ impl Partition {
             + self.holder_bytes
     }
 
-    /// A redelivery takes no further memory, so it is possible beyond `unfinished_max`.
+    /// Returns the position of the next read. `unfinished_max` limits only first deliveries,
+    /// because a redelivery needs no further memory.
     pub(super) fn position(&self, unfinished_max: u64) -> Position {
         let undelivered = (self.status.unfinished() < unfinished_max).then_some(self.status.end);
         let at = |offset| Position::At {

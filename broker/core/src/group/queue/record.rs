@@ -23,7 +23,8 @@ pub(crate) struct StoredPartition {
     leader_epoch: Option<LeaderEpoch>,
     epochs: RecentEpochs,
     written_ms: i64,
-    /// None is acquired, and a delay is relative to `written_ms`.
+    /// Locks are not stored, so no run is `Acquired`. The end of a delay is relative to
+    /// `written_ms`.
     runs: Vec<Run>,
 }
 
@@ -72,7 +73,8 @@ impl StoredPartition {
         }
     }
 
-    /// A clock that is behind the writer's can restart a delay, but not extend it further.
+    /// Rebuilds the partition, and shortens each delay by the time since the write. If this clock
+    /// is behind the writer's, a delay at worst starts again in full.
     pub(super) fn load(mut self, now: Now) -> Partition {
         let elapsed_ms =
             u64::try_from(now.wall_ms.saturating_sub(self.written_ms)).unwrap_or_default();

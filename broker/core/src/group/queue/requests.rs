@@ -18,7 +18,7 @@ use crate::names::GroupKey;
 use crate::step::Ticket;
 
 impl GroupCoordinator<'_> {
-    /// Returns `None` if the response is sent in another way.
+    /// Returns `None` if the response goes through the outbox instead, now or later.
     pub(in crate::group) fn handle_queue(
         &mut self,
         ticket: Ticket,
@@ -101,12 +101,13 @@ impl GroupCoordinator<'_> {
         );
     }
 
-    /// Positions promise nothing, so they wait for no commit.
+    /// A position is only a hint for the next read, so the response waits for no commit.
     pub(super) fn respond_with_positions(&mut self, ticket: Ticket, positions: Vec<Position>) {
         self.respond_after(Offset::ZERO, ticket, Response::Positions(positions));
     }
 
-    /// While the tenant's memory is full, only unfinished records are delivered.
+    /// Returns the limit of unfinished records. It is 0 while the tenant's memory is full, so that
+    /// only redeliveries continue.
     pub(super) fn unfinished_max(&self, key: &GroupKey, settings: &QueueSettings) -> u64 {
         self.admit_offset(key)
             .map_or(0, |()| settings.unfinished_max.into())

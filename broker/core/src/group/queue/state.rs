@@ -67,7 +67,7 @@ pub(in crate::group) struct Queues {
     pub(super) deferred: Vec<DeferredResponse>,
     watches: BTreeMap<Ticket, Watch>,
     pub(super) watch_deadlines: BTreeSet<(u64, Ticket)>,
-    /// The position that each watch knows.
+    /// For each partition, the watches on it, each with the position that its reader last saw.
     pub(super) watchers: BTreeMap<Slot, BTreeMap<Ticket, Position>>,
     pub(super) last_attempt: u64,
     pub(in crate::group) ledger: Ledger,
@@ -202,7 +202,8 @@ impl GroupCoordinator<'_> {
             .unwrap_or_default()
     }
 
-    /// Continues the delays and dead letters of a replayed log. Its locks are gone.
+    /// Loads all partitions after a replay of the log, so that their delays and dead letters
+    /// continue. Locks are not stored, so none survives.
     pub(in crate::group) fn resume_queues(&mut self) {
         let queues = self
             .state

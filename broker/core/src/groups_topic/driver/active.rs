@@ -14,7 +14,7 @@ use crate::replica::{Acks, Append, DuplicateMatch, Origin, PipelinePosition};
 use crate::step::{StepContext, Ticket};
 use crate::transaction::TransactionError;
 
-/// Log filters name this target, so it does not follow the module's path.
+/// Users' log filters name this target, so it stays the same although the module has moved.
 const LOG_TARGET: &str = "headwater_core::group::driver::active";
 
 pub(super) struct ActiveCoordinator {
@@ -132,12 +132,15 @@ impl ActiveCoordinator {
     }
 }
 
-/// Whether a request must wait for the end of a predecessor's lease, during which that still serves its old state.
+/// Whether a request must wait until the previous coordinator's lease has ended. Until then, that
+/// coordinator may still serve its outdated state.
 fn conflicts_with_predecessor(request: &Request) -> bool {
     match request {
-        // A job outside the group could resume at the old offsets, and repeat a transaction.
+        // A producer that is not a member could read the old offsets from the previous coordinator,
+        // and repeat a transaction.
         Request::CommitInTransaction(commit) => commit.member.is_none(),
-        // The predecessor could deliver a record after its accept was confirmed here.
+        // The previous coordinator could deliver a record again after this one has confirmed that
+        // it was accepted.
         Request::Queue(queue::Request::Acquire(_)) => true,
         _ => false,
     }

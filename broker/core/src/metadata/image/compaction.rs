@@ -51,10 +51,10 @@ impl Image {
                 && self.topics_awaiting_compaction().next().is_none())
     }
 
-    /// Checks that a request which needs the level `needed` would start compacting no topic.
+    /// Checks that a request may raise the feature level to `needed` as a side effect.
     ///
     /// # Errors
-    /// If it would, which takes an explicit upgrade.
+    /// Fails if that would start compacting a topic. Only an explicit upgrade may do that.
     pub fn check_implicit_raise(&self, needed: u32) -> Result<(), Rejected> {
         if needed >= COMPACTION_LEVEL && self.topics_awaiting_compaction().next().is_some() {
             let current = self.feature_level;

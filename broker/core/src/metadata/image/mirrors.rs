@@ -132,7 +132,8 @@ impl Image {
         if topic.is_read_only == is_read_only {
             return Ok(Applied::NoChange);
         }
-        // A restore can bring a topic that is newer than its mirror's snapshot.
+        // Only an existing mirror forbids the change. After a restore, a topic can be linked to a
+        // mirror that the restored snapshot does not have yet.
         let link = topic.unpromoted_link();
         if let Some(link) = link.filter(|link| self.mirrors.contains_key(&link.mirror)) {
             return Err(mirrored(topic, link, "read_only"));
@@ -216,7 +217,8 @@ impl Image {
     }
 }
 
-/// A promotion needs a state without appends, in which the leaders have reported their ends.
+/// Whether a topic's link may change to `next`. A promotion is allowed only from a state without
+/// appends, because the leaders must have reported their final ends.
 fn may_follow(topic: &Topic, next: &MirrorLink) -> bool {
     match topic.link.as_deref() {
         Some(link) if link.mirror == next.mirror => match link.state {
@@ -289,7 +291,8 @@ fn check_config(config: &MirrorConfig) -> Result<(), Rejected> {
     principals.try_for_each(|(source, local)| check_principals(source, local))
 }
 
-/// Mapping from `*` would narrow its deny rules, and mapping to it would widen allow rules.
+/// Validates one mapping of principals. Neither side may be `*`: mapping from it would narrow its
+/// deny rules, and mapping to it would widen allow rules.
 fn check_principals(source: &str, local: &str) -> Result<(), Rejected> {
     let field = "config.principals";
     let [source, local] = [source, local].map(|it| it.strip_prefix("User:").unwrap_or(it));

@@ -122,18 +122,19 @@ impl Image {
         self.drive_moves(topics, &BTreeSet::new());
     }
 
-    /// Like [`Image::advance_moves`], after a target replica of each of these partitions has shown
-    /// that its broker runs.
+    /// Like [`Image::advance_moves`], but for each partition in `confirmed`, a target replica has
+    /// just shown that its broker runs.
     pub(super) fn confirm_moves(&mut self, confirmed: &BTreeSet<PartitionKey>) {
         self.drive_moves([], confirmed);
     }
 
-    /// Whether a move only waits for a report from one of its target replicas. The ISR lists a dead
-    /// broker until it is fenced, so it is no reason to remove another copy.
+    /// Whether a move only waits for a report from one of its target replicas. Being in the ISR is
+    /// not enough to remove another copy, because the ISR still lists a dead broker until it is
+    /// fenced.
     fn awaits_confirmation(&self, partition: &Partition, live: &LiveBrokers) -> bool {
         let complete = partition.isr.iter().chain(&partition.eligible);
-        // These may be complete too: a lower replication factor can lower the minimum ISR, which
-        // ends their eligibility.
+        // The running original replicas may be complete too, without being eligible: a lower
+        // replication factor can lower the minimum ISR, which ends their eligibility.
         let running = partition
             .moving_from
             .iter()
@@ -258,7 +259,8 @@ impl Image {
             return Err(invalid("partition", &given, &allowed));
         }
         let is_new = !partition.replicas.contains(&broker);
-        // The metadata does not list former replicas. The planner has checked that this is one.
+        // The metadata does not list former replicas, so we cannot verify this. The planner has
+        // checked that the broker has a copy.
         let is_former = is_new && !partition.moving_to.contains(&broker);
         if !live.contains(broker) || (is_former && level < OUTCOMES_LEVEL) {
             let allowed = format!("name a live broker that holds a replica of {given}");
@@ -288,8 +290,8 @@ impl Partition {
         self.moving_to = replicas;
     }
 
-    /// Returns the target replicas after the election of a former replica. It replaces one that is
-    /// down, or else leads only until the others have copied its log.
+    /// Returns the target replicas after a former replica was elected. It replaces a target that is
+    /// down. If there is none, it leads only until the targets have copied its log.
     fn target_with_former(&self, former: BrokerId, live: &LiveBrokers) -> Vec<BrokerId> {
         let mut target = self.final_replicas().to_vec();
         if live.is_fully_available(former)

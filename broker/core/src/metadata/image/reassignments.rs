@@ -104,8 +104,9 @@ impl Image {
     /// Sets a topic's replication factor to its partitions' smallest replica count. The default
     /// minimum ISR follows it.
     ///
-    /// The factor falls no lower than `reduced_count`, the fewest replicas that the command leaves to
-    /// a partition it shrinks. After a restore, the other partitions still wait for their replicas.
+    /// After a restore, partitions may still wait for their replicas, and must not lower the
+    /// factor. So it falls no lower than `reduced_count`, the fewest replicas that the command
+    /// leaves to a partition that it shrinks.
     fn update_replication_factor(&mut self, id: TopicId, reduced_count: usize) {
         let revision = self.next_revision();
         let keeps_missing_replicas = self.supports_feature_level(RECOVERY_LEVEL);

@@ -10,7 +10,7 @@ use crate::metadata::rejected::Rejected;
 use crate::shared_map::SharedMap;
 
 impl Image {
-    /// Whether this cluster came from a restore or a recovery. Only the latter reaches such a revision.
+    /// Whether this cluster came from a restore or a recovery. A recovery shows in the revision.
     pub(in crate::metadata) fn is_rebuilt(&self) -> bool {
         self.restored_from.is_some() || self.revision.recovery_count() > 0
     }

@@ -69,7 +69,8 @@ impl Image {
         let mut damaged_in_sync = partition.damaged.clone();
         damaged_in_sync.retain(|id| partition.isr.contains(id));
         let has_intact_peer = in_sync_peer_count > count_usable_peers(&damaged_in_sync);
-        // A move may wait for this repair, and the replicas that it removes may never catch up.
+        // A move to this replica may be waiting for this repair. Do not wait for the replicas that
+        // the move removes then, because they may never catch up.
         let mut other_targets = partition.moving_to.iter().filter(|id| **id != broker);
         let may_block_move = partition.moving_to.contains(&broker)
             && other_targets.all(|id| partition.isr.contains(id))
@@ -88,11 +89,13 @@ impl Image {
         let any_catching_up =
             out_of_sync.any(|id| is_healthy(*id) && count_usable_peers(&[*id]) > 0);
         let can_yield = partition.leader == Some(broker) && in_sync_peer_count > 0;
-        // A coordinator replays its whole log, so one damaged batch would stop all its groups.
+        // A coordinator replays its whole log, so one damaged batch in the groups topic would stop
+        // all its groups.
         let blocks_groups = self.groups_topic() == Some(TopicId(key.topic))
             && has_intact_peer
             && self.feature_level >= OUTCOMES_LEVEL;
-        // An election would return the leadership from a peer with a worse rank.
+        // Yield only to a peer whose rank is no worse. Otherwise the next election would hand the
+        // leadership back.
         let live = self.live_brokers();
         let has_successor = self
             .intact_peers(partition, broker)
@@ -109,8 +112,8 @@ impl Image {
         }
     }
 
-    /// Returns the other in-sync replicas without recorded damage. There are none below
-    /// [`RECOVERY_LEVEL`], where the quorum's leader may not pass the leadership to them.
+    /// Returns the other in-sync replicas without recorded damage. Below [`RECOVERY_LEVEL`] it
+    /// returns none, because an older quorum leader might not pass the leadership to them.
     pub(crate) fn intact_peers(
         &self,
         partition: &Partition,
@@ -168,7 +171,8 @@ impl Image {
                             partition.isr.retain(|id| *id != broker);
                             partition.eligible.retain(|id| *id != broker);
                             partition.elect(&live, settings);
-                            // Only a response in a new epoch shows the replica that its leader runs.
+                            // Start a new epoch even if the leader stays. The replica needs a
+                            // response in a new epoch as proof that its leader still runs.
                             if records_damage && partition.leader_epoch == leader_epoch {
                                 partition.leader_epoch.0 += 1;
                             }

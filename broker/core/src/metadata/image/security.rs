@@ -14,7 +14,8 @@ impl Image {
     }
 
     pub(super) fn change_security(&mut self, change: &ChangeSecurity) -> Result<Applied, Rejected> {
-        // The command may have been proposed just before the mirror released its rules.
+        // Reject rules from a mirror that no longer copies ACLs. It may have proposed them just
+        // before that was turned off.
         if let Some(name) = change.owner.mirror_name()
             && !self.mirror(name)?.config.copies_acls
         {

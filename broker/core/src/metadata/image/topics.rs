@@ -233,7 +233,8 @@ impl Image {
         if requested < current {
             return Err(Rejected::PartitionsShrink { current, requested });
         }
-        // The command has no default namespace, so its proposer checks the dotted names.
+        // This command does not know the default namespace, so it cannot attribute a name like
+        // `shop.orders` to a tenant. The broker that proposes it checks those.
         self.check_partition_quota(&name, requested - current, "")?;
         let config_changed = topic.config != *config;
         let durability = topic.durability(self.default_durability());

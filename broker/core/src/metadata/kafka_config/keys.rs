@@ -108,7 +108,7 @@ const SESSION_TIMEOUT: Syntax = Int(
 
 const DELAY: Syntax = Int(0, QUEUE_DELAY_MS_MAX as i32);
 
-// In Kafka, broker settings determine these ranges. It has no `share.retry.*`.
+// In Kafka, these ranges come from broker settings. The keys `share.retry.*` are Headwater's own.
 keys! {
     GROUP_KEYS:
     "consumer.assignment.interval.ms": Int(0, 15_000), Some("0"), Some("group.consumer.assignment.interval.ms");

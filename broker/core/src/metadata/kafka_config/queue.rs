@@ -14,7 +14,7 @@ pub enum ResetPolicy {
     ByDuration(u64),
 }
 
-/// Includes the defaults.
+/// A queue's effective settings, including the defaults.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct QueueSettings {
     pub lock_duration_ms: u32,
@@ -48,7 +48,8 @@ impl QueueSettings {
     pub const DEAD_LETTER_TOPIC: &str = "errors.deadletterqueue.topic.name";
     pub const COPY_RECORD: &str = "errors.deadletterqueue.copy.record.enable";
 
-    /// Returns the delay after this many failed deliveries. A lower maximum does not shorten the first.
+    /// Returns the delay after this many failed deliveries. It is never below `backoff_ms`, even if
+    /// `backoff_ms_max` is.
     pub fn delay_ms(&self, failures: u32) -> u32 {
         let doubled = self
             .backoff_ms
@@ -93,7 +94,8 @@ impl GroupSettings {
         self.get(name).or_else(default).unwrap_or_default()
     }
 
-    /// Values are validated before they are stored.
+    /// Parses a stored value. That cannot fail, because values are validated before they are
+    /// stored.
     fn parsed<T: FromStr + Default>(&self, name: &str) -> T {
         self.effective(name).parse().unwrap_or_default()
     }

@@ -150,6 +150,6 @@ pub(super) fn reset_duration_ms(text: &str) -> Option<u64> {
     };
     let seconds =
         sum(date, &[('D', 86_400.0)])? + sum(time, &[('H', 3_600.0), ('M', 60.0), ('S', 1.0)])?;
-    // The text is stored, and could have any number of leading zeros.
+    // Limit the length, because the text is stored, and could have any number of leading zeros.
     (text.len() <= 64).then_some((seconds * 1_000.0).round() as u64)
 }

@@ -67,7 +67,7 @@ impl From<(&PrincipalName, &Account)> for pb::Account {
     }
 }
 
-/// A lookup would miss a deny rule that is out of order.
+/// Lookups rely on sorted rules, and could miss a deny rule that is out of order.
 fn check_rule_order(account: &Account) -> Result<(), WireError> {
     if !account.rules.is_sorted() {
         return Err(malformed("the order of rules", "wrong"));
@@ -136,7 +136,7 @@ message!(Issuer => Issuer {
     owner => owner,
 });
 
-// One `oneof` holds the cases of two enums, so this has no table.
+// Written by hand, because one `oneof` holds the cases of two enums, which a table cannot express.
 impl Proto<pb::SecurityChange> for SecurityChange {
     fn to_proto(&self) -> pb::SecurityChange {
         let (principal, change) = match self {

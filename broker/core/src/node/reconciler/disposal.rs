@@ -107,7 +107,8 @@ impl Reconciler {
         }
     }
 
-    /// The ISR lists a dead leader until it is fenced, so it is no reason to discard a log.
+    /// Whether the current leader has responded to this replica. A log is discarded only after
+    /// that: the ISR alone is no proof, because it lists a dead leader until that is fenced.
     fn has_leader_responded(&self, key: PartitionKey, state: &PublishedState) -> bool {
         let epoch = self
             .image

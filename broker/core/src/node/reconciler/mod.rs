@@ -243,8 +243,8 @@ impl Reconciler {
         }
     }
 
-    /// Applies a topic's new read-only state with its previous minimum ISR size. A new leader must
-    /// not append under the previous state.
+    /// Sends a topic's new read-only state to its replicas, so that a new leader does not append
+    /// under the previous one. The minimum ISR size keeps its previous value here.
     fn configure_read_only(&self, host: &mut impl ReplicaHost, before: &Image, topic: TopicId) {
         if let Some((old, new)) = before.topic_by_id(topic).zip(self.image.topic_by_id(topic))
             && ReadOnly::of(old) != ReadOnly::of(new)

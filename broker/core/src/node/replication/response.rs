@@ -18,7 +18,8 @@ pub struct PlannedResponse {
     pub(super) published: Arc<PublishedState>,
     pub(super) update: Update,
     pub(super) is_throttled: bool,
-    /// Whether the records may use the bucket, even if this response does not.
+    /// Whether the records are eligible for the bucket, even if this response carries them
+    /// directly.
     pub(super) is_routed: bool,
 }
 

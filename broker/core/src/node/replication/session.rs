@@ -61,7 +61,7 @@ struct FollowedPartition<P> {
     is_watched: bool,
     /// The [`bounds`] last sent to the follower.
     sent_bounds: Option<[Offset; 3]>,
-    /// Whether the pending fetch has had no response, and none was forced.
+    /// Whether the pending fetch has had no response yet, not even a forced empty one.
     lacks_response: bool,
     /// See [`FetchUpdate::has_readers`].
     has_readers: bool,
@@ -204,8 +204,9 @@ impl<P: LeaderPartition> FetchSession<P> {
             let is_overdue = self.overdue.remove(&token);
             let (update, published) = match partition.poll(&fetch, token) {
                 Poll::Ready(update, published) => (update, published),
-                // A damaged replica is discarded only after a response, and the leader's bounds may
-                // stay at zero until then.
+                // Force one response to an offline replica. It discards its damaged log only after
+                // a response, and none may ever be due, because the leader's bounds can stay at
+                // zero until then.
                 Poll::Pending
                     if partition.lacks_response
                         && image

@@ -1,5 +1,6 @@
-//! Measures for how long a follower has waited for its next high watermark. A follower that loses
-//! its leader after it has stored the last record stays in the ISR, and never learns of the commit.
+//! Measures how long a follower has waited for its next high watermark. This reveals a follower
+//! that lost contact with its leader after storing the last record: it stays in the ISR, but never
+//! learns of the commit.
 
 use headwater_record::Offset;
 

@@ -74,7 +74,8 @@ pub struct Shard<H: ShardHost> {
     needs_reclaim: Vec<PartitionKey>,
     /// Partitions whose log must be truncated.
     truncations: Vec<PartitionKey>,
-    /// Truncations that wait for disk space. Unlike the others, they delay no sync round.
+    /// Truncations that wait for disk space. Unlike other truncations, they do not delay a sync
+    /// round.
     deferred_truncations: BTreeSet<PartitionKey>,
     /// Whether the syncer may still be writing the sync marks of its last round.
     mark_write_pending: bool,

@@ -1,4 +1,5 @@
-//! The time for which a leader avoids the bucket after failed transfers.
+//! After a failed transfer, a leader avoids the bucket for a while. The time doubles with each
+//! failure.
 
 use std::collections::BTreeMap;
 
@@ -61,7 +62,8 @@ impl Backoffs {
         is_over(Step::Upload) && is_over(Step::Download(follower))
     }
 
-    /// Omits single failures, which a healthy store has too.
+    /// Returns the steps that have failed repeatedly. Even a healthy store fails now and then, so
+    /// single failures are omitted.
     pub(super) fn failures(&mut self, now_ms: u64) -> Vec<Failure> {
         self.expire(now_ms);
         let repeated = self

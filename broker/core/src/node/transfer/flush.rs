@@ -47,7 +47,8 @@ struct Part {
 
 impl Flush {
     pub(super) fn new(packer: Arc<Packer>, mut sources: Vec<Source>, started_ms: u64) -> Flush {
-        // A follower downloads one range, which should hold few batches of others.
+        // A follower downloads one byte range of the object. Put partitions with the same followers
+        // next to each other, so that the range holds few batches that the follower does not need.
         sources.sort_by(|left, right| left.followers.cmp(&right.followers));
         Flush {
             packer,
@@ -78,7 +79,8 @@ impl Flush {
             let view = &source.published.view;
             let mut end = view.end();
             let mut bytes = None;
-            // The direct path repeats a failed read, and reports it.
+            // A read error can be ignored here. The records are then sent directly, and that path
+            // reads them again and reports the error.
             if has_memory
                 && let Ok(slice) = view.read(source.from, end, capacity)
                 && !slice.bytes.is_empty()
@@ -102,7 +104,8 @@ impl Flush {
         (parts, object.into_boxed_slice().into())
     }
 
-    /// Ends the wait of the parts' fetches. Returns an id if the object is worth its requests.
+    /// Records the parts in the index, so that the fetches that wait for them can continue. Returns
+    /// the object's id, or `None` if the object would cost more than sending the records directly.
     fn publish(&self, parts: Vec<Part>, bytes: &Bytes) -> Option<ObjectId> {
         let sequence = lock(&self.packer.state).index.next_sequence;
         let id = ObjectId {

@@ -68,7 +68,7 @@ pub(super) struct FollowerOffer {
 }
 
 impl Index {
-    /// Forgets old objects.
+    /// Forgets old objects and their extents.
     pub(super) fn expire(&mut self, now_ms: u64) {
         self.objects
             .retain(|_, it| !it.has_age(TRANSFER_LIFETIME_MS, now_ms));
@@ -78,7 +78,8 @@ impl Index {
         }
     }
 
-    /// Returns a partition's tail, unless it belongs to another history of the log.
+    /// Returns a partition's tail, unless the leader epoch or the log's generation has changed
+    /// since it was packed.
     pub(super) fn tail(
         &mut self,
         key: PartitionKey,

@@ -8,7 +8,7 @@ use crate::ids::Peer;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ObjectId {
-    /// The process that has packed the object.
+    /// The leader process that packed the object.
     pub leader: Peer,
     pub sequence: u64,
 }
@@ -25,7 +25,8 @@ pub struct ObjectRange {
 pub struct Offer {
     pub object: ObjectId,
     pub bytes: Range<usize>,
-    /// Needed because a batch's own CRC covers neither its offset nor its epoch.
+    /// The checksum of the whole range. A batch's own CRC is not enough, because it covers neither
+    /// the batch's offset nor its epoch.
     pub checksum: u32,
 }
 
@@ -36,11 +37,12 @@ pub struct Download {
     pub error: Option<String>,
 }
 
-/// The changes of the objects that a follower should hold.
+/// Tells a follower which objects to download, and which to drop.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Notices {
     pub offers: Vec<Offer>,
-    /// Sequence numbers that no later response references.
+    /// The sequence numbers of objects that the follower can drop, because no later response
+    /// references them.
     pub released: Vec<u64>,
 }
 

@@ -32,7 +32,8 @@ enum OfferState {
     Downloading {
         extent_count: usize,
     },
-    /// Counts the extents that no response has referenced.
+    /// The follower has reported its download. `extent_count` counts the extents that no response
+    /// has referenced yet.
     Held {
         extent_count: usize,
     },
@@ -42,7 +43,8 @@ enum OfferState {
 pub(in crate::node) enum Route {
     /// The records await a flush, an upload or a download.
     Wait,
-    /// The response carries the batches below `limit`, so that the next fetch starts at an extent.
+    /// The response itself carries the batches. It stops at `limit`, so that the next fetch can
+    /// start where an extent starts.
     Direct { limit: Offset },
     Bucket {
         references: Vec<ObjectRange>,
@@ -123,7 +125,8 @@ impl Offers {
         Some(notices)
     }
 
-    /// Routes the records from `from` on. Returns `None` if they may not use the bucket at all.
+    /// Decides how the records that start at `from` reach the follower. Returns `None` if they are
+    /// not eligible for the bucket.
     pub(in crate::node) fn route(
         &mut self,
         (key, from): (PartitionKey, Offset),
@@ -132,7 +135,8 @@ impl Offers {
         now_ms: u64,
     ) -> Option<Route> {
         remote_followers(image, key, self.packer.leader.broker).find(|it| *it == self.follower)?;
-        // Compaction may have changed committed records since they were packed.
+        // Committed records are always sent directly, because compaction may have changed them
+        // since they were packed.
         if from < published.high_watermark.max(published.view.local_start()) {
             return None;
         }
@@ -181,7 +185,7 @@ impl Offers {
         })
     }
 
-    /// Counts the batches of a routed response.
+    /// Adds the bytes of a routed response to the measured rate.
     pub(in crate::node) fn on_sent(&self, bytes: usize, now_ms: u64) {
         lock(&self.packer.state).rate.add(bytes, now_ms);
     }

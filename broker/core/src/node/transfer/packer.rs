@@ -58,7 +58,8 @@ impl Packer {
         })
     }
 
-    /// Whether ticks are needed. Only a fetch that starts to wait makes this true.
+    /// Whether the host must call [`Packer::tick`]. An inactive packer becomes active only when a
+    /// fetch starts to wait.
     pub fn is_active(&self) -> bool {
         let index = &lock(&self.state).index;
         !index.tails.is_empty() || !index.objects.is_empty()

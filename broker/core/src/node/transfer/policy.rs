@@ -1,4 +1,5 @@
-//! The followers that may use the bucket, and the traffic from which it is cheaper.
+//! Decides which followers may use the bucket, and whether there is enough traffic to make it
+//! cheaper than direct replication.
 
 use headwater_log::PartitionKey;
 
@@ -9,10 +10,10 @@ use crate::limits::{
 };
 use crate::metadata::{Image, ReplicationTransport, Topic};
 
-/// The sizes that the simulator scales down.
+/// The sizes and costs of objects. They are configurable so that the simulator can scale them down.
 #[derive(Clone, Copy, Debug)]
 pub struct PackerConfig {
-    /// An object exceeds this by less than one batch.
+    /// The target size of an object. The last batch may exceed it.
     pub object_bytes: usize,
     pub put_cost_bytes: usize,
     pub get_cost_bytes: usize,
@@ -29,7 +30,7 @@ impl Default for PackerConfig {
 }
 
 impl PackerConfig {
-    /// Returns the direct traffic that costs as much as one object.
+    /// Returns the cost of one upload and its downloads, expressed in bytes of direct traffic.
     pub(super) fn cost_bytes(&self, follower_count: usize) -> usize {
         self.put_cost_bytes + follower_count * self.get_cost_bytes
     }
@@ -63,8 +64,9 @@ pub(super) fn remote_followers(
     })
 }
 
-/// Measures the bytes for remote followers on either path. Records wait for a flush only while
-/// flushes are likely to pay, so that a quiet broker keeps its latency.
+/// Measures the traffic to followers in other racks, direct or through the bucket. Records wait for
+/// a flush only while this traffic is high enough to pay for objects, so a quiet broker keeps its
+/// low latency.
 #[derive(Default)]
 pub(super) struct RateMeter {
     window: u64,
@@ -81,8 +83,9 @@ impl RateMeter {
         self.bytes += bytes;
     }
 
-    /// Returns the average of the busier of the last two windows. A stalled disk or producer would
-    /// otherwise send its backlog and the whole next window directly.
+    /// Returns the average bytes per flush interval in the busier of the last two windows. With
+    /// only the last window, one stall of a disk or producer would look like low traffic, and the
+    /// backlog and the whole next window would be sent directly.
     pub(super) fn bytes_per_flush(&mut self, now_ms: u64) -> usize {
         self.advance(now_ms);
         let busiest_bytes = self.last_bytes.max(self.earlier_bytes);

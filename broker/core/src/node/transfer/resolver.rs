@@ -33,7 +33,8 @@ pub enum ResolveError {
 }
 
 impl Resolver {
-    /// The host then reads the range of each offer, and calls [`Resolver::on_read`].
+    /// Drops the released objects and registers the offered ones. The host must then read the range
+    /// of each offer, and call [`Resolver::on_read`].
     pub fn on_notices(&mut self, notices: &Notices) {
         for sequence in &notices.released {
             self.objects.remove(sequence);
@@ -47,7 +48,8 @@ impl Resolver {
         }
     }
 
-    /// Verifies a download. Returns the report for the leader, unless that has released the object.
+    /// Verifies a download. Returns the report for the leader, or `None` if the leader has already
+    /// released the object.
     pub fn on_read(&mut self, sequence: u64, read: Result<Bytes, String>) -> Option<Download> {
         let OfferedObject { offer, held } = self.objects.get_mut(&sequence)?;
         let is_intact = |bytes: &Bytes| {
@@ -66,7 +68,8 @@ impl Resolver {
         Some(Download { sequence, error })
     }
 
-    /// Verifies the batches of a response on either path, and returns the input for the replica.
+    /// Replaces a response's references with their batches, verifies all batches, and returns the
+    /// input for the replica.
     pub fn resolve(&self, mut response: FetchResponse) -> Result<Input, ResolveError> {
         let references = std::mem::take(&mut response.references);
         let mut input = response.into_input()?;

@@ -1,5 +1,5 @@
-//! Decides which transfer objects a broker deletes. It needs no clock and no confirmation, because an
-//! early deletion only causes a direct response.
+//! Decides which transfer objects a broker deletes. Deleting an object too early is harmless: its
+//! records are then sent directly. So this needs neither a clock nor a confirmation.
 
 use std::collections::BTreeSet;
 

@@ -86,7 +86,8 @@ fn a_follower_that_stores_no_entries_loses_its_lease_although_it_responds() {
         !lease::is_expired(lease_ms, status.confirmed_ms.unwrap())
     };
     assert!(heartbeat(&mut script, true));
-    // This entry could move its partitions to another broker.
+    // The follower cannot know what this entry holds: it could move the follower's partitions to
+    // another broker.
     script.write(1);
     let mut heartbeats = 0..QUORUM_SESSION_MS / QUORUM_HEARTBEAT_MS;
     assert!(heartbeats.any(|_| !heartbeat(&mut script, false)));

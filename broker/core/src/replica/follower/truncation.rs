@@ -22,13 +22,16 @@ pub enum LogMatch {
         /// This replica's commit mark: the highest high watermark that it has seen.
         committed: Offset,
     },
-    /// No truncation makes the logs match, so the follower must start again with an empty log.
-    /// Either a recorded data loss reaches below its local start or into records that have replaced
-    /// earlier ones, or it has missed tombstones that the leader has removed, or it starts at an
-    /// offset that lost records may have determined.
+    /// No truncation makes the logs match, so the follower must start again with an empty log. The
+    /// possible causes are:
+    ///
+    /// - A recorded data loss reaches below its local start, or into records that have replaced
+    ///   earlier ones.
+    /// - It has missed tombstones that the leader has removed.
+    /// - Lost records may have determined its log start.
     MustCopyAgain,
-    /// This replica was removed, and the leader lacks some of its records after a recorded loss. No
-    /// truncation is needed, because the log follows the leader no further.
+    /// This replica was removed, and the leader lacks some of its records after a recorded loss. It
+    /// is not truncated, because it no longer follows the leader.
     HoldsLostRecords,
 }
 
@@ -40,8 +43,9 @@ pub(super) enum Truncation {
     InDoubt(Offset),
 }
 
-/// Whether a truncation would remove records that only a recorded loss has left unguarded. The old
-/// commit mark may lag, so all records count.
+/// Whether a truncation would remove records that may have been committed before a recorded loss.
+/// The loss has reset the commit mark, and the old mark may have lagged, so any removed record
+/// counts.
 pub(super) fn removes_lost_records(local: &LocalLog, diverged: &Diverged) -> bool {
     let from = first_difference(local, diverged).max(local.log.local_start());
     local.committed.is_reset() && from < local.log.end()

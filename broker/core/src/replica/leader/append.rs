@@ -53,7 +53,7 @@ impl Leader {
             outputs.push(Output::Complete(append.ticket, result));
             return;
         }
-        // A read-only partition joins no transaction.
+        // A read-only partition rejects the batch anyway, so do not add it to a transaction.
         if verification.is_none() && local.config.read_only.is_none() {
             let Some(ready) = self
                 .verifications
@@ -130,7 +130,8 @@ impl Leader {
             return self.append_mirrored(local, context, append, outputs);
         }
         if let Some(rejection) = read_only::rejection(local) {
-            // The retry of a batch that was stored earlier must not report a failure.
+            // The batch may be a retry of one that was stored before the topic became read-only.
+            // That must succeed.
             let duplicate = self.check_sequence(local, context, append);
             return duplicate.ok().flatten().ok_or(rejection);
         }
@@ -227,8 +228,9 @@ impl Leader {
         }
     }
 
-    /// A leader that has replayed its log across damage would store the retry of a damaged batch
-    /// again. The repair passes the leadership to a replica that knows that batch.
+    /// Whether this leader rejects appends until an intact replica takes over. Its replay has
+    /// skipped damaged batches, so it would not recognise their retries, and would store them
+    /// again. The repair passes the leadership to a replica that knows them.
     fn defers_to_intact_peer(&self, local: &LocalLog) -> bool {
         self.has_intact_peer && local.log.unreplayed().is_some() && local.log.view().is_damaged()
     }

@@ -18,8 +18,11 @@ pub(super) fn duplicate_of(appended: AppendedBatch, has_append_time: bool) -> Ou
 }
 
 /// Returns the original outcome if a batch is a retry of the stored batch with the same sequence
-/// numbers. If the stored batch has to be compared but is damaged or only in the tier, the result
-/// is `None`, except with a cursor: wrongly treating a new batch as a retry would lose its records.
+/// numbers.
+///
+/// If the stored batch must be compared but is damaged or only in the tier, the result is `None`,
+/// because wrongly treating a new batch as a retry would lose its records. A request with a cursor
+/// is the exception.
 pub(super) fn match_retry(
     local: &LocalLog,
     append: &Append,
@@ -34,7 +37,8 @@ pub(super) fn match_retry(
     let stored = read(&local.log, &appended);
     let is_retry = match (&stored, append.duplicate_match) {
         (_, DuplicateMatch::SameSequences) => true,
-        // The client of a cursor chooses no sequences, and could not recover from a rejection.
+        // A client with a cursor does not choose its sequences, and could not recover from a
+        // rejection. So accept its retry if the original is only in the tier.
         (None, _) => {
             follows_acknowledged(append) && appended.base_offset < local.log.view().local_start()
         }
@@ -59,10 +63,12 @@ fn read(log: &Log, appended: &AppendedBatch) -> Option<Batch> {
     Batch::verify(slice.bytes, usize::MAX).ok()
 }
 
-/// Whether the batch is from a request with a [`ProduceCursor`](crate::produce::ProduceCursor), so
-/// that all earlier batches of its producer were acknowledged. If the partition lacks them, it has
-/// lost or forgotten them, and no retry will fill the gap. Only this leader can decide that
-/// together with the append: a client that took a new id could store the batch twice.
+/// Whether the batch is from a request with a [`ProduceCursor`](crate::produce::ProduceCursor).
+///
+/// All earlier batches of such a producer were acknowledged. If the partition lacks them, it has
+/// lost or forgotten them, and no retry will fill the gap. The leader must decide that together
+/// with the append, because a client that took a new producer id instead could store the batch
+/// twice.
 pub(super) fn follows_acknowledged(append: &Append) -> bool {
     append.pipeline == PipelinePosition::Resent
         && append.duplicate_match != DuplicateMatch::SameSequences

@@ -35,7 +35,8 @@ impl Leader {
         if marker.outcome == TransactionOutcome::Abort {
             self.check_replayed(&local.log, id)?;
         }
-        // A marker's epoch is at most one above that of its batches.
+        // A marker's epoch is at most one above that of its batches. So transactions with an even
+        // lower epoch have ended.
         let producer = Producer {
             id,
             epoch: marker.producer_epoch - 1,
@@ -81,7 +82,8 @@ impl Leader {
         receipt: Option<Receipt>,
         outputs: &mut Vec<Output>,
     ) -> Result<Outcome, Rejection> {
-        // The marker is not lost: a successor has written it.
+        // The receipt is from a later epoch. So the marker is not lost: a newer leader has written
+        // it.
         if receipt.is_some_and(|receipt| receipt.marker.epoch > self.epoch) {
             return Err(Rejection::NotLeader);
         }
@@ -95,7 +97,8 @@ impl Leader {
         self.write_marker(local, context, marker, receipt, outputs)
     }
 
-    /// Intact replicas believe the offsets in a marker, so they must not be derived from damage.
+    /// Returns the damaged offsets that the replay has skipped, if there are other replicas. Those
+    /// trust the offsets in a marker, so a marker must not be derived from a damaged log.
     fn unreplayed(&self, log: &Log) -> Option<Range<Offset>> {
         log.unreplayed()
             .filter(|_| self.removal_offsets.has_replicas())

@@ -17,7 +17,7 @@ use crate::transaction::{
     Serial, TransactionOutcome,
 };
 
-/// No request waits for the marker, and drivers never reach this ticket.
+/// The ticket of a marker for which no request waits. Drivers never count this high.
 const NO_TICKET: Ticket = Ticket(u64::MAX);
 
 #[derive(Debug, Default)]

@@ -36,8 +36,8 @@ impl Leader {
         })
     }
 
-    /// Returns the response to a marker that is not written, because its transaction has no batch here
-    /// and it would take an offset of the source.
+    /// Skips a marker whose transaction has no batch here, and returns the response to it. Writing
+    /// the marker would use up an offset that the mirror needs for a record of the source.
     pub(super) fn skip_marker(
         &self,
         local: &LocalLog,
@@ -56,11 +56,13 @@ impl Leader {
         if planted::substitute(Bug::ReadOnlyWritesMarker, is_needed, true) {
             return None;
         }
-        // A successor, or a damaged part of this log, may have batches of the transaction.
+        // Without a lease, a newer leader may have batches of the transaction. So may a damaged
+        // part of this log.
         if context.lease_expired || local.log.unreplayed().is_some() {
             return Some(Err(Rejection::NotLeader));
         }
-        // Without a marker, nothing would reject that batch once the partition is writable again.
+        // A batch of this producer still waits for verification. If the marker were skipped,
+        // nothing would reject that batch once the partition is writable again.
         if self.verifications.contains(marker.producer_id) {
             return Some(Err(Rejection::Transaction(TransactionError::Unavailable)));
         }

@@ -8,7 +8,7 @@ use crate::transaction::{
     CommitRun, Decision, Position, Producer, Receipt, Serial, TransactionOutcome,
 };
 
-/// Precedes every batch, so a receipt with this position decides no outcome.
+/// A position before every batch. A receipt with it decides the outcome of no batch.
 const NO_MARKER: Position = Position {
     epoch: LeaderEpoch(0),
     offset: Offset::ZERO,
@@ -19,7 +19,7 @@ fn position(log: &Log, offset: Offset) -> Option<Position> {
     Some(Position { epoch, offset })
 }
 
-/// Whether the log has the receipt's marker, though perhaps damaged.
+/// Whether the log has the receipt's marker, even if it is damaged.
 fn has_marker(log: &Log, receipt: &Receipt) -> bool {
     position(log, receipt.marker.offset) == Some(receipt.marker)
 }
@@ -33,7 +33,8 @@ fn lacks_serial(log: &Log, producer_id: i64, receipt: &Receipt) -> bool {
     last.is_none_or(|last| last.serial < receipt.serial.0) && (is_lost || is_skipped)
 }
 
-/// Whether the transaction has no batch of this leader epoch. Only then can its marker be lost.
+/// Whether the open transaction has no batch from this leader epoch. Only such a transaction can
+/// have lost its marker.
 pub(super) fn is_inherited(log: &Log, open: &OpenTransaction, epoch: LeaderEpoch) -> bool {
     log.epoch_at(open.last_offset) != Some(epoch)
 }
@@ -56,7 +57,8 @@ pub(super) fn lost_marker(
             recorded.or(is_fenced.then_some((Serial(0), TransactionOutcome::Abort)))?;
         (open.producer_epoch, serial, outcome)
     } else {
-        // There are no batches. The serial keeps a late marker from ending the next transaction.
+        // The transaction has no batches here. Write a marker anyway: its serial keeps a late copy
+        // of the lost marker from ending the next transaction.
         let lost = receipt.filter(|receipt| lacks_serial(log, producer.id, receipt))?;
         (0, lost.serial, TransactionOutcome::Abort)
     };
@@ -68,8 +70,9 @@ pub(super) fn lost_marker(
     planted::substitute(Bug::LostMarkerIgnored, Some(decision), None)
 }
 
-/// Returns the offset from which the producer's next marker applies. A replay across a damaged marker
-/// leaves the batches before it open, but they keep the outcome that the abort index has.
+/// Returns the offset from which the producer's next marker applies. If a replay has skipped a
+/// damaged marker, the batches before it look open. The new marker must not cover them, because the
+/// abort index already has their outcome.
 pub(super) fn first_offset(log: &Log, open: &OpenTransaction, previous: Option<Receipt>) -> Offset {
     let stored = previous.filter(|receipt| has_marker(log, receipt));
     stored.map_or(open.first_offset, |receipt| {
@@ -99,8 +102,9 @@ pub(super) fn issue(
     }
 }
 
-/// Returns the receipt for a marker that a read-only partition does not write. It has the new serial at
-/// the previous position, so the producer's next transaction finds the marker missing and writes it.
+/// Returns the receipt for a marker that a read-only partition skips. It has the new serial but the
+/// previous marker's position. The producer's next transaction therefore finds the marker missing,
+/// and writes it.
 pub(super) fn issue_skipped(log: &Log, marker: &Marker, previous: Option<Receipt>) -> Receipt {
     let serial = Serial(marker.serial);
     previous
@@ -123,7 +127,8 @@ fn run_after_commit(
     let state = log.transactions();
     let open = state.open(producer_id);
     let last_batch = open.and_then(|open| position(log, open.last_offset));
-    // An earlier leader may have appended other batches after the last one that this log has from it.
+    // If the last batch is from an earlier leader, end the run there. That leader may have appended
+    // more batches, which this log lacks.
     let last = last_batch
         .filter(|batch| batch.epoch != marker.epoch)
         .unwrap_or(marker);

@@ -23,7 +23,8 @@ use crate::transaction::{
 /// The coordinator's response. It is valid only within the step that receives it.
 pub(super) type Verification = Result<(Serial, Option<Receipt>), TransactionError>;
 
-/// The batches that wait for verification, by producer id. Their memory reservations bound them.
+/// The batches that wait for verification, by producer id. Each holds a memory reservation, which
+/// limits their number.
 #[derive(Debug, Default)]
 pub(super) struct Verifications(BTreeMap<i64, Pending>);
 
@@ -104,7 +105,9 @@ pub(super) fn claim(append: &Append) -> Option<(&TransactionRef, Producer)> {
     ))
 }
 
-/// An inherited transaction is verified again, because the batch may belong to the next one.
+/// Whether a batch needs no verification, because its transaction is already open here. A
+/// transaction inherited from an earlier leader does not count: the batch may belong to the next
+/// one.
 fn is_verified(local: &LocalLog, epoch: LeaderEpoch, producer: Producer) -> bool {
     let open = local.log.transactions().open(producer.id);
     let is_open = open.is_some_and(|open| {
@@ -178,7 +181,8 @@ impl Leader {
             Err(error) => Err(*error),
         };
         let mut appends = pending.remove().appends.into_iter().peekable();
-        // These arrived after the verified batches, and must stay behind them.
+        // The appends that wait for the epoch arrived after the verified batches. Take them out, so
+        // that they stay behind.
         let later = self.appends_awaiting_epoch.as_mut().map(std::mem::take);
         while let Some(append) = appends.next_if(|it| claim(it) == Some((transaction, *producer))) {
             self.submit(local, context, append, Some(verification), outputs);

@@ -374,7 +374,8 @@ fn a_copy_of_a_log_compacted_with_a_lost_marker_is_copied_again_after_a_restart(
     let mut copy = unfinished_copy(&mut former).restart();
     elected.lead(2, &[]);
     let fetch = rejoin(&mut copy, 2);
-    // It is as long as the leader's log. In the ISR, it could neither be reset nor append.
+    // The follower's log is as long as the leader's. If it joined the ISR, it could neither be
+    // reset nor append.
     assert!(fetch.stored_end == at(0) && fetch.is_leaving);
     let confirmation = fetch_response(&elected, fetch, 100).unwrap();
     copy.run(Input::Replicate(confirmation));
@@ -420,7 +421,8 @@ fn an_empty_log_that_was_reset_before_a_loss_is_copied_again() {
     leader.write(2);
     follower.replica.local.reset(at(2), at(2), &[]).unwrap();
     let fetch = rejoin(&mut follower, 2);
-    // In the ISR, it could lead with a start that deletes the first batch.
+    // If the follower joined the ISR, it could become the leader with a log start that deletes the
+    // first batch.
     assert!(fetch.stored_end == at(0) && fetch.is_leaving);
     let records = fetch_response(&leader, fetch, 100).unwrap();
     follower.run(Input::Replicate(records));

@@ -28,8 +28,8 @@ fn old_leader() -> Harness {
     leader
 }
 
-/// Follows `leader` from outside the ISR until the log is confirmed. Like the reconciler, it replaces
-/// a log that must be copied again.
+/// Follows `leader` from outside the ISR until the log is confirmed. It replaces a log that must be
+/// copied again, as the reconciler would.
 fn join_isr(leader: &mut Harness, follower: &mut Harness, epoch: u32, loss_epoch: u32) {
     let follow = |leader: &mut Harness, follower: &mut Harness| {
         let (fetch, _) = follower.run(Input::Follow {

@@ -488,7 +488,7 @@ fn an_unclean_leader_keeps_its_records_after_an_empty_tier_although_its_commit_m
     replica.log().write_commit_mark(mark).unwrap();
     drop(replica);
     let mut harness = Harness::open(disk, tiered_config());
-    // Another leader's batch may have ended inside one of this log.
+    // The tier's range comes from another leader, so it may end inside a batch of this log.
     let start = segment_start(2).plus(1);
     harness.step([Input::Tiered {
         start,

@@ -253,7 +253,8 @@ fn a_transaction_is_aborted_only_after_all_coordinators_have_confirmed_that_they
     }
 }
 
-/// Its log has a marker, and two batches of a transaction, of which the first is damaged.
+/// Returns a leader whose log has a marker, and two batches of a transaction. The first of those is
+/// damaged.
 fn leader_with_replayed_damage(absent: Vec<BrokerId>, has_intact_peer: bool) -> Harness {
     let mut harness = Harness::new(Durability::Fsync);
     harness.append(marker(0, 1));
@@ -399,7 +400,8 @@ fn a_lost_marker_is_replaced_at_the_next_batch_marker_or_owner_check() {
         (&[Commit], Commit),
         (&[Abort, Commit], Abort),
         (&[Commit, Commit, Commit, Abort], Commit),
-        // The receipt has only the latest commits.
+        // The receipt remembers only the latest run of commits, so the first commit counts as an
+        // abort.
         (&[Commit, Abort, Commit], Abort),
     ] {
         let receipt = receipt_after(lost);

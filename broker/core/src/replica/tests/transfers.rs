@@ -12,7 +12,7 @@ use crate::node::transfer::{Notices, Packer, PackerConfig, Resolver, Sweep, Uplo
 use crate::node::{FetchSession, FetchUpdate, LeaderPartition, MoveThrottle, PublishedState};
 use crate::role::Role;
 
-/// Both partitions have this log.
+/// The one log that both partitions share.
 #[derive(Clone, Default)]
 struct Published(Rc<RefCell<Option<Arc<PublishedState>>>>);
 
@@ -140,7 +140,7 @@ impl Stream {
         paths
     }
 
-    /// Requires that the fetches wait.
+    /// Asserts that the fetches are waiting, and ticks the packer.
     fn tick(&mut self, elapsed_ms: u64, has_memory: bool) -> Option<Upload> {
         assert_eq!(self.responses(), []);
         self.leader.now.monotonic_ms += elapsed_ms;
@@ -239,7 +239,7 @@ fn late_and_altered_objects_go_direct_until_the_backoff_ends() {
             stream.tick(TRANSFER_TIMEOUT_MS, true);
         },
         |stream, upload| {
-            // The base offset is outside the batch's CRC.
+            // Corrupt the base offset, which the batch's own CRC does not cover.
             let bytes = [&[1], &*upload.bytes.slice(1..)].concat().into();
             stream.deliver(Upload { bytes, ..upload });
         },

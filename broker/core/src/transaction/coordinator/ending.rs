@@ -17,7 +17,7 @@ use crate::transaction::{
     Call, CallResult, CallTarget, Decision, Participant, Phase, Request, Response,
 };
 
-/// Log filters name this target, so it does not follow the module's path.
+/// Users' log filters name this target, so it stays the same although the module has moved.
 const LOG_TARGET: &str = "headwater_core::group::transaction::ending";
 
 impl TransactionCoordinator<'_> {

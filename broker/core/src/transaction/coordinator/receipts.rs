@@ -40,7 +40,8 @@ impl Receipts {
         Some(*receipt)
     }
 
-    /// Forgets the oldest receipts. This needs no record: a replay only remembers more.
+    /// Forgets the oldest receipts. This is not written to the log: a replay then remembers more
+    /// receipts, which is harmless.
     pub(super) fn evict(&mut self, bytes_max: usize) {
         while self.bytes() > bytes_max
             && let Some((_, key)) = self.by_age.pop_first()
@@ -49,7 +50,7 @@ impl Receipts {
         }
     }
 
-    /// Oldest first, so that a replay keeps the order.
+    /// Returns the changes oldest first, so that a replay keeps the order.
     pub(super) fn changes(&self) -> impl Iterator<Item = Change> {
         self.by_age
             .values()

@@ -415,7 +415,8 @@ impl TransactionCoordinator<'_> {
         self.check_memory(id, bytes, 1)
     }
 
-    /// New ids may fill one half of their tenant's limit, and participants both.
+    /// Checks that the id's tenant may use `added_bytes` more. `halves` is the part of the tenant's
+    /// limit that applies: 1 for a new id, and 2 for participants.
     fn check_memory(
         &self,
         id: &TransactionalId,

@@ -91,7 +91,8 @@ impl State {
         waiting.map(|(ticket, ..)| *ticket)
     }
 
-    /// A transaction without a timer would never end, and would block its partitions' readers.
+    /// Every open transaction must have a timer. Without one it would never end, and would block
+    /// the readers of its partitions.
     pub(crate) fn check_invariants(&self) {
         assert!(
             self.ids.active_count() <= self.progress.len(),

@@ -6,8 +6,8 @@ use std::sync::Arc;
 /// Unit of write-back to the device, as on Linux.
 pub(super) const PAGE_BYTES: usize = 4096;
 
-/// The start of a page, whose remaining bytes are zero. Most simulated files are much smaller than
-/// a page, and each write after a sync copies one.
+/// The first bytes of a page; the rest are zero. Storing only these is cheaper: most simulated
+/// files are much smaller than a page, and each write after a sync copies one.
 pub(super) type Page = Arc<Vec<u8>>;
 
 /// Pages are shared between copies, so a snapshot of a whole disk is cheap.

@@ -22,7 +22,7 @@ struct Change {
     from: Option<DirEntry>,
     /// The entry to create or replace.
     to: Option<DirEntry>,
-    /// The directories of `from` and `to`, until each is synced.
+    /// The parent directories of `from` and `to`. Each is cleared once it is synced.
     unsynced_dirs: [Option<NodeId>; 2],
 }
 
@@ -51,7 +51,7 @@ impl Tree {
     // ---- lookups ----
 
     fn find(&self, path: &Path) -> io::Result<NodeId> {
-        // Parsing the components as a `Path` would cost more than the lookups.
+        // Split the text by hand, because parsing it as a `Path` would cost more than the lookups.
         let path = path.to_str().ok_or(io::ErrorKind::NotFound)?;
         let mut names = path.split('/').filter(|name| !matches!(*name, "" | "."));
         names.try_fold(ROOT, |dir, name| {

@@ -35,8 +35,9 @@ impl Broker {
         Ok(response)
     }
 
-    /// Adds the assignment to the response of a member with a pattern. Its epoch does not change with
-    /// the rules, but the visible part of it does.
+    /// Adds the assignment to the response of a member that subscribes by pattern. A change of
+    /// permissions changes which part of the assignment the member may see, but not its epoch, so
+    /// it would not be sent otherwise.
     #[boxed]
     pub async fn repeat_assignment(
         &self,

@@ -7,9 +7,12 @@ use crate::facade::Broker;
 use crate::peer::forward::CoordinatorRequest;
 
 impl Broker {
+    /// Queries a coordinator on this broker.
+    ///
     /// A deposed coordinator lacks its successor's commits, and an exactly-once job that rewinds to
-    /// its offsets repeats transactions. Its lease may still be valid, so stable offsets need a
-    /// current image. A coordinator stops once the image has another leader epoch.
+    /// its offsets would repeat transactions. A valid lease does not rule that out. So a request
+    /// for stable offsets first catches up with the metadata, which stops a coordinator whose
+    /// leader epoch has changed.
     pub(in crate::facade) async fn query_local_coordinator(
         &self,
         partition: PartitionIdx,
@@ -30,7 +33,8 @@ impl Broker {
         let input = move |ticket| query.input(ticket);
         match self.groups.query_partition(partition, input).await? {
             response if !is_unconfirmed => Ok(response),
-            // Clients retry pending offsets, but librdkafka can hang after `NotCoordinator`.
+            // The offsets could not be confirmed. Report them as pending, which clients retry.
+            // librdkafka can hang after `NotCoordinator`.
             Response::Offsets(offsets) if !offsets.is_empty() => {
                 let pending = offsets.into_iter().map(|(key, _)| (key, Progress::Pending));
                 Ok(Response::Offsets(pending.collect()))

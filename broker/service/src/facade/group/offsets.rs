@@ -63,7 +63,8 @@ impl Broker {
     ) -> Result<(), BrokerError> {
         self.group_request(principal, group, Request::Delete)
             .await?;
-        // A queue with dead letters has settings.
+        // Only a queue with a dead-letter topic can have redrive progress, and such a queue has
+        // settings.
         if self.image().group_settings(group) != GroupSettings::default() {
             Box::pin(self.delete_redrive_progress(group)).await?;
         }

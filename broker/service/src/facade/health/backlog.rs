@@ -36,8 +36,9 @@ impl Broker {
         )
     }
 
-    /// `led_growth` is in bytes per second, over the partitions that this broker leads. Those that it
-    /// follows use the same store, so they are assumed to grow alike.
+    /// Estimates when the disk will be full. `led_growth` is in bytes per second, over the
+    /// partitions that this broker leads. The partitions that it follows use the same store, so
+    /// their backlog is assumed to grow alike.
     fn seconds_until_full(&self, led_growth: u64) -> u64 {
         let image = self.image();
         let low_bytes = self.storage.limits().low_bytes;
@@ -51,7 +52,7 @@ impl Broker {
             };
             replica_count += 1.0;
             led_count += f64::from(published.leading_epoch.is_some());
-            // A full disk drops the local copies of uploaded segments.
+            // Uploaded segments count as free space, because a full disk drops their local copies.
             let start = published.view.local_start().get();
             let end = published.view.end().get();
             let uploaded = head.end.get().min(end).saturating_sub(start);

@@ -10,7 +10,8 @@ impl Broker {
         [data_dir, self.tier_arguments("--tier")].concat()
     }
 
-    /// Returns the tier's URL after `url_flag`, and its credentials. Empty without a tier.
+    /// Returns the arguments that name the tier: `url_flag` with its URL, and its credentials.
+    /// Empty without a tier.
     pub(super) fn tier_arguments(&self, url_flag: &str) -> Vec<String> {
         let Some(tier) = &self.tier else {
             return Vec::new();
@@ -27,7 +28,8 @@ impl Broker {
     }
 }
 
-/// The operator's working directory is not the broker's.
+/// Makes a path absolute, because the person who runs the remedy is not in the broker's working
+/// directory.
 fn absolute(path: &Path) -> String {
     let absolute = std::path::absolute(path);
     absolute.as_deref().unwrap_or(path).display().to_string()

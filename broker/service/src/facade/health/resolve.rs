@@ -40,7 +40,8 @@ impl Broker {
         }
     }
 
-    /// A coordinator's rewrite removes the damage from all replicas of its partition.
+    /// Whether a partition of the groups topic is no longer damaged. One replica is enough to tell,
+    /// because a coordinator's rewrite removes the damage from all of them.
     fn is_intact_groups_partition(&self, image: &Image, subject: &str) -> bool {
         let Some((TopicName::GROUPS, index)) = subject.rsplit_once('/') else {
             return false;

@@ -3,8 +3,8 @@
 use crate::facade::Broker;
 use crate::runtime::findings::{Finding, FindingReason};
 
-/// A last stable offset is reported after standing still for `transactions.timeout_max` divided by
-/// this.
+/// A last stable offset that has not moved for `transactions.timeout_max / STALL_DIVISOR` is
+/// reported.
 const STALL_DIVISOR: u32 = 3;
 /// One transaction can stall many partitions.
 const FINDINGS_MAX: usize = 10;

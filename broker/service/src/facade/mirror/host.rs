@@ -126,7 +126,8 @@ impl Host for MirrorHost<'_> {
                 self.0.audit_change(&Principal::local(), &change);
             }
         }
-        // The partition limit counts open replicas, and a promoted topic should be writable at once.
+        // Wait until this broker's replicas follow the change. The partition limit counts only open
+        // replicas, and a promoted topic should be writable at once.
         with_timeout("this broker's storage", self.0.metadata.wait_reconciled()).await
     }
 
@@ -174,7 +175,8 @@ impl Host for MirrorHost<'_> {
             );
             outcomes.push(outcome);
         }
-        // A task releases the memory also while the fetcher waits for that of its next response.
+        // The fetcher may be waiting for memory, and then does not poll the returned future. So a
+        // separate task releases this response's memory.
         let completion = tokio::spawn(async move {
             let mut result = Ok(());
             for outcome in outcomes {
@@ -252,7 +254,8 @@ impl Host for MirrorHost<'_> {
         offsets: &[MirroredOffset],
     ) -> Result<Vec<bool>, MirrorError> {
         let (namespace, name) = group_id::split(group);
-        // Kafka allows longer ids. An error would block the checkpoints of all other groups for good.
+        // Kafka allows longer group ids than we do. Report such a group as not committed: an error
+        // would block the checkpoints of all other groups for good.
         let Ok(group) = self.0.kafka_group_key(namespace, name) else {
             return Ok(vec![false; offsets.len()]);
         };
@@ -266,7 +269,8 @@ impl Host for MirrorHost<'_> {
 }
 
 impl MirrorHost<'_> {
-    /// Applies the limits that the broker checks for a client, in addition to those of the image.
+    /// Checks the limits on new partitions that the broker also checks for a client. The metadata
+    /// does not enforce these.
     fn check_new_partitions(&self, change: &MirrorChange) -> Result<(), BrokerError> {
         let image = self.0.image();
         let (name, added) = match change {

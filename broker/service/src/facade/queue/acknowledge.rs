@@ -22,7 +22,7 @@ pub struct QueueSession {
 }
 
 impl QueueSession {
-    /// Never 0, which stands for the fetches without a session.
+    /// Never 0, because 0 stands for a fetch without a session.
     pub fn id(&self) -> u64 {
         self.id
     }
@@ -32,7 +32,7 @@ impl QueueSession {
         self.group = None;
     }
 
-    /// Waits for the release. If that fails, the locks expire.
+    /// Releases the session's locks, and waits for that. If it fails, the locks expire later.
     pub async fn close(mut self) {
         if let Some(group) = &self.group {
             let request = Request::CloseSession(self.id);
@@ -124,7 +124,7 @@ impl Broker {
         }
     }
 
-    /// It needs no retry, because a new coordinator has no locks.
+    /// A failure is not retried: the locks expire, and a new coordinator starts without any.
     async fn release_locks(&self, group: &GroupKey, request: Request) {
         match self.call_queue(group, request).await {
             Ok(_) => self.forget_positions(group),

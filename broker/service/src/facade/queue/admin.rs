@@ -90,7 +90,8 @@ impl Broker {
         }
     }
 
-    /// Deletes the state before the settings, so that no record fails under Kafka's defaults.
+    /// Deletes a queue's state, and then its settings. In the other order, the queue would briefly
+    /// run with Kafka's defaults, and could discard a failed record.
     #[boxed]
     pub async fn delete_queue(
         &self,
@@ -104,7 +105,8 @@ impl Broker {
             self.delete_group(&Principal::local(), key).await?;
             self.audit_change(principal, &format!("DeleteQueue {key}"));
         } else {
-            // An earlier call may have failed halfway.
+            // An earlier call may have deleted the queue, and then failed before it deleted the
+            // rest.
             self.delete_redrive_progress(key).await?;
         }
         let settings = self.image().group_settings(key);
@@ -128,7 +130,8 @@ impl Broker {
         key: &GroupKey,
     ) -> Result<Option<Vec<TopicId>>, BrokerError> {
         let find = || async move {
-            // A request to a queue would raise the feature level.
+            // A request to a queue raises the feature level, which rules out a downgrade. So first
+            // check with a plain description that the group is a queue.
             if self.image().feature_level() < RECOVERY_LEVEL {
                 let group = self.describe_group(&Principal::local(), key).await?;
                 if group.summary.kind != GroupKind::Queue {

@@ -40,7 +40,8 @@ struct Target {
     batch_bytes_max: usize,
 }
 
-/// The result of one read. Other offsets below `end` no longer have a record.
+/// The original records of one read. An offset below `end` that is not among them no longer has a
+/// record.
 struct Originals {
     records: Vec<StoredRecord>,
     end: Offset,
@@ -50,7 +51,8 @@ struct Originals {
 struct Letter {
     offset: Offset,
     record: Record,
-    /// Replaces a record that is too large.
+    /// The dead letter without the original's contents. It is written instead if `record` is too
+    /// large.
     without_payload: Option<Record>,
 }
 
@@ -132,7 +134,8 @@ impl Broker {
             .partition(call.partition)
             .map(|it| it.leader_epoch);
         if let Some(epoch) = epoch.filter(|it| call.leader_epoch < Some(*it)) {
-            // The next call names only the records that the new leader has.
+            // The partition has a new leader, whose log may differ. Align the queue with it and
+            // write nothing: the next call then names only records that this leader has.
             let leader = Leader {
                 route: self.route_to_leader(call.partition)?,
                 epoch,
@@ -181,7 +184,8 @@ impl Broker {
         Ok(())
     }
 
-    /// Chooses the partition by the source's index, as Kafka does, or else the next that has a leader.
+    /// Chooses the partition of the dead-letter topic by the original's partition index, as Kafka
+    /// does. If that one has no leader, it takes the next that has.
     async fn route_dead_letters(
         &self,
         call: &DeadLetterCall,
@@ -210,14 +214,16 @@ impl Broker {
         self.image().security().has_accounts().then(owner)
     }
 
-    /// Covers at least one offset. Damaged records are an error, because a replica may still have them.
+    /// Reads the originals from `from` on, and advances by at least one offset. Damaged records are
+    /// an error and not skipped, because another replica may still have them.
     async fn read_originals(
         &self,
         call: &DeadLetterCall,
         from: Offset,
         bytes_max: usize,
     ) -> Result<Originals, BrokerError> {
-        // The queue may have delivered records of a transaction that is open or aborted.
+        // Read uncommitted: the queue may have delivered records of a transaction that is open or
+        // aborted.
         let route = self
             .route_to_leader(call.partition)?
             .with_isolation(Isolation::Uncommitted);
@@ -352,7 +358,8 @@ fn encode(
             records.push(&next.record);
         }
         let mut batch = build(&records, compression)?;
-        // The original may have fitted into its own topic only because it was compressed.
+        // If the batch is too large, try other codecs. The original may have fitted into its own
+        // topic only because it was compressed.
         for compression in [Compression::Zstd, Compression::None] {
             if batch.bytes().len() > bytes_max {
                 batch = build(&records, compression)?;

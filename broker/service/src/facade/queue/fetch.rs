@@ -36,7 +36,8 @@ use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{FETCH_QUOTA_SECONDS, FORWARD_TIMEOUT, THROTTLE_STEP};
 
-/// The mailboxes are unbounded, but each message stands for a client's request.
+/// The mailbox of each queue's dispatcher. Mailboxes have no limit of their own: each message
+/// stands for a client's request, and those are limited.
 #[derive(Default)]
 pub(in crate::facade) struct Dispatchers(Mutex<BTreeMap<GroupKey, UnboundedSender<Message>>>);
 
@@ -172,7 +173,8 @@ impl Broker {
             Dispatcher::new(self.clone(), group.clone())
                 .run(&mut messages)
                 .await;
-            // Senders hold the lock, so no message is lost.
+            // Senders hold this lock while they send. So no message can arrive between the check
+            // and the removal of the mailbox.
             let mut mailboxes = self.shared.queue_dispatchers.0.lock();
             if messages.is_empty() {
                 mailboxes.remove(&group);

@@ -45,7 +45,8 @@ pub struct RedriveRequest {
 #[derive(Default)]
 pub struct Redriven {
     pub redriven: u64,
-    /// The letters whose record no longer exists, and those of `skips_failed`.
+    /// The dead letters whose original no longer exists, and those that were skipped because of
+    /// `skips_failed`.
     pub skipped: u64,
     /// Empty once all letters are handled.
     pub next_page_token: String,
@@ -133,7 +134,8 @@ impl RedriveCall<'_> {
         for (index, range) in (0..).zip(ranges) {
             while !range.is_empty() && !self.is_over() {
                 let route = self.broker.route(letters, index, false)?;
-                // No record is appended while the progress cannot be stored.
+                // Store the progress before appending too. If it cannot be stored, the call then
+                // fails without having appended anything.
                 self.store_progress(&route, range.start).await?;
                 let read = self
                     .read(route.clone(), range.start, REDRIVE_READ_BYTES)
@@ -154,7 +156,8 @@ impl RedriveCall<'_> {
             .await
     }
 
-    /// Also after an error, `range` starts at the first letter that is not handled.
+    /// Redrives the dead letters of one read. On return, even after an error, `range` starts at the
+    /// first letter that is not handled.
     async fn handle(
         &mut self,
         read: ReadRecords,
@@ -223,7 +226,8 @@ impl RedriveCall<'_> {
         Ok(count)
     }
 
-    /// No redrive returns to a skipped letter, so only the caller may decide that.
+    /// Handles a dead letter that cannot be redriven. Later redrives never return to a skipped
+    /// letter, so this fails unless the caller has asked to skip.
     fn fail_letter(&mut self, letter: &DeadLetter, problem: &str) -> Result<usize, BrokerError> {
         if !self.skips_failed {
             let offset = letter.offset;
@@ -246,7 +250,8 @@ impl RedriveCall<'_> {
     ) -> Result<Option<(Record, ResponseMemory)>, BrokerError> {
         let broker = self.broker;
         broker.authorize(&self.principal, Action::Read, Resource::Topic(&topic.name))?;
-        // The letter is from an earlier topic of this name.
+        // A letter that is older than the topic, or names a missing partition, is from a deleted
+        // topic of the same name.
         if letter.timestamp_ms < topic.create_time_ms
             || letter.partition as usize >= topic.partitions.len()
         {
@@ -308,7 +313,8 @@ impl RedriveCall<'_> {
         })
     }
 
-    /// The records get new timestamps, so that retention does not remove them early.
+    /// Appends the records with new timestamps. With their old ones, retention could remove them
+    /// early.
     async fn append(
         &mut self,
         topic: &Topic,
@@ -326,7 +332,8 @@ impl RedriveCall<'_> {
                 partition: Some((partition as usize % topic.partitions.len()) as i32),
                 rack_aware: false,
                 records: records.into_iter().map(|it| (it, false)).collect(),
-                // The original may have fitted only because its producer compressed it.
+                // Compress a batch that would be too large. The original may have fitted only
+                // because its producer compressed it.
                 compression: (bytes > bytes_max).then_some(Compression::Zstd),
                 timeout: None,
             };

@@ -14,7 +14,7 @@ use super::Reports;
 use crate::runtime::auth::Principal;
 use crate::runtime::error::BrokerError;
 
-/// Each check may load a manifest and a page from the tier.
+/// Maximum number of checks that run at once. Each may load a manifest and a page from the tier.
 const CONCURRENT_CHECKS_MAX: usize = 16;
 
 impl Reports<'_> {
@@ -87,7 +87,8 @@ impl Reports<'_> {
         };
         let latest_append_ms = log.view.latest_append_ms(high_watermark);
         let start = if job.now.is_expired(latest_append_ms, retention.ms) {
-            // An expired active segment is rolled, and then deleted too.
+            // Even the newest record has expired. Retention would roll the active segment and
+            // delete it too.
             Some(high_watermark)
         } else if job.head.is_some() {
             let tier = self.broker.tier().ok()?;

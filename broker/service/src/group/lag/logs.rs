@@ -20,12 +20,13 @@ use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_WINDOW};
 pub(super) struct Logs {
     /// From the log start to the last record. Omits the partitions that cannot be reached.
     offsets: BTreeMap<PartitionKey, Range<Offset>>,
-    /// The highest valid committed offsets.
+    /// The highest offset that a group can validly have committed in each partition.
     ends: BTreeMap<PartitionKey, Offset>,
     occupied_counts: BTreeMap<TopicId, u32>,
     /// Kept between samples, so that an abandoned group does not keep reading the tier.
     append_times: BTreeMap<LogPosition, i64>,
-    /// The times expire, because compaction may remove their records.
+    /// `append_times` is cleared at this time, because compaction may have removed the records that
+    /// they date.
     times_expire_at_ms: u64,
 }
 
@@ -62,7 +63,8 @@ impl Logs {
             .collect();
         self.offsets = bounds(parts, &topics).await;
         let ends = self.offsets.iter().map(|(&key, offsets)| {
-            // A follower may learn the high watermark after a consumer has committed it.
+            // Also accept offsets up to the local log's end. A consumer may commit a high watermark
+            // before this follower has learned it.
             let local = parts.registry.get(key).and_then(|it| it.published());
             (
                 key,
@@ -137,7 +139,8 @@ async fn bounds(parts: &MonitorParts, topics: &[&Topic]) -> BTreeMap<PartitionKe
     offsets
 }
 
-/// A replica that may be behind would understate the lag, so it does not count.
+/// Returns the bounds from the local replica. Returns `None` if that may be behind, because it
+/// would understate the lag.
 fn local_bounds(
     parts: &MonitorParts,
     key: PartitionKey,
@@ -152,7 +155,7 @@ fn local_bounds(
     is_current.then(|| published.view.log_start()..published.high_watermark)
 }
 
-/// Sends one request per topic, until the next sample is due.
+/// Requests the bounds from the leaders, one topic at a time. It stops when the next sample is due.
 async fn remote_bounds(
     parts: &MonitorParts,
     leader: BrokerId,
@@ -170,7 +173,8 @@ async fn remote_bounds(
             {
                 let [start, end] = [led.log_start_offset, led.high_watermark].map(Offset::from_i64);
                 let key = topic.id.partition(PartitionIdx(led.partition as u32));
-                // The leader may know of partitions that `occupied_count` does not include.
+                // Ignore partitions that the leader knows but our image does not, because
+                // `occupied_count` does not include them.
                 if (key.index as usize) < topic.partitions.len() {
                     offsets.extend(start.zip(end).map(|(start, end)| (key, start..end)));
                 }

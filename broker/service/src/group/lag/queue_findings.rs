@@ -21,7 +21,7 @@ pub(super) struct QueueFindings {
     removals: BTreeMap<GroupKey, Removals>,
 }
 
-/// The unfinished offsets that a queue has lost.
+/// Tracks the unfinished records of a queue that were removed from the log.
 #[derive(Default)]
 struct Removals {
     count: u64,
@@ -29,7 +29,8 @@ struct Removals {
 }
 
 impl Removals {
-    /// Returns whether to report them. A reset of the queue's offsets sets the count to 0.
+    /// Records the current count, and returns whether to report it. A reset of the queue's offsets
+    /// sets the count to 0, which ends the report.
     fn observe(&mut self, now_ms: u64, count: u64) -> bool {
         if count > std::mem::replace(&mut self.count, count) {
             self.reported_until_ms = now_ms + QUEUE_REMOVAL_REPORT.as_millis() as u64;
@@ -104,7 +105,8 @@ fn blocked(key: &GroupKey, settings: &QueueSettings, statuses: &Statuses) -> Opt
     Some(finding.with_arguments([key.as_str(), "--dead-letter-topic", topic]))
 }
 
-/// Locks alone fill the limit whenever workers are busy.
+/// Whether the limit of unfinished records is reached, and delayed or failed records take at least
+/// half of it. Locked records alone are normal: busy workers always fill the limit.
 fn is_full(status: &PartitionStatus, settings: &QueueSettings) -> bool {
     let limit = u64::from(settings.unfinished_max);
     status.unfinished() >= limit && 2 * (status.delayed + status.archiving) >= limit
@@ -133,7 +135,8 @@ fn full(
     ])
 }
 
-/// The coordinator learns of a new log start only from a fetch, and a queue may have no workers.
+/// Counts the unfinished records that were removed from the log. It adds those that the coordinator
+/// does not know of: it learns a new log start only from a fetch, and a queue may have no workers.
 fn removed_count(statuses: &Statuses, logs: &Logs) -> u64 {
     let counts = statuses.iter().map(|(key, status)| {
         let undelivered = logs

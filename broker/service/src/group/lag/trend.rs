@@ -19,7 +19,8 @@ impl Trends {
         self.0.retain(|name, _| lags.contains_key(name));
         for (name, lag) in lags {
             let samples = self.0.entry(name.clone()).or_default();
-            // A lag does not shrink because a partition has become unreachable.
+            // Compare only samples with the same number of unknown partitions. Otherwise the lag
+            // would seem to shrink when a partition becomes unreachable.
             samples.retain(|(_, it)| it.unknown_count == lag.records.unknown_count);
             lag.growth = samples.front().map(|(then_ms, then)| {
                 let change = lag.records.known as f64 - then.known as f64;

@@ -25,7 +25,7 @@ use crate::storage::partition::fetch::{
 use crate::storage::partition::read::{Bounds, Isolation, Position, ResolvedPosition};
 use crate::storage::partition::route::RemotePartition;
 
-/// Requests a fetch response without records. Brokers before version 0.2.0 ignore it.
+/// This header requests a fetch response without records. Brokers before version 0.2.0 ignore it.
 pub const WAIT_ONLY_HEADER: &str = "headwater-wait-only";
 /// The limit of [`ReadFormat::FirstRecords`]. Brokers before version 0.3.0 ignore it.
 pub const FIRST_RECORDS_HEADER: &str = "headwater-first-records";
@@ -86,8 +86,8 @@ impl Forwarding {
             .collect()
     }
 
-    /// Returns when [`Self::fetch`] would, but needs no memory for records. A partition with an
-    /// error has no bounds.
+    /// Waits as [`Self::fetch`] would, but returns only the bounds, and so needs no memory for
+    /// records. A partition with an error has no bounds.
     pub(crate) async fn wait_for_records(
         &self,
         leader: BrokerId,

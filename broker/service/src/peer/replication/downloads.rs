@@ -11,7 +11,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::Transfers;
 
-/// Ends with its stream, which frees all objects.
+/// The downloads of one stream. They are dropped when it ends, which frees all objects.
 pub(super) struct Downloads {
     transfers: Option<Arc<Transfers>>,
     runtime: Handle,

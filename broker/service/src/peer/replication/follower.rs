@@ -56,7 +56,8 @@ pub struct Followers {
     pub memory: FollowerMemory,
     /// `None` without a shared tier.
     pub transfers: Option<Arc<Transfers>>,
-    /// Runs downloads. They share connections with the tier, which must not wait for a fetcher.
+    /// The runtime for downloads. They share connections with the tier, so running them on a
+    /// fetcher would make the tier wait for it.
     pub network_runtime: Handle,
 }
 

@@ -29,7 +29,7 @@ use crate::tier::BrokerTier;
 
 pub struct TransferParts {
     pub registration: Peer,
-    /// All brokers must be able to reach it.
+    /// The tier that carries the transfers. All brokers must be able to reach it.
     pub tier: Arc<BrokerTier>,
     pub image: ImageSource,
     pub registry: Arc<Registry>,
@@ -46,8 +46,8 @@ pub struct Transfers {
     pub(super) needed: Notify,
     /// Sessions poll the packer after each change.
     pub(super) changed: watch::Sender<()>,
-    /// The last sweep's error, while a topic uses the bucket. The tier's state forgets it with the
-    /// next successful upload.
+    /// The last sweep's error, while a topic uses the bucket. It is kept here because the tier's
+    /// own state would forget it with the next successful upload.
     pub(crate) sweep_error: Mutex<Option<StoreError>>,
 }
 
@@ -130,7 +130,8 @@ impl Transfers {
             Err("the tier is read-only for this broker".to_owned())
         } else {
             let put = tier.tier.put_transfer(upload);
-            // The packer has its own timeout. This one frees the memory.
+            // The packer times out the upload on its own, so nothing is reported here. This timeout
+            // only frees the object's memory.
             let Ok(result) = timeout(Duration::from_millis(TRANSFER_TIMEOUT_MS), put).await else {
                 return;
             };
@@ -142,7 +143,8 @@ impl Transfers {
         self.changed.send_replace(());
     }
 
-    /// Has no timeout: the leader releases an object that is late.
+    /// Downloads an offered range. It needs no timeout: if it is late, the leader releases the
+    /// object, which cancels the download.
     pub(super) async fn download(&self, offer: &Offer) -> Result<Bytes, String> {
         let size = offer.bytes.len();
         let memory = self.parts.memory.take_download(size).await;

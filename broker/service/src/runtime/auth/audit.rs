@@ -131,7 +131,8 @@ impl Audit {
         self.write(&event, 1);
     }
 
-    /// Returns whether the principal has exceeded its guaranteed number of lines.
+    /// Counts a denial. Returns whether the principal has used up the audit lines that each one is
+    /// guaranteed.
     fn count_denial(&self, event: &AuditEvent) -> bool {
         let mut denials = self.denials.lock();
         let count = denials.entry(event.principal.clone()).or_default();

@@ -8,15 +8,17 @@ use libmimalloc_sys::{mi_collect, mi_option_get, mi_option_set, mi_option_t};
 /// `mi_option_purge_delay`, which the bindings omit.
 const PURGE_DELAY: mi_option_t = 15;
 
-/// While this exists, freed pages are returned at once. Otherwise they are reused for a second, which
-/// saves page faults, but leaves sparsely used pages fully resident.
+/// While this value exists, freed pages return to the kernel at once. By default, mimalloc keeps
+/// them for a second to reuse them. That saves page faults, but leaves sparsely used pages fully
+/// resident.
 pub(super) struct ImmediatePurge {
     previous_delay_ms: c_long,
 }
 
 impl ImmediatePurge {
     pub(super) fn start() -> ImmediatePurge {
-        // Without a delay, mimalloc ignores the pages that already wait.
+        // Return the pages that are already waiting: once the delay is 0, mimalloc would ignore
+        // them.
         // SAFETY: the call has no preconditions.
         unsafe { mi_collect(true) };
         ImmediatePurge {

@@ -5,8 +5,8 @@ use headwater_core::security::PrincipalName;
 
 use super::pool::{Pool, Reservation, Tenant};
 
-/// All mirrors together are one tenant of the producers' pool. They wait at half of it, because a
-/// first copy would otherwise hold a tenant's whole share for hours.
+/// All mirrors together count as one tenant of the producers' pool, and may use only half of that
+/// tenant's share. A first copy would otherwise hold the whole share for hours.
 #[derive(Clone)]
 pub struct MirrorBudget {
     ingest: Pool,
@@ -19,7 +19,7 @@ impl MirrorBudget {
         MirrorBudget {
             half: Pool::new(ingest.capacity(&None) as u64 / 2),
             ingest,
-            // No namespace has parentheses.
+            // A real namespace cannot contain parentheses, so this name is unique.
             tenant: Some(PrincipalName::of_namespace("(mirrors)")),
         }
     }
@@ -28,7 +28,8 @@ impl MirrorBudget {
         &self.tenant
     }
 
-    /// Waits for `bytes`. A response above the mirrors' half waits until it is their only one.
+    /// Waits for `bytes`. A response that is larger than the mirrors' whole budget waits until they
+    /// hold no other.
     pub(crate) async fn take(&self, bytes: usize) -> [Reservation; 3] {
         let admitted = self.half.take(&None, bytes).await;
         let reserved = self.ingest.take(&self.tenant, admitted.amount()).await;
@@ -36,7 +37,8 @@ impl MirrorBudget {
         [admitted, reserved, excess]
     }
 
-    /// Counts the state of pending appends, which exceeds the bytes of small batches.
+    /// Counts the bookkeeping of pending appends. For small batches, it takes more memory than
+    /// their bytes.
     pub(crate) fn charge_appends(&self, count: usize) -> Reservation {
         self.ingest
             .charge(&self.tenant, count * request_memory_bytes(0, usize::MAX))

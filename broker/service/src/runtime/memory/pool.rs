@@ -12,8 +12,8 @@ use tokio::time::{Instant, timeout};
 use crate::runtime::limits::{UNREAD_CHECK_INTERVAL, UNREAD_RESPONSE_TIMEOUT};
 use crate::runtime::net::CloseHandle;
 
-/// A namespace, or a principal without one. `None` may use a whole pool: it is the cluster itself, or
-/// the only caller of a cluster without principals.
+/// A namespace, or a principal that has none. `None` stands for the cluster itself, or for the only
+/// caller of a cluster without principals. It may use a whole pool.
 pub type Tenant = Option<PrincipalName>;
 
 #[derive(Clone)]
@@ -28,7 +28,8 @@ struct Shared {
 #[derive(Default)]
 struct State {
     used: usize,
-    /// The sum of the charges above their tenants' capacity. They do not count against other tenants.
+    /// The total by which tenants' charges exceed their capacity. This excess does not count
+    /// against other tenants.
     overdraft: usize,
     accounts: BTreeMap<Tenant, Account>,
     waiter_count: usize,
@@ -100,7 +101,8 @@ impl Pool {
         state.used_by(tenant) <= self.available(&state, tenant)
     }
 
-    /// A tenant's only reservation may take all free space.
+    /// Whether a reservation fits. A tenant that has no other reservation may take all free space,
+    /// even beyond its limit.
     fn fits(&self, state: &State, tenant: &Tenant, amount: usize) -> bool {
         amount <= self.available(state, tenant)
             || (state.used_by(tenant) == 0 && state.used - state.overdraft + amount <= self.0.size)
@@ -194,7 +196,8 @@ impl Pool {
     }
 }
 
-/// Closes the connection with the oldest unread response. A tenant that uses less than `waiting` is safe.
+/// Closes the connection whose response has been unread longest, if that is overdue. It spares
+/// tenants that use less memory than the `waiting` one.
 fn disconnect_stalled(state: &State, waiting: &Tenant) {
     let unread = state.unread.values();
     let mut overdue = unread.take_while(|(since, ..)| since.elapsed() >= UNREAD_RESPONSE_TIMEOUT);
@@ -266,7 +269,8 @@ impl Reservation {
         }
     }
 
-    /// Lets a waiter close `reader` if this lasts longer than [`UNREAD_RESPONSE_TIMEOUT`].
+    /// Marks the reservation as waiting for `reader`. If that lasts longer than
+    /// [`UNREAD_RESPONSE_TIMEOUT`], a request that waits for memory may close the connection.
     pub(super) fn await_reader(&mut self, reader: &CloseHandle) {
         if self.amount > 0 && self.unread_id.is_none() {
             let mut state = self.pool.0.state.lock();

@@ -19,7 +19,8 @@ const PURGE_START_PERCENT: u64 = 50;
 const PURGE_END_PERCENT: u64 = 40;
 /// The percentage of the limit from which connections are closed. Code and the kernel need the rest.
 const SHED_PERCENT: u64 = 80;
-/// Each check closes one connection for this much excess. That frees about half of the excess.
+/// Each check closes one connection for each this many bytes over the threshold. That frees about
+/// half of the excess.
 const SHED_STEP_BYTES: u64 = 256 << 10;
 
 /// Runs until the future is dropped. Does nothing without Linux's `/proc`.
@@ -27,7 +28,7 @@ pub async fn relieve_pressure(limit_bytes: u64, connections: OpenConnections) {
     let Ok(resident) = ResidentMemory::open() else {
         return;
     };
-    // Only a limit that would kill the process justifies closing connections.
+    // Close connections only to avoid a limit at which the kernel would kill the process.
     let hard_limit_bytes = match MemoryLimit::detect(Path::new("/")) {
         Ok(MemoryLimit {
             bytes,

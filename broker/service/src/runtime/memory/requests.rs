@@ -22,7 +22,8 @@ impl IngestBudget {
         self.0.try_take(tenant, with_overhead(bytes))
     }
 
-    /// Counts a batch of a request that has been admitted. Waiting again could deadlock.
+    /// Counts a batch of a request that has already been admitted. It does not wait for memory,
+    /// because waiting while the request holds some could deadlock.
     pub fn charge(&self, tenant: &Tenant, bytes: usize) -> Reservation {
         self.0.charge(tenant, with_overhead(bytes))
     }

@@ -31,7 +31,8 @@ pub struct ResponseMemory {
     tenant: Tenant,
     hot: Option<Reservation>,
     cold: Option<Reservation>,
-    /// The memory that the response has waited for. With it, a response is never dropped.
+    /// The memory that the response has waited for. A response that has this is never dropped and
+    /// read again.
     awaited: Option<Reservation>,
     /// The memory that was added after the read.
     added: Vec<Reservation>,
@@ -82,7 +83,8 @@ impl ResponseBudget {
         held.bytes() > 0 && self.hot.is_half_free(&held.tenant)
     }
 
-    /// Returns the memory for a part of a response that the caller covers as a whole.
+    /// Returns an empty reservation for one part of a response. The caller reserves memory for the
+    /// response as a whole.
     pub fn for_part(&self, tenant: &Tenant) -> ResponseMemory {
         ResponseMemory::awaited(tenant, self.hot.charge(tenant, 0))
     }
@@ -118,12 +120,13 @@ impl ResponseBudget {
         ResponseMemory::awaited(tenant, self.lists.take(tenant, LIST_RESPONSE_BYTES).await)
     }
 
-    /// Whether the tenant's unread responses exceed its limit for lists.
+    /// Whether the tenant's unread list responses exceed its limit for lists.
     pub fn has_list_overdraft(&self, tenant: &Tenant) -> bool {
         self.lists.is_overdrawn(tenant)
     }
 
-    /// Counts an encoded response other than a fetch's. Further lists wait while these are too large.
+    /// Counts an encoded response to any request but a fetch. While such responses exceed the
+    /// budget, further lists wait.
     pub fn charge_list(&self, tenant: &Tenant, bytes: usize) -> ResponseMemory {
         ResponseMemory::awaited(tenant, self.lists.charge(tenant, bytes))
     }
@@ -141,9 +144,9 @@ impl ResponseBudget {
         held.0.is_some()
     }
 
-    /// Keeps `hot_bytes` of a reservation, and reserves up to `bytes` from the part for tier reads.
-    /// Returns the allowed size. A fetch that waits for the tier thus holds no memory that local
-    /// reads could use.
+    /// Trades memory for local reads against memory for tier reads. Keeps `hot_bytes` of the
+    /// former, reserves up to `bytes` of the latter, and returns the allowed size. A fetch that
+    /// waits for the tier thus does not hold memory that local reads could use.
     pub fn exchange_for_cold(
         &self,
         held: &mut ResponseMemory,
@@ -151,7 +154,8 @@ impl ResponseBudget {
         bytes: usize,
     ) -> usize {
         held.hot = held.hot.as_mut().map(|it| it.split(hot_bytes));
-        // One ordinary Kafka fetch may ask for more than the whole part. Half stays for other readers.
+        // A single ordinary Kafka fetch may ask for more than the whole pool. Leave half of what is
+        // free for other readers.
         let half = self
             .cold
             .capacity(&held.tenant)

@@ -25,14 +25,15 @@ pub const CONNECTION_BYTES: u64 = 32 * KIB;
 /// Further memory of an idle connection with TLS: keys and record buffers, measured at 8 KiB.
 const TLS_CONNECTION_BYTES: u64 = 12 * KIB;
 
-/// Memory that a configured upload adds to the minimum. At its peak, it takes the rest from the page cache.
+/// Memory that each configured upload adds to the minimum. Its peak is higher, and takes the
+/// difference from the page cache.
 pub const UPLOAD_BYTES: u64 = 16 * MIB;
 
 /// Peak memory of one upload: two parts in flight, two that wait, and a piece that is being read.
 const UPLOAD_PEAK_BYTES: u64 = 21 * MIB;
 
-/// The percentages of the memory above the minimums that an automatic cache size takes from fetch,
-/// and an automatic number of uploads from produce.
+/// The automatic cache size and the automatic number of uploads, as percentages of the memory above
+/// the minimums. The cache's part is taken from fetch, and the uploads' part from produce.
 const TIER_CACHE_PERCENT: u64 = 12;
 const TIER_UPLOADS_PERCENT: u64 = 18;
 
@@ -295,8 +296,8 @@ impl MemorySplit {
     /// a request reserves the whole share, and its remaining bytes use memory that is otherwise
     /// left to the page cache.
     pub fn kafka_produce_bytes_max(&self) -> usize {
-        // Followers, groups, gRPC and compaction rarely fill their shares, so their memory above the
-        // minimum also counts as page cache.
+        // Followers, groups, gRPC and compaction rarely fill their shares. So what they have above
+        // their minimums is usually page cache too.
         let spare = self.followers_bytes - FOLLOWERS_BYTES_MIN + self.groups_bytes
             - GROUPS_BYTES_MIN
             + self.compaction_bytes
@@ -312,7 +313,8 @@ impl MemorySplit {
         self.followers_bytes / 2
     }
 
-    /// Returns the memory for open gRPC calls. An idle connection needs only half of its own.
+    /// Returns the memory for open gRPC calls. It includes half of the connections' memory, because
+    /// an idle connection needs only the other half.
     pub fn calls_bytes(&self) -> u64 {
         (self.connections_bytes / 2 + self.grpc_bytes / 4).max(CALLS_BYTES_MIN)
     }
@@ -322,8 +324,8 @@ impl MemorySplit {
         (self.grpc_bytes / 2 / u64::from(HTTP2_FRAME_BYTES)) as usize
     }
 
-    /// Divides the share of compaction. A batch is in memory decompressed, filtered, and compressed
-    /// again.
+    /// Divides the share of compaction. It holds each batch three times: decompressed, filtered,
+    /// and compressed again.
     pub fn compaction_limits(&self, bytes_per_second: u64) -> CompactionLimits {
         CompactionLimits {
             map_bytes: (self.compaction_bytes / 3) as usize,

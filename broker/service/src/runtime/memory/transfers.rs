@@ -5,8 +5,9 @@ use headwater_core::security::PrincipalName;
 
 use super::pool::{Pool, Reservation, Tenant};
 
-/// Uploads and downloads are two tenants of the fetch responses' pool, so a broker without transfers
-/// sets nothing aside. Records that get no memory here use the direct path, which has its own.
+/// Uploads and downloads count as two tenants of the pool for fetch responses, so a broker without
+/// transfers sets no memory aside for them. Records that get no memory here are sent directly,
+/// which has its own budget.
 #[derive(Clone)]
 pub struct TransferBudget {
     pool: Pool,
@@ -27,7 +28,7 @@ impl AsRef<[u8]> for ReservedBytes {
 
 impl TransferBudget {
     pub(super) fn new(pool: Pool) -> TransferBudget {
-        // No namespace has parentheses.
+        // A real namespace cannot contain parentheses, so these names are unique.
         let [uploads, downloads] =
             ["(uploads)", "(downloads)"].map(|it| Some(PrincipalName::of_namespace(it)));
         TransferBudget {

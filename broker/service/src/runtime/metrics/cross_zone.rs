@@ -1,4 +1,5 @@
-//! Metrics of the traffic between zones. One broker counts each transfer, so that sums are correct.
+//! Metrics of the traffic between zones. Each transfer is counted by only one broker, so the sum
+//! over all brokers is correct.
 
 use std::sync::Arc;
 
@@ -67,7 +68,8 @@ impl CrossZoneMetrics {
         }
     }
 
-    /// Counts batches that a leader sends. They belong to a reassignment until its new replica is in sync.
+    /// Counts batches that a leader sends. Batches for a new replica count as reassignment traffic
+    /// until it is in sync.
     pub fn observe_replication(
         &self,
         image: &Image,
@@ -93,7 +95,7 @@ impl CrossZoneMetrics {
         );
     }
 
-    /// Counts a transfer between two racks. An empty one is unknown.
+    /// Counts a transfer between two racks. An empty name means that the rack is unknown.
     pub(crate) fn observe(&self, cause: TrafficCause, [own, other]: [&str; 2], bytes: usize) {
         if own.is_empty() || other.is_empty() {
             self.unknown[cause as usize].inc_by(bytes as u64);

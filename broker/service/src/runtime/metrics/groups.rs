@@ -101,7 +101,8 @@ impl GroupMetrics {
                 }
                 None => _ = self.lag_seconds.remove(topic),
             }
-            // A partition whose records are unknown has no age either.
+            // Count the partitions with an unknown age. That includes those with an unknown number
+            // of records.
             self.unknown_partitions
                 .get_or_create(topic)
                 .set(lag.age_ms.unknown_count.into());

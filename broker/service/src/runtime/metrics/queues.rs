@@ -92,7 +92,8 @@ impl QueueMetrics {
             (&self.dead_letters, counts.dead_letters),
             (&self.discarded, counts.discarded),
         ] {
-            // The coordinator keeps the count. Its successor starts at 0, like a restarted process.
+            // The coordinator keeps the count, so store it instead of adding. A new coordinator
+            // starts at 0, which Prometheus treats like a restart.
             family
                 .get_or_create(&labels)
                 .inner()

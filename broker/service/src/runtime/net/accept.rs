@@ -22,7 +22,8 @@ use crate::runtime::limits::{ADMISSION_TIMEOUT, SPARE_CONNECTIONS, TLS_SILENCE_I
 /// back immediately.
 const ACCEPT_BACKOFF: Duration = Duration::from_secs(1);
 
-/// Maximum wait for the slot of an evicted connection. Another listener may have taken it.
+/// Maximum wait for the slot of an evicted connection. The wait needs a limit, because another
+/// listener may take the slot.
 const EVICTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A limit on concurrent connections, shared by one or more listeners.
@@ -54,7 +55,8 @@ impl ConnectionLimit {
     }
 }
 
-/// Accepts connections up to the limit, and closes any beyond it. With tenants, a few more may log in first.
+/// Accepts connections up to the limit, and closes any beyond it. If there are tenants, a few extra
+/// connections may log in first, because they may replace another tenant's.
 pub struct Incoming {
     listener: TcpListener,
     limit: ConnectionLimit,
@@ -171,7 +173,8 @@ impl futures::Stream for Incoming {
             let slot = ConnectionSlot::new(&self.limit.open_connections, permit, spare_of);
             let admission = self.admission();
             let mut tls = self.tls.clone();
-            // Logins need TLS, so a slow handshake matters more than a plain-text client's delay.
+            // Logins need TLS. So wait longer for a slow handshake, even though that delays a
+            // plain-text client.
             if let (Some(tls), Admission::Authentication(..)) = (&mut tls, &admission) {
                 let peer = stream.peer_addr();
                 let is_loopback = peer.is_ok_and(|it| it.ip().to_canonical().is_loopback());

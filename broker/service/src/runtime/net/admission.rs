@@ -29,7 +29,8 @@ pub enum Admission {
 #[derive(Clone)]
 pub struct LoginGate {
     pub is_required: Arc<dyn Fn() -> bool + Send + Sync>,
-    /// Whether a login could show that a connection above the limit is another tenant's.
+    /// Whether the cluster has tenants. Only then can a login show that a connection above the
+    /// limit may replace another tenant's.
     pub has_tenants: Arc<dyn Fn() -> bool + Send + Sync>,
     /// Shared by the client listeners, as their limit is.
     pub open: OpenConnections,
@@ -41,7 +42,8 @@ pub struct ConnectionStatus {
     is_admitted: AtomicBool,
     pub(super) has_logged_in: AtomicBool,
     is_paused: AtomicBool,
-    /// Set by a large read or a blocked write. The budget counts only the buffers of an idle connection.
+    /// Set by a large read or a blocked write, which make the buffers grow. The memory budget
+    /// covers only the small buffers of an idle connection.
     pub(super) has_large_buffers: AtomicBool,
     pub(super) busy_readers: AtomicUsize,
     /// `None` once the connection has closed.

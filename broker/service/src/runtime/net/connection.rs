@@ -85,7 +85,8 @@ pub struct Connection {
 /// Holds one slot of the connection limit.
 pub(super) struct ConnectionSlot {
     open_connections: Gauge,
-    /// The regular slots, if this is a spare one. It is above the limit, and serves only to log in.
+    /// Set if this is a spare slot: one above the limit, which serves only to log in. It refers to
+    /// the regular slots.
     pub(super) spare_of: Option<Arc<Semaphore>>,
     _permit: OwnedSemaphorePermit,
 }
@@ -161,8 +162,9 @@ impl Connection {
         })
     }
 
-    /// Waits for the readers of HTTP/2 streams after each `frame_bytes`, so that they can pause the
-    /// connection in time. Holds `buffer` until the connection closes.
+    /// Makes the connection wait for the readers of its HTTP/2 streams after each `frame_bytes`.
+    /// They can then pause it before it reads too far ahead. Holds `buffer` until the connection
+    /// closes.
     pub fn read_in_frames(&mut self, frame_bytes: usize, buffer: Option<OwnedSemaphorePermit>) {
         self.turn_bytes_max = frame_bytes;
         self._frame_buffer = buffer;
@@ -175,8 +177,9 @@ impl Connection {
         first.ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
     }
 
-    /// Returns whether the client starts an HTTP/1 request, without consuming it. A client that
-    /// stays silent in plain text waits for the server's HTTP/2 settings.
+    /// Returns whether the client starts an HTTP/1 request, without consuming it. A plain-text
+    /// client that stays silent is taken for HTTP/2, because such a client may wait for the
+    /// server's settings.
     pub async fn is_http1(&mut self) -> io::Result<bool> {
         let silence = sleep(TLS_SILENCE_MAX);
         poll_fn(|context| self.poll_io(context, |_, _| Poll::Ready(Ok(())))).await?;
@@ -331,7 +334,8 @@ impl AsyncRead for Connection {
             context.waker().wake_by_ref();
             return Poll::Pending;
         }
-        // A reader pauses the connection before it becomes idle, so the order of the checks matters.
+        // Check the readers first, and the pause second. A reader pauses the connection before it
+        // becomes idle, so the other order could miss the pause.
         if (self.turn_bytes == 0 && self.status.poll_readers_idle(context).is_pending())
             || self.status.poll_resumed(context).is_pending()
         {

@@ -51,8 +51,9 @@ impl OpenConnections {
         });
     }
 
-    /// Closes a connection that waits for its login or for a regular slot: the oldest of the address
-    /// that has most. Returns whether its slot is a spare one, or `None` if there is no such connection.
+    /// Closes one connection that waits for its login or for a regular slot. It picks the address
+    /// with the most such connections, and closes its oldest. Returns whether the slot was a spare
+    /// one, or `None` if there is no such connection.
     pub(super) fn evict(&self) -> Option<bool> {
         let open = self.0.lock();
         let waiting = group_by(&open, |it| {
@@ -64,9 +65,11 @@ impl OpenConnections {
         Some(is_spare)
     }
 
-    /// Counts a connection for `subjects`. One in a spare slot replaces the newest connection of the
-    /// tenant that has most, if that evens them out or if it is an administrator's. Otherwise returns
-    /// the number of its tenant's connections.
+    /// Counts a connection for `subjects`.
+    ///
+    /// A connection in a spare slot needs a regular one. It takes that of the newest connection of
+    /// the tenant with the most, if that makes their numbers more even, or if it is an
+    /// administrator's. Otherwise it fails with the number of its own tenant's connections.
     pub(crate) fn assign(
         &self,
         status: &ConnectionStatus,
@@ -140,9 +143,9 @@ impl OpenConnections {
         }
     }
 
-    /// Closes up to `count` of the newest connections of the tenant that has most with large buffers:
-    /// those first, and then its others. It keeps `kept_min` of each kind. Returns that tenant and the
-    /// number, if any were closed.
+    /// Frees memory by closing up to `count` connections of the tenant that has the most with large
+    /// buffers. It closes those first, then the tenant's others, each from the newest. It keeps
+    /// `kept_min` of each kind. Returns the tenant and the number closed, if any.
     pub(crate) fn shed(
         &self,
         count: usize,

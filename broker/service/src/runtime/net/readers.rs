@@ -11,7 +11,8 @@ use tokio::task::coop::unconstrained;
 
 use super::ConnectionStatus;
 
-/// A reader of a stream that has work to do. Its connection starts no new turn meanwhile.
+/// Marks the reader of a stream as having work to do. Its connection reads no further turn until
+/// all its readers are idle.
 pub struct BusyReader(Arc<ConnectionStatus>);
 
 impl BusyReader {
@@ -29,7 +30,7 @@ impl BusyReader {
             busy: Arc::downgrade(&busy),
             task: AtomicWaker::new(),
         });
-        // A forced yield would look like a wait.
+        // Turn off Tokio's forced yields, which would look as if the reader were waiting.
         let waker = Waker::from(wakeup.clone());
         let mut read = pin!(unconstrained(read));
         std::future::poll_fn(|context| {
@@ -51,7 +52,7 @@ impl Drop for BusyReader {
 
 struct Wakeup {
     status: Arc<ConnectionStatus>,
-    /// A waker can outlive its reader.
+    /// Weak, because a waker can outlive its reader.
     busy: Weak<Mutex<Option<BusyReader>>>,
     task: AtomicWaker,
 }

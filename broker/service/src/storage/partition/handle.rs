@@ -112,7 +112,7 @@ impl PartitionHandle {
     }
 }
 
-/// For tests, which include those of startup in another crate.
+/// Helpers for tests. The tests of startup, which are in another crate, use them too.
 #[doc(hidden)]
 impl PartitionHandle {
     /// Appends a record of 10,000 bytes and blocks for the outcome.

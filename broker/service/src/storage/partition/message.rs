@@ -64,7 +64,7 @@ pub enum Message {
     Health(oneshot::Sender<ShardHealth>),
     /// The syncer has completed a round.
     RoundDone(SyncRoundResult),
-    /// A step on another thread has left work.
+    /// Another thread has stepped the shard, and left work for the shard's own thread.
     Wake,
     /// Another shard reports that the data directory has failed.
     StorageFailed,
@@ -101,7 +101,7 @@ pub struct OpenRequest {
 /// A shard that other threads can step.
 pub(super) trait StepInPlace: Send + Sync {
     /// Handles the messages and steps the shard, unless it is busy or has earlier messages. Returns
-    /// the messages for the shard's own thread.
+    /// the messages that the shard's own thread must handle.
     fn try_step(&self, messages: Vec<Message>) -> Vec<Message>;
 }
 

@@ -32,7 +32,8 @@ pub enum Position {
 /// The records of transactions that a reader sees.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Isolation {
-    /// Only those of committed transactions. Reads stop at the last stable offset.
+    /// Only the records of committed transactions, and those outside of transactions. Reads stop at
+    /// the last stable offset.
     #[default]
     Committed,
     Uncommitted,

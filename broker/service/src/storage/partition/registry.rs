@@ -75,8 +75,8 @@ impl Registry {
     }
 }
 
-/// A shard and its syncer hold each other's mailboxes, so the threads of a broker that is dropped
-/// without a stop would otherwise run forever.
+/// Stops the threads of a broker that is dropped without a stop. They would otherwise run forever,
+/// because a shard and its syncer hold each other's mailboxes.
 impl Drop for Registry {
     fn drop(&mut self) {
         for shard in &self.shards {

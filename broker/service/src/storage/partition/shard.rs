@@ -73,7 +73,8 @@ pub fn notify_on_failure(storage: &Storage, shard: ShardMailbox) {
     storage.on_failure(move |_| shard.send(Message::StorageFailed));
 }
 
-/// `None` once the shard has stopped. A panic poisons the lock, so that no later step runs.
+/// The driver, or `None` once the shard has stopped. A panic poisons the lock, so that no later
+/// step runs.
 #[derive(Default)]
 struct SharedDriver(Mutex<Option<Driver>>);
 

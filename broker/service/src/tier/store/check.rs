@@ -39,7 +39,7 @@ const BLOCKS: usize = 4;
 pub struct CheckReport {
     pub url: String,
     pub operations: Vec<OperationReport>,
-    /// Whether the store's checksums spare a broker from reading its uploads back.
+    /// Whether the store reports checksums, so that a broker need not read its uploads back.
     pub has_checksums: Option<bool>,
     /// Keys below the URL's prefix that could not be deleted.
     pub left_behind: Vec<String>,
@@ -58,7 +58,8 @@ pub struct OperationReport {
 
 struct Check {
     store: Arc<dyn Store>,
-    /// Not a UUID, so that a restore does not take it for a cluster.
+    /// The prefix of the check's objects. It is not a UUID, so that a restore does not take it for
+    /// a cluster.
     prefix: String,
     block: Bytes,
     /// The objects that may exist.
@@ -155,7 +156,8 @@ impl Check {
                 let kind = put.as_ref().err().map(|error| error.kind);
                 self.written
                     .extend((kind != Some(StoreErrorKind::Denied)).then_some(small));
-                // The response to an earlier attempt may have been lost.
+                // The object may already exist, if an earlier attempt succeeded but its response
+                // was lost.
                 if kind != Some(StoreErrorKind::Exists) {
                     put?;
                 }

@@ -65,7 +65,8 @@ impl Site {
         );
     }
 
-    /// Returns the anonymous resident memory. The page cache yields to it.
+    /// Returns the anonymous resident memory. The page cache is left out, because the kernel
+    /// reclaims it on demand.
     fn resident_mib(&self) -> u64 {
         let status =
             std::fs::read_to_string(format!("/proc/{}/status", self.process.broker.pid())).unwrap();
@@ -123,8 +124,8 @@ impl Site {
         peak_mib
     }
 
-    /// At scale 1, each load would lock out `bank` or exceed 512 MiB if it had no limit. Returns the
-    /// number of accepted groups, ids, producers or connections.
+    /// Applies one load. At scale 1, each would lock out `bank` or exceed 512 MiB if the broker did
+    /// not limit it. Returns the number of accepted groups, ids, producers or connections.
     async fn apply(&self, load: Load, protocol: Protocol, scale: usize) -> usize {
         let connections = match (load, protocol) {
             (Load::Groups, _) => return self.add_groups(protocol, 6_000 * scale).await,

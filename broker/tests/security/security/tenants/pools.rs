@@ -242,7 +242,7 @@ async fn a_worker_that_never_acknowledges_stops_only_its_tenants_queues() {
     produce(&bank, &BANK, "bank/jobs", 100).await;
     let mut shop = QueueServiceClient::new(shop);
     let mut bank = QueueServiceClient::new(bank);
-    // Kafka clients could use these queues too.
+    // Use Kafka's spelling, so that these are names that Kafka clients could use too.
     let names = Vec::from_iter((0..30).map(|index| format!("shop.{index}")));
     for name in &names {
         let settings = message!(QueueSettings {

@@ -1,5 +1,5 @@
-//! The fixture's broker without a tier. It has the data that needs no restore, or that the restored
-//! broker's pause of cleanup would prevent.
+//! The fixture's broker without a tier. It holds the data that needs no restore, and the data that
+//! the restored broker cannot produce while its cleanup is paused.
 
 mod groups;
 mod links;

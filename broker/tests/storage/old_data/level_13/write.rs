@@ -91,7 +91,7 @@ async fn write_lost_cluster(root: &Path) -> i64 {
         })
     })
     .await;
-    // A snapshot that arrived during the restore would look like a fork.
+    // Wait for the last snapshot. One that arrived during the restore would look like a fork.
     wait_for_bucket(root, "the last snapshot is uploaded", |report| {
         report.snapshot_revision == Some(harness.broker.image().revision().0)
     })

@@ -1,4 +1,4 @@
-//! Collects findings. Equal ones of many topics or brokers become one.
+//! Collects findings. Equal findings about many topics or brokers are merged into one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -93,7 +93,8 @@ impl Findings {
         }
     }
 
-    /// Keeps `checks` from passing if the request that they need has failed.
+    /// Returns the result of a request. If it has failed, marks the `checks` that need it as
+    /// skipped, so that they do not count as passed.
     pub(super) fn or_skip<T>(
         &mut self,
         checks: &[Check],

@@ -9,9 +9,10 @@ use headwater_mirror::source::{
 use super::findings::{Check, Findings};
 use super::rules;
 
-/// Holds a usual batch. A larger one arrives once its partition is the first of a request.
+/// Bytes that are sampled per partition, enough for a usual batch. A larger batch arrives once its
+/// partition is the first of a request.
 const SAMPLE_BYTES: usize = 128 << 10;
-/// Fetches in a row that may return nothing, as they do under a quota.
+/// Consecutive empty fetches that are tolerated. A source returns those while it enforces a quota.
 const EMPTY_FETCHES_MAX: usize = 5;
 const FETCH_WAIT_MS_MAX: u32 = 100;
 

@@ -12,7 +12,8 @@ use crate::output::{Printable, columns, key_values};
 use crate::terminal::inline;
 use crate::units::{format_bytes, format_duration, pluralize};
 
-/// Topics, and subjects of one finding, in the text. JSON has all of them.
+/// Maximum number of topics, and of subjects of one finding, that the text output lists. JSON
+/// output has all of them.
 const LISTED_MAX: usize = 10;
 
 /// `None` marks a value that the source has not reported.

@@ -49,7 +49,8 @@ fn list(items: &[String]) -> String {
     format!("[{}]", Vec::from_iter(items).join(", "))
 }
 
-/// A JSON string is valid YAML once its other line separators are escaped too.
+/// Quotes `text` for YAML. A JSON string is valid YAML once the line separators that JSON permits
+/// are escaped too.
 fn quote(text: &str) -> String {
     crate::terminal::inline(&serde_json::Value::from(text).to_string())
 }

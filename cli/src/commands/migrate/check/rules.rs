@@ -16,7 +16,7 @@ use headwater_record::{RecordError, source_batches};
 
 use super::findings::{Check, Findings};
 
-/// The limits on names are equal in all namespaces.
+/// Any namespace will do, because the limits on names are the same in all.
 const NAMESPACE: &str = "default";
 /// Kafka's default `transaction.timeout.ms`.
 const TRANSACTION_IDLE_MS_MAX: i64 = 60_000;
@@ -89,7 +89,8 @@ pub(super) fn topic_settings(findings: &mut Findings, topic: &str, source: &[Sou
     }
 }
 
-/// All topics are copied at once, so each may take as long as the whole copy.
+/// Estimates the copy's time. All topics are copied at once, so each may take as long as the whole
+/// copy.
 pub(super) fn copy_time(
     findings: &mut Findings,
     topic: &str,

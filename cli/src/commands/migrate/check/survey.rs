@@ -13,7 +13,7 @@ use super::findings::{Check, Findings};
 use super::report::{Report, TopicSize};
 use super::{partitions, rules};
 
-/// Each holds one fetch response.
+/// Brokers that are checked at once. Each holds one fetch response in memory.
 const PARALLEL_BROKERS_MAX: usize = 8;
 
 /// The part of the source that would be mirrored.

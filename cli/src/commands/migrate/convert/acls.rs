@@ -1,4 +1,5 @@
-//! Converts a KafkaUser's ACLs to roles and commands. A role adds only the describe actions.
+//! Converts a KafkaUser's ACLs to roles and commands. A role grants no more than its ACLs did,
+//! except for the describe actions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -45,8 +46,9 @@ impl Rules {
         Ok(Rules(rules))
     }
 
-    /// Removes the rules that roles can express, and returns them as a User's `allow`. Takes none if
-    /// there is a deny rule, because the User alone would then allow too much.
+    /// Removes the rules that roles can express, and returns them as a User's `allow`. If there is
+    /// a deny rule it takes none, because a User cannot express that, and would allow too much on
+    /// its own.
     pub(super) fn take_grants(&mut self) -> Vec<Value> {
         let mut patterns: BTreeMap<_, Vec<&String>> = BTreeMap::new();
         for ((effect, kind, pattern), operations) in &self.0 {
@@ -83,7 +85,8 @@ impl Rules {
         grants
     }
 
-    /// Returns the deny rules first. Names have a namespace, so that no prefix matches another one.
+    /// Returns the commands for the remaining rules, deny rules first. Each name includes the
+    /// namespace, so that a prefix cannot match another namespace.
     pub(super) fn commands(&self, principal: &str, namespace: &str) -> Vec<String> {
         let mut commands = Vec::new();
         for ((effect, kind, pattern), operations) in &self.0 {

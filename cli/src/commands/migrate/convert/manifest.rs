@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::strimzi::Resource;
 
 pub(super) struct Manifest {
-    /// The Cluster's. In any other, a topic would get another Kafka name.
+    /// The Cluster's namespace. In any other, a topic would get another Kafka name.
     pub(super) namespace: String,
     cluster: String,
     pub(super) notes: Vec<String>,
@@ -101,7 +101,8 @@ pub(super) fn check_name(name: &str) -> Result<(), String> {
     ))
 }
 
-/// Quotes every string, because kubectl reads YAML 1.1, in which `no` and `1_000` are not text.
+/// Writes YAML in flow style. Every string is quoted, because kubectl reads YAML 1.1, in which `no`
+/// and `1_000` are not text.
 fn flow(value: &Value) -> String {
     match value {
         Value::Object(fields) => {

@@ -22,7 +22,7 @@ use crate::output::print_line;
 use crate::session::Session;
 use crate::units::pluralize;
 
-/// A file is parsed in memory. An exported resource has about 1 KiB.
+/// Maximum size of a file, because it is parsed in memory. An exported resource takes about 1 KiB.
 const FILE_BYTES_MAX: u64 = 64 << 20;
 const EXPORT: &str =
     "`kubectl get kafka,kafkatopic,kafkauser -n NAMESPACE -o yaml` exports the resources";

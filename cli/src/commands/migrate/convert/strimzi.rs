@@ -69,7 +69,8 @@ impl fmt::Display for Resource {
 
 /// Returns Strimzi's resources in a file, also those in lists, and skips all others.
 pub(super) fn parse(bytes: &[u8]) -> Result<Vec<Resource>, String> {
-    // Follows a byte order mark. PowerShell redirects output as UTF-16.
+    // Decode by the byte order mark, if there is one. PowerShell writes redirected output as
+    // UTF-16.
     let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
     if is_malformed {
         return Err("it is not text; save it as UTF-8".to_owned());

@@ -71,7 +71,7 @@ pub(super) fn convert(
         .or(number(kafka, "default.replication.factor")?)
     {
         spec["replicationFactor"] = json!(in_range("replicas", replicas, REPLICAS_MAX)?);
-        // Kafka caps the minimum likewise.
+        // Kafka also caps the minimum at the number of replicas.
         if spec["minInSyncReplicas"].as_i64() > Some(replicas) {
             spec["minInSyncReplicas"] = json!(replicas);
         }
@@ -94,7 +94,7 @@ fn inherited<'a>(kafka: &Kafka) -> Result<BTreeMap<&'a str, String>, String> {
         values.extend(value.map(|it| (key.name, it)));
     }
     values.extend(broker_value(kafka, MIN_IN_SYNC).map(|it| (MIN_IN_SYNC, it)));
-    // The smallest unit wins, and any negative time is unlimited.
+    // As in Kafka, the setting with the smallest unit wins, and any negative time means unlimited.
     for (unit, unit_ms) in [("hours", 3_600_000), ("minutes", 60_000), ("ms", 1)] {
         if let Some(time) = number(kafka, &format!("log.retention.{unit}"))? {
             values.insert(
@@ -120,7 +120,7 @@ fn add_settings(
     mut values: BTreeMap<&str, String>,
 ) -> Result<Vec<String>, String> {
     if values["cleanup.policy"].trim().is_empty() {
-        // The empty policy removes no records.
+        // In Kafka, an empty cleanup policy removes no records.
         let unlimited = [
             ("cleanup.policy", "delete"),
             ("retention.ms", "-1"),

@@ -64,7 +64,8 @@ pub(super) fn convert(resource: &Resource, manifest: &mut Manifest) -> Result<()
     Ok(())
 }
 
-/// Strimzi's Secret has the user's name and is deleted with it, so the User needs two others.
+/// Adds a User. Strimzi's Secret has the user's name and is deleted with the KafkaUser, so the User
+/// needs two Secrets with other names.
 fn add_user(
     resource: &Resource,
     grants: &[Value],

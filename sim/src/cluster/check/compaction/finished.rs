@@ -87,7 +87,8 @@ impl Simulation {
             let mut records = self.audit_replica(id, key, &state);
             let history = self.check.history(key);
             let mut table = history.table_of(records.iter().filter(|it| it.offset >= start));
-            // An elected copy may lack the values that lost records had replaced. Others keep them.
+            // Ignore the keys that a loss affects. An elected copy may lack the values that lost
+            // records had replaced, while other replicas keep them.
             table.retain(|_, offset| !history.compaction.is_affected_by_loss(*offset));
             let expected = first_table.get_or_insert_with(|| table.clone());
             assert_eq!(table, *expected, "{id} has another table of {key:?}");
@@ -143,17 +144,19 @@ impl Simulation {
                 {
                     continue;
                 }
-                // A pass and the snapshot at the local start keep only a producer's last batches,
-                // and a loss may have removed those.
+                // A replica may rightly have forgotten the producer. Compaction and the snapshot at
+                // the local start keep only its last batches, and a loss may have removed those.
                 let mut lost = history.lost_batches().filter_map(|it| it.header().producer);
                 let removed_end = local_start.max(Some(history.compaction.first_dirty_offset));
                 let has_lost = header.base_offset < history.compaction.loss_end
                     && lost.any(|it| it.id == producer.id);
-                // With `acks=1`, so may a clean election.
+                // With `acks=1`, even a clean election may have removed its last batches.
                 let is_outrun = !known.contains_key(&producer.id)
                     && history.acknowledged_sequences.get(&producer.id).copied()
                         > header.last_sequence();
-                // A truncated batch of a later epoch replaces them too. A fenced epoch has no next batch.
+                // Its last batches may also have been replaced by a batch of a later epoch, which
+                // was then truncated. That is harmless, because a fenced epoch sends no further
+                // batch.
                 let is_fenced = !known.contains_key(&producer.id)
                     && marker_epochs.get(&producer.id) > Some(&producer.epoch);
                 if Some(header.base_offset) < removed_end && (has_lost || is_outrun || is_fenced) {

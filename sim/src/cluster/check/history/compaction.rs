@@ -28,8 +28,8 @@ pub(in crate::cluster) struct CompactionHistory {
     unaffected: BTreeSet<Offset>,
     /// Brokers that may return with a log that no leader has counted for a while.
     pub(in crate::cluster) former_replicas: BTreeSet<BrokerId>,
-    /// The tombstone removal offset when one of them last became the leader. Others may have copied
-    /// its values for the tombstones below.
+    /// The tombstone removal offset at the time when a former replica last became the leader. Below
+    /// it, other replicas may have copied values from that leader whose tombstones are gone.
     pub(in crate::cluster) unerased_end: Offset,
     /// The latest epoch whose leader was observed.
     pub(in crate::cluster) leader_epoch: LeaderEpoch,
@@ -187,8 +187,9 @@ impl History {
                 && (header.is_filler() || is_subset(&records, first))
         });
         let compaction = &self.compaction;
-        // A pass over the tier applies the outcomes of transactions to all of its last object, and
-        // merges its fillers.
+        // Compaction can also change batches beyond the first dirty offset. A pass over the tier
+        // applies the outcomes of transactions to its whole last object, and merges that object's
+        // fillers.
         let is_covered = offsets.start < compaction.first_dirty_offset
             || (compaction.first_dirty_offset > Offset::ZERO
                 && (filler.is_some() || known.is_some_and(|it| it.header().needs_marker())));

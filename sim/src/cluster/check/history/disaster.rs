@@ -21,7 +21,8 @@ impl History {
         missing.map_or(self.end, |batch| batch.header().base_offset)
     }
 
-    /// Takes the records below `end`, with all their guarantees.
+    /// Takes over the records below `end` from the old history. All checks continue to apply to
+    /// them.
     pub(in crate::cluster) fn inherit(
         &mut self,
         old: History,
@@ -46,7 +47,8 @@ impl History {
         self.deletable_end = old.deletable_end.min(self.end);
         let compaction = &mut self.compaction;
         let old = old.compaction;
-        // The tier removes a record only in favour of another in the tier.
+        // No loss affects compaction here: the tier removes a record only if the record that
+        // replaces it is in the tier too.
         compaction.loss_end = Offset::ZERO;
         compaction.first_dirty_offset = old.first_dirty_offset.min(end);
         compaction.tier_tombstone_removal_offset = old.tier_tombstone_removal_offset.min(end);

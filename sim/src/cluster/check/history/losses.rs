@@ -10,8 +10,9 @@ use super::History;
 /// The records that one election has discarded. Later records reuse their offsets.
 pub(in crate::cluster) struct Loss {
     pub(in crate::cluster) offsets: Range<Offset>,
-    /// The first record of a coordinator whose effect may be lost. A follower can have its leader's
-    /// log start without the rewrite that replaces the deleted records.
+    /// For a coordinator's log, the first record whose effect may be lost. That can precede the
+    /// lost offsets: a follower can have its leader's log start, but not the rewrite that replaces
+    /// the deleted records.
     pub(in crate::cluster) state_start: Offset,
     pub(in crate::cluster) batches: Vec<Batch>,
 }
@@ -31,7 +32,8 @@ impl History {
         !self.losses.is_empty() || self.is_abandoned
     }
 
-    /// Also covers an election whose leader has not started yet. A disaster counts if it lost records.
+    /// Whether records may have been lost, including by an election whose leader has not started
+    /// yet. A disaster counts only if it lost records.
     pub(in crate::cluster) fn may_have_lost(&self) -> bool {
         self.has_lost() || self.has_gap || self.may_lose() || self.loss_epoch > self.first_epoch
     }

@@ -57,7 +57,8 @@ pub(in crate::cluster) struct TransactionHistory {
     open: BTreeMap<i64, Vec<Offset>>,
     /// The outcomes of the other transactional batches, by base offset.
     pub(super) outcomes: BTreeMap<Offset, TransactionOutcome>,
-    /// The outcomes of all markers so far. Compaction or an upload may have applied a lost one.
+    /// The outcomes of all markers so far, including lost ones, which compaction or an upload may
+    /// already have applied.
     marked: BTreeSet<(BatchId, TransactionOutcome)>,
     last_serials: BTreeMap<i64, u64>,
     /// Not yet compared with the clients' view.
@@ -84,7 +85,8 @@ impl History {
             for offset in offsets {
                 let ended = &self.batches[&offset];
                 let id = BatchId::of(ended);
-                // Compaction may have removed the batch before its abort marker was lost.
+                // A batch keeps an earlier abort: compaction may have removed it before that abort
+                // marker was lost.
                 if marker.first_offset.is_none_or(|first| offset < first)
                     && state.marked.contains(&(id, TransactionOutcome::Abort))
                 {
@@ -120,7 +122,8 @@ impl History {
         }
     }
 
-    /// An upload applies the outcomes to its batches, so they survive the loss of their markers.
+    /// Keeps the outcomes of the transactions below `tier_end`. An upload applies the outcomes to
+    /// its batches, so they survive the loss of their markers.
     pub(in crate::cluster) fn keep_tiered_outcomes(&mut self, tier_end: Offset) {
         let outcomes = self.transactions.outcomes.range(..tier_end);
         self.tiered_outcomes.extend(outcomes);

@@ -37,7 +37,7 @@ enum Writer {
     /// Epochs fence its delayed requests, so its commits take effect in the order of their numbers.
     NativeMember,
     ClassicMember,
-    /// Only the condition of a commit protects it from delayed ones.
+    /// Nothing orders its requests, so only a commit's condition protects it from delayed ones.
     PollMember,
     Admin,
 }

@@ -77,7 +77,8 @@ fn committed_state(
     Some(responses).filter(|it| it.len() == 2)
 }
 
-/// If replayed offsets counted as received, a producer could wait for its old coordinator unnoticed.
+/// Checks that replayed offsets do not count as received. If they did, a producer could wait for
+/// its old coordinator unnoticed.
 fn check_no_offsets_received(replayed: &mut Coordinator, producer_id: i64, context: &StepContext) {
     let ticket = Ticket(2);
     let request = Request::HasReceivedOffsets(producer_id);

@@ -122,7 +122,8 @@ impl PollMember {
 
     fn respond(&mut self, context: &mut Context<'_>, call: Call) {
         let cursor = call.state.cursor;
-        // A repeated call must not start after a lost response either.
+        // Record the start positions even if the response is lost. A repeated call must not start
+        // later than this one.
         for (partition, start) in cursor.reads() {
             context.check.on_start(partition, start, context.topology);
         }

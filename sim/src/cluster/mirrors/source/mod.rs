@@ -21,7 +21,8 @@ use crate::rng::Rng;
 pub(super) const INPUT: &str = "input";
 pub(super) const OUTPUT: &str = "output";
 pub(super) const JOB_GROUP: &str = "job";
-/// Has the job's offset at the source. Its consumer moves before the promotion.
+/// A group that has the job's offset at the source. Its consumer moves to this cluster before the
+/// promotion.
 pub(super) const EARLY_GROUP: &str = "early";
 
 const BROKER_COUNT: u64 = 2;
@@ -49,7 +50,8 @@ pub(super) struct SourceCluster {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct JobOffset {
     pub(super) input: Offset,
-    /// The end of the output for all earlier input. It is also the offset's metadata.
+    /// The end of the job's output for all input below this offset. The job also stores it as the
+    /// offset's metadata.
     pub(super) output_end: Offset,
 }
 
@@ -62,7 +64,8 @@ pub(super) struct Topic {
     first_leader: u64,
     /// `None` unless the topic is compacted.
     pub(super) delete_retention_ms: Option<u64>,
-    /// Only reported. The log start moves as a fault.
+    /// The source only reports this setting, and does not apply it. Its log start moves only as a
+    /// fault.
     pub(super) retention_ms: i64,
 }
 
@@ -153,7 +156,8 @@ impl SourceCluster {
                 self.former_topics.push((name.to_owned(), topic.clone()));
                 topic.id = topic.id.map(|_| TopicId(rng.uuid()));
                 topic.logs = vec![SourceLog::default()];
-                // Without topic ids, only the errors in between show that epochs have started again.
+                // Without topic ids, break the connection. The resulting errors are the only sign
+                // that the epochs have started again.
                 self.connection += u64::from(topic.id.is_none());
                 self.restart_job();
             }

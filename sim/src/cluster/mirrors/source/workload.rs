@@ -10,7 +10,7 @@ use crate::cluster::clock::WALL_MS;
 use crate::cluster::simulation::{Phase, Simulation};
 use crate::rng::Rng;
 
-/// Other producers with transactions have the next ids.
+/// The job's producer id. Other producers with transactions have the ids that follow it.
 const JOB_PRODUCER: i64 = 0;
 const CODECS: [Compression; 4] = [
     Compression::Gzip,
@@ -55,7 +55,8 @@ impl Simulation {
             .producers
             .get(source.rng.below(self.producers.len() as u64) as usize);
         source.workload.colliding = producer.and_then(|it| it.next_identity());
-        // The mirror measures the age of tombstones by the clocks of different brokers.
+        // Pass a margin for clock drift, because the mirror measures the age of tombstones by the
+        // clocks of different brokers.
         source.step(
             self.now_ms,
             2 * self.scenario.clock_drift_max * self.now_ms / 1_000,

@@ -178,7 +178,8 @@ impl Attempt {
             Outcome::Renew | Outcome::Return => return Ok(None),
             Outcome::Release => {}
         }
-        // A stored delay uses the wall clock, so each successor can shorten it by the skew.
+        // A stored delay is measured by the wall clock, so each failover can shorten it by the
+        // clock skew.
         let failovers = other
             .stamp
             .coordinator

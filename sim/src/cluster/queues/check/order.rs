@@ -4,7 +4,7 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use crate::cluster::queues::settings::Settings;
 
-/// Covers the rounding of a drifting clock.
+/// Tolerance for the rounding errors of a drifting clock.
 const ROUNDING_MS: u64 = 2;
 
 /// One replay of a coordinator's log. A successor has a greater id.
@@ -24,7 +24,8 @@ pub(in super::super) struct Arrival {
     pub(in super::super) time_ms: u64,
 }
 
-/// The circumstances of a response. Its request took effect between `arrival` and `time_ms`.
+/// The circumstances of a response. Its request took effect at some time between `arrival` and
+/// `time_ms`.
 #[derive(Clone, Copy, Debug)]
 pub(in super::super) struct Stamp {
     pub(in super::super) arrival: Arrival,
@@ -60,7 +61,8 @@ impl Context {
                 .all(|start| stamp.log_end <= *start)
     }
 
-    /// Whether `later` must reflect the change that `confirmed` has reported as committed.
+    /// Whether the response `later` must reflect the change that the response `confirmed` has
+    /// reported as committed.
     pub(super) fn binds(&self, confirmed: &Stamp, later: &Stamp) -> bool {
         let first = confirmed.coordinator;
         let second = later.coordinator;
@@ -73,7 +75,7 @@ impl Context {
             && !later.is_superseded
     }
 
-    /// Returns the time in which the fastest clock measures a duration.
+    /// Returns the real time that passes while the fastest clock measures this duration.
     pub(super) fn shortest_ms(&self, duration_ms: u32) -> u64 {
         (u64::from(duration_ms) * 1_000 / (1_000 + self.clock_drift_max))
             .saturating_sub(ROUNDING_MS)

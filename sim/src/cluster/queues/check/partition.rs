@@ -78,7 +78,8 @@ impl PartitionCheck {
             .any(|it| self.truncations_after(offset, it).next().is_some())
     }
 
-    /// A record that one election loses and another brings back counts as a new one.
+    /// Whether two deliveries are of the same record. One that an election loses and another brings
+    /// back counts as a new record.
     fn is_same_record(&self, offset: Offset, first: &Delivery, second: &Delivery) -> bool {
         first.record == second.record
             && self
@@ -263,7 +264,8 @@ impl PartitionCheck {
         }
     }
 
-    /// A refused entry is forgotten, so any effect of it fails a later check.
+    /// Handles the result of an acknowledgement. A refused entry is forgotten, so if it has had any
+    /// effect, a later check fails.
     pub(super) fn on_acknowledged(
         &mut self,
         context: &Context,

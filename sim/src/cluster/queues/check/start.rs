@@ -15,14 +15,15 @@ use crate::cluster::check::{Checker, History, Isolation, records_of};
 pub(super) struct StartCheck {
     /// The offsets that the reset policy has chosen, each with its leader's epoch.
     pub(super) requests: Vec<(Arrival, LeaderEpoch, Offset)>,
-    /// A response that implies a committed start offset. Later requests for one have no effect.
+    /// A response that proves that a start offset is committed. Later requests to set one have no
+    /// effect.
     confirmed: Option<Stamp>,
     /// The log starts that workers have seen, each with its leader's epoch.
     pub(super) log_starts: BTreeSet<(LeaderEpoch, Offset)>,
     /// The epoch of the last position, and the first response of its coordinator with that epoch.
     aligned: Option<(LeaderEpoch, Stamp)>,
     pub(super) current: Option<Offset>,
-    /// The records below are checked, as of this number of losses.
+    /// The records below this offset were checked when the partition had had `loss_count` losses.
     checked_end: Offset,
     loss_count: usize,
 }
@@ -62,7 +63,8 @@ impl PartitionCheck {
         }
     }
 
-    /// Between a loss and the next fetch, the start offset refers to the old log, and is not checked.
+    /// Checks a described start offset. Between a loss and the next fetch it still refers to the
+    /// old log, and is not checked.
     pub(super) fn on_described(
         &mut self,
         context: &Context,

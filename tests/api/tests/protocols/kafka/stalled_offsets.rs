@@ -72,7 +72,8 @@ async fn only_a_librdkafka_producer_whose_offsets_are_missing_is_disconnected() 
         .with_key("stalled".into());
     let started = Instant::now();
     assert_eq!(searching.call(2, &find).await.error_code, 0);
-    // librdkafka would ignore an earlier connection to the coordinator.
+    // The lookup must have been delayed, because librdkafka would ignore an earlier connection to
+    // the coordinator.
     assert!(started.elapsed() > Duration::from_secs(1));
 
     let stored = kafka.call(3, &offsets).await;

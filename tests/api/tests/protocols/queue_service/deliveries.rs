@@ -167,7 +167,7 @@ async fn the_backoff_doubles_until_the_record_becomes_a_dead_letter() {
         release.acknowledgements[0].delay_ms = delay_ms;
         harness.queues().acknowledge(release).await.unwrap();
         deliveries = harness.pull("jobs", 1).await;
-        // The broker's clock has whole milliseconds.
+        // Allow one millisecond less, because the broker's clock counts whole milliseconds.
         assert!(started.elapsed() >= Duration::from_millis(expected_ms - 1));
     }
     let mut release = acknowledge_request("jobs", &deliveries, Release);

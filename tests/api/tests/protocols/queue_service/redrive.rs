@@ -76,7 +76,8 @@ async fn each_dead_letter_is_redriven_once_without_the_added_headers(mut harness
         let (counts, token) = redrive(&harness, 2, "", dry_run).await;
         assert_eq!(counts, (2, 0));
         if !dry_run {
-            // These fail again, which must not prolong this redrive.
+            // The redriven records fail again. Their new dead letters must not prolong this
+            // redrive.
             reject_all(&harness, "jobs", 2).await;
         }
         assert_eq!(

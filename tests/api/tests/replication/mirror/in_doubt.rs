@@ -96,7 +96,8 @@ async fn a_divergence_that_compaction_hides_blocks_a_planned_promotion() {
     copy.await_state(MirrorState::Mirroring).await;
     source.broker.stop().await.unwrap();
 
-    // Without a Kafka listener, the source reuses two offsets and compacts the copy's last one.
+    // While the mirror cannot reach it, the restored source reuses two offsets, and compacts away
+    // the record at the copy's last one.
     let mut source = Harness::start_on(backup, &COMPACTS).await;
     write_keys(&mut source, &["other", "plum", "plum"]).await;
     await_offsets(&mut source, &[0, 1, 3]).await;

@@ -14,7 +14,8 @@ impl<P: LeaderPartition> FetchSession<P> {
         FetchSession { offers, ..self }
     }
 
-    /// Whether the packer must tick, and [`FetchSession::poll_transfers`] must follow its changes.
+    /// Whether transfers are in progress. The packer must then tick, and
+    /// [`FetchSession::poll_transfers`] must be called after each of its changes.
     pub fn has_transfers(&self) -> bool {
         !self.awaiting_transfer.is_empty() || self.offers.as_ref().is_some_and(|it| !it.is_empty())
     }
@@ -25,7 +26,8 @@ impl<P: LeaderPartition> FetchSession<P> {
         }
     }
 
-    /// Resumes the waiting fetches. The result must not overtake earlier responses.
+    /// Resumes the fetches that wait for transfers. The returned notices must be sent after all
+    /// earlier responses.
     pub fn poll_transfers(&mut self, now_ms: u64) -> Notices {
         let has_transfers = self.has_transfers();
         let offers = self.offers.as_mut().filter(|_| has_transfers);
@@ -37,8 +39,9 @@ impl<P: LeaderPartition> FetchSession<P> {
         notices
     }
 
-    /// Chooses the path of a response's records. While they wait, only a high watermark that
-    /// consumers await is sent.
+    /// Chooses whether a response's records go directly or through the bucket. While they wait for
+    /// the bucket, a response is sent only if consumers on the follower wait for its high
+    /// watermark.
     pub(super) fn route(
         &mut self,
         planned: PlannedResponse,

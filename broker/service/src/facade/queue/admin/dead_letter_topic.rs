@@ -1,5 +1,6 @@
-//! The choice of a dead-letter topic. The broker writes there with its own authority, so the caller
-//! who chooses it must be allowed to copy the queue's records there.
+//! The choice of a dead-letter topic. The broker writes dead letters with its own authority. So the
+//! caller who chooses the topic must be allowed to read the queue's topics, and to write to this
+//! one.
 
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{
@@ -31,7 +32,8 @@ impl Broker {
             .transpose()
     }
 
-    /// Checks a change of a group's settings. As in Kafka, the topic may be created or opt in later.
+    /// Checks that the caller may make this change to a queue's dead-letter settings. As in Kafka,
+    /// the dead-letter topic need not exist or have opted in yet.
     pub(in crate::facade) async fn check_dead_letter_change(
         &self,
         principal: &Principal,
@@ -64,7 +66,8 @@ impl Broker {
         for topic in topics.iter().filter_map(|it| image.topic_by_id(*it)) {
             self.authorize(principal, Action::Read, Resource::Topic(&topic.name))?;
         }
-        // A dead letter names its queue without the namespace, so a redrive could not tell them apart.
+        // A dead letter names its queue without the namespace. If two queues of the same name
+        // shared this topic, a redrive could not tell their dead letters apart.
         let is_ambiguous = |other: &GroupKey| {
             other.name() == key.name()
                 && other != key
@@ -87,7 +90,8 @@ impl Broker {
         })
     }
 
-    /// Creates the topic, or lets an existing one opt in. That one keeps its retention.
+    /// Creates the dead-letter topic. If it exists, this only makes it opt in to dead letters, and
+    /// leaves its retention as it is.
     pub(super) async fn prepare_dead_letter_topic(
         &self,
         principal: &Principal,
@@ -130,7 +134,8 @@ impl Broker {
         .map(drop)
     }
 
-    /// The topic keeps everything, is as durable as the queue's topics, and fits their largest records.
+    /// Plans a dead-letter topic that has unlimited retention, is as durable as the queue's topics,
+    /// and accepts their largest records.
     fn dead_letter_plan(
         &self,
         target: &TopicName,

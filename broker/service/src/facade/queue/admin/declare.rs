@@ -1,7 +1,8 @@
 //! Creates and changes queues.
 //!
-//! All checks come before the first change. The changes follow in an order in which each prefix is
-//! safe: dead-letter topic, settings, queue, start offsets. A repeated call completes a failed one.
+//! All checks run before the first change. The changes are then made in this order: dead-letter
+//! topic, settings, queue, start offsets. It is safe to stop after any of them, and repeating a
+//! failed call completes it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,14 +27,15 @@ use crate::storage::partition::read::Position;
 
 const START_CONCURRENCY: usize = 64;
 
-/// The defaults that differ from Kafka's, besides the dead-letter topic.
+/// The defaults of a declared queue that differ from Kafka's. The dead-letter topic differs too,
+/// but its default depends on the queue's name.
 const DEFAULTS: [(&str, &str); 4] = [
     (QueueSettings::BACKOFF, "1000"),
     (QueueSettings::COPY_RECORD, "true"),
     (QueueSettings::ISOLATION, "read_committed"),
     (QueueSettings::RESET_POLICY, "earliest"),
 ];
-/// The other settings that a declaration covers.
+/// The settings that keep Kafka's defaults. A declaration that replaces the settings deletes them.
 const KAFKA_DEFAULTS: [&str; 4] = [
     QueueSettings::LOCK_DURATION,
     QueueSettings::DELIVERY_LIMIT,
@@ -48,12 +50,13 @@ pub struct QueuePlan {
     pub topics: Vec<String>,
     /// By the keys that [`QueueSettings`] defines.
     pub settings: BTreeMap<&'static str, String>,
-    /// Whether the other settings return to their defaults.
+    /// Whether the settings that `settings` omits return to their defaults.
     pub replaces_settings: bool,
 }
 
 impl Broker {
-    /// A declaration that changes no setting and adds no topic needs only a worker's permissions.
+    /// Creates or changes a queue. If it changes no setting and adds no topic, the caller needs
+    /// only a worker's permissions.
     #[boxed]
     pub async fn declare_queue(
         &self,
@@ -113,7 +116,8 @@ impl Broker {
         Ok(())
     }
 
-    /// A new queue keeps the settings that a Kafka tool has stored for its name.
+    /// Returns the change of settings that a plan means. A Kafka tool may have stored settings
+    /// under the name before the queue exists. A new queue keeps those instead of our defaults.
     fn declared_settings(
         &self,
         key: &GroupKey,
@@ -135,7 +139,8 @@ impl Broker {
         }
         let name = QueueSettings::DEAD_LETTER_TOPIC;
         let target = match settings.get(name) {
-            // The validation of the settings reports an invalid name.
+            // An invalid name is left as it is here. The validation of the settings reports it
+            // later.
             Some(given) => self.dead_letter_topic_name(given).ok(),
             None if takes_default(name) => Some(self.default_dead_letter_topic(key)?),
             None => None,
@@ -161,7 +166,8 @@ impl Broker {
         if name.namespace() != self.default_namespace() {
             return Ok(name);
         }
-        // The queue `shop.jobs`, which Kafka clients can use, belongs to the tenant `shop`.
+        // Kafka clients write a tenant's names as `shop.jobs`. Resolve the name as they would, so
+        // that the dead-letter topic belongs to the same tenant as the queue.
         self.dead_letter_topic_name(name.name())
     }
 
@@ -176,14 +182,16 @@ impl Broker {
             .map(drop)
     }
 
-    /// Waits until the coordinator's broker knows the current settings and topics, as it must to report stable offsets.
+    /// Waits until the coordinator's broker knows the current settings and topics. A request for
+    /// stable offsets makes it catch up with the metadata, so this sends an empty one.
     async fn confirm_coordinator_image(&self, key: &GroupKey) -> Result<(), BrokerError> {
         self.group_offsets(&Principal::local(), key, Some(Vec::new()), true)
             .await
             .map(drop)
     }
 
-    /// Sets the missing start offsets. Otherwise `latest` would skip the records before the first worker.
+    /// Sets the missing start offsets now. If the first worker's fetch set them, the policy
+    /// `latest` would skip all records produced until then.
     async fn start_queue_topic(&self, key: &GroupKey, topic: TopicId) -> Result<(), BrokerError> {
         let image = self.image();
         let Some(topic) = image.topic_by_id(topic) else {

@@ -16,7 +16,8 @@ use super::messages::{QueueFetch, QueueFetched, QueueRecords};
 use crate::facade::Broker;
 use crate::runtime::memory::Tenant;
 
-/// Dropping it returns the records to the queue, and their deliveries do not count.
+/// Records acquired for a member. Dropping this value returns them to the queue without counting
+/// their deliveries.
 pub(super) struct Acquired {
     pub(super) broker: Arc<Broker>,
     group: GroupKey,
@@ -24,7 +25,7 @@ pub(super) struct Acquired {
     parts: Vec<Part>,
     pub(super) records: u64,
     pub(super) bytes: usize,
-    /// Lacks the partitions.
+    /// The response so far, without its partitions. [`Acquired::deliver`] adds them from `parts`.
     pub(super) response: QueueFetched,
 }
 
@@ -53,8 +54,10 @@ impl Acquired {
         }
     }
 
-    /// A partition continues only after the offsets that were offered before. That keeps the ranges
-    /// in order, and leaves out the records that the coordinator delivers alone.
+    /// Whether this fetch may acquire more from a partition, starting at `from`. It may only move
+    /// past the offsets that it has already offered to the coordinator. That keeps its ranges in
+    /// order, and stops it from taking a suspect record that the coordinator has held back to
+    /// deliver alone.
     pub(super) fn may_continue(
         &self,
         partition: PartitionKey,
@@ -93,7 +96,8 @@ impl Acquired {
             .sum::<u64>();
         part.offered_end = offered_end;
         part.ranges.extend(ranges);
-        // If this exceeds the budget, the buffer is dropped and the next read waits.
+        // This charge may exceed the budget. The dispatcher then drops the buffer, and the next
+        // read waits for memory.
         self.broker
             .memory
             .responses

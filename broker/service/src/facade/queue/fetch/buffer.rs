@@ -19,7 +19,8 @@ pub(super) struct Buffer {
     pub(super) format: ReadFormat,
     pub(super) leader_epoch: LeaderEpoch,
     pub(super) contents: Contents,
-    /// Shared with the responses, whose bytes are slices of the payload.
+    /// The payload's reservation. Responses share it, because their bytes are slices of the
+    /// payload.
     pub(super) memory: Arc<ResponseMemory>,
 }
 
@@ -33,7 +34,8 @@ pub(super) struct Contents {
 /// A decoded record, or a stored batch other than a marker or a filler.
 struct Entry {
     offsets: Range<Offset>,
-    /// For a record, only the length has a meaning.
+    /// The position of a stored batch in the payload. For a decoded record, only the length of the
+    /// range is meaningful.
     bytes: Range<usize>,
 }
 
@@ -43,7 +45,7 @@ pub(super) struct Capacity {
     pub(super) records: u32,
     pub(super) bytes: usize,
     pub(super) completes_batch: bool,
-    /// An empty response accepts one entry of any size.
+    /// Whether the response has no records yet. It then accepts one entry of any size.
     pub(super) is_empty: bool,
 }
 
@@ -85,7 +87,8 @@ impl Contents {
         }
     }
 
-    /// Returns the memory that the read has not reserved.
+    /// Returns the memory of the index and of the decoded records' structs, which the read's
+    /// reservation does not cover.
     pub(super) fn overhead_bytes(&self) -> usize {
         let record_bytes = |it: &StoredRecord| size_of_val(it) + size_of_val(&*it.record.headers);
         size_of_val(&*self.entries)
@@ -102,8 +105,9 @@ impl Contents {
             .checked_div(last.offsets.end.since(first.offsets.start) as usize)
     }
 
-    /// Describes the offsets from `from` on that a fetch could take. They exceed its record limit,
-    /// because some may be locked or done. Returns `None` if the first entry does not fit.
+    /// Returns the offsets from `from` on that a fetch offers to the coordinator. It offers more
+    /// than its record limit, because some may be locked or done. Returns `None` if the first entry
+    /// does not fit.
     pub(super) fn offer(
         &self,
         leader_epoch: LeaderEpoch,
@@ -138,7 +142,8 @@ impl Contents {
         })
     }
 
-    /// Adds the entries that overlap `ranges` and follow the selected ones. Returns their size.
+    /// Adds the entries that overlap `ranges` to the selection, except those that it already has.
+    /// Returns their size.
     pub(super) fn select(&self, ranges: &[AcquiredRange], selection: &mut Selection) -> usize {
         let mut size = 0;
         for AcquiredRange { offsets, .. } in ranges {

@@ -1,4 +1,5 @@
-//! A broker's knowledge of one partition of a queue. It may be outdated, which only acquires less.
+//! A broker's view of one partition of a queue. An outdated view is harmless: a fetch then only
+//! acquires fewer records.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,7 +32,8 @@ pub(super) struct Cursor {
     pub(super) bounds: Option<Bounds>,
     /// Reported to fetches until the partition recovers.
     pub(super) error: Option<BrokerError>,
-    /// The start of the last read or acquisition. The partition with the oldest is served first.
+    /// The time at which the last read or acquisition started. The partition that has waited
+    /// longest is served first.
     pub(super) served_at: Instant,
     pub(super) used_at: Instant,
     /// The highest position so far. Lower ones are redeliveries.
@@ -52,13 +54,13 @@ pub(super) enum State {
     Unchecked,
     /// The log has records at this offset.
     Readable(Leader, Offset),
-    /// A partition has one job at a time.
+    /// A job has been running since this time. A partition has one job at a time.
     Busy(Job, Instant),
     /// Waits for the log to grow beyond this offset, or for a redelivery.
     AtEnd(Leader, Offset),
     /// Waits for the coordinator, usually because too many records are unfinished.
     Blocked,
-    /// Waits until then after an error.
+    /// Waits until this time, after an error.
     Backoff(Instant),
 }
 
@@ -66,7 +68,7 @@ pub(super) enum State {
 pub(super) enum Job {
     Prepare,
     Read,
-    /// A call to the coordinator alone.
+    /// A request that involves only the coordinator, and not the partition's leader.
     Call,
 }
 
@@ -91,7 +93,8 @@ impl Cursor {
         matches!(self.state, State::AtEnd(..) | State::Blocked)
     }
 
-    /// A job or a backoff is followed by a check anyway.
+    /// Schedules a new check. A cursor that is busy or backing off is left alone, because it is
+    /// checked afterwards anyway.
     pub(super) fn recheck(&mut self) {
         if !matches!(self.state, State::Busy(..) | State::Backoff(_)) {
             self.state = State::Unchecked;
@@ -204,7 +207,8 @@ impl Cursor {
             _ => QUEUE_REFRESH_INTERVAL,
         };
         self.state = State::Backoff(now + backoff);
-        // An operator may move the start offset past damaged records.
+        // Request the position again before the retry: an operator may have moved the start offset
+        // past damaged records.
         self.error = Some(error);
         self.is_stale = true;
         self.bounds = None;

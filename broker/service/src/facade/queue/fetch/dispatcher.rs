@@ -40,7 +40,7 @@ pub(super) enum Message {
 pub(super) struct Dispatcher {
     broker: Arc<Broker>,
     group: GroupKey,
-    /// The source of `settings`.
+    /// The image from which `settings` were read.
     image: Arc<Image>,
     settings: QueueSettings,
     topics: Vec<TopicId>,
@@ -56,12 +56,13 @@ pub(super) struct Dispatcher {
     jobs: FuturesUnordered<BoxFuture<'static, Completion>>,
     watches: Watches,
     used_at: Instant,
-    /// The time of the current step, and the latest time for the next.
+    /// The time at which the current step began.
     now: Instant,
     wake_at: Instant,
 }
 
-/// Only a refresh leads to `Serving`.
+/// The dispatcher starts jobs only while it is `Serving`. A successful refresh of the topics leads
+/// there.
 enum Status {
     Loading,
     Serving,
@@ -158,7 +159,7 @@ impl Dispatcher {
         }
         let settings = image.group_settings(&self.group).queue();
         if settings != self.settings {
-            // Both depend on the isolation level.
+            // Buffers and watches depend on the isolation level, which may have changed.
             self.cursors.values_mut().for_each(Cursor::drop_buffers);
             self.watches = Watches::default();
         }
@@ -173,7 +174,8 @@ impl Dispatcher {
             Message::Fetch(mut fetch) => {
                 self.used_at = self.now;
                 self.observe_image();
-                // The client's heartbeat may just have added a topic.
+                // The fetch names a topic that we do not know. The client's heartbeat may just have
+                // added it to the queue, so refresh now.
                 if !self.admit(&mut fetch)
                     && self.refresh.is_none()
                     && matches!(self.status, Status::Serving)
@@ -242,7 +244,8 @@ impl Dispatcher {
             let mut topics = broker.request_queue_topics(&group).await?;
             topics.sort_unstable();
             if topics != known {
-                // The image must have the new topics, and the isolation level that was set before.
+                // Catch up with the metadata, so that the image has the new topics, and any
+                // isolation level that was set before they were added.
                 broker.confirm_image().await?;
             }
             Ok(topics)
@@ -313,7 +316,7 @@ impl Dispatcher {
         }
     }
 
-    /// Returns `None` if the fetch has nothing to wait for.
+    /// Returns the time until which the fetch waits, or `None` if it has nothing to wait for.
     fn wait_end(&self, fetch: &PendingFetch) -> Option<Instant> {
         if !fetch.is_open() || self.now >= fetch.final_deadline {
             return None;

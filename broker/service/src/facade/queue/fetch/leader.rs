@@ -66,7 +66,8 @@ impl Leader {
                 Position::Earliest
             }
             Preparation::Start { .. } => reset_position(broker, group).await?,
-            // A leader that may be deposed does not report its end.
+            // Aligning with a deposed leader would be wrong. Request the latest offset, which a
+            // leader reports only while it is sure that it still leads.
             Preparation::Align { .. } => Position::Latest,
         };
         let (offset, bounds) = self.resolve(broker, position).await?;
@@ -107,7 +108,8 @@ impl Leader {
         Ok(update)
     }
 
-    /// Returns only the bounds if the log now starts after `from`.
+    /// Reads from `from` into a buffer. If the log now starts after `from`, the update has only the
+    /// new bounds.
     pub(super) async fn read(
         &self,
         broker: &Broker,
@@ -120,7 +122,9 @@ impl Leader {
         let (fetched, mut memory) = broker
             .read_partition(tenant, self.entry(from, bytes_max), format)
             .await;
-        // Without a dead-letter topic, a rejection would discard records that no worker has seen.
+        // Reject a batch that cannot be decoded, so that it does not block the partition. Do so
+        // only if there is a dead-letter topic; otherwise records that no worker has seen would be
+        // discarded.
         if let Err(error) = &fetched.result
             && let Some((batch, cause)) = error.undecodable_batch()
             && broker.queue_settings(group).dead_letter_topic.is_some()
@@ -173,7 +177,8 @@ impl Leader {
         })
     }
 
-    /// Fails in another leader epoch, whose offsets may belong to other records.
+    /// Resolves a position at the leader. Fails if the leader epoch has changed, because the same
+    /// offsets may then hold other records.
     async fn resolve(
         &self,
         broker: &Broker,
@@ -201,7 +206,8 @@ pub(super) async fn request_positions(
 }
 
 async fn reset_position(broker: &Broker, group: &GroupKey) -> Result<Position, BrokerError> {
-    // An outdated policy would skip records for good.
+    // Catch up with the metadata first. A start offset that an outdated policy chose could skip
+    // records for good.
     broker.confirm_image().await?;
     Ok(match broker.queue_settings(group).reset_policy {
         ResetPolicy::Earliest => Position::Earliest,

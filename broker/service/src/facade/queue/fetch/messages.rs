@@ -15,7 +15,9 @@ use crate::storage::partition::fetch::{Payload, ReadFormat};
 pub struct QueueFetch {
     pub group: GroupKey,
     pub holder: Holder,
-    /// One that is denied, missing or has another leader than a direct client expects ends the wait.
+    /// The partitions to read. The fetch does not wait if one of them is denied, is missing, or is
+    /// not led by this broker although the client expects that.
+    ///
     /// `None` selects all topics of the queue, and the caller must be allowed to read each.
     pub partitions: Option<Vec<PartitionKey>>,
     pub format: ReadFormat,
@@ -26,7 +28,8 @@ pub struct QueueFetch {
     /// The first batch or record is returned even if it is larger.
     pub bytes_max: usize,
     pub wait: Duration,
-    /// Closed if the unread response holds memory that other requests are waiting for.
+    /// The client's connection. It is closed if it leaves the response unread while other requests
+    /// wait for that memory.
     pub reader: CloseHandle,
 }
 
@@ -50,6 +53,6 @@ pub struct QueueRecords {
     pub topic: Arc<str>,
     /// In ascending order.
     pub ranges: Vec<AcquiredRange>,
-    /// The batches that overlap the ranges, or exactly their records.
+    /// The stored batches that overlap the ranges, or the decoded records of exactly these ranges.
     pub payload: Payload,
 }

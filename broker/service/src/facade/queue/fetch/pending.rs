@@ -25,11 +25,13 @@ pub(super) struct PendingFetch {
     pub(super) request: QueueFetch,
     pub(super) principal: Principal,
     pub(super) acquired: Acquired,
-    /// From then on, the fetch waits only for reads and acquisitions, not for new records.
+    /// After this time, the fetch no longer waits for new records. It still waits for reads and
+    /// acquisitions of existing ones.
     pub(super) deadline: Instant,
-    /// From then on, it waits for nothing.
+    /// After this time, the fetch responds with whatever it has.
     pub(super) final_deadline: Instant,
-    /// Set if the wait is too short for the watches to report records that exist already.
+    /// Whether idle partitions must be checked again before an empty response. It is set if the
+    /// wait is so short that the watches might not report existing records in time.
     pub(super) needs_recheck: bool,
     /// Set once it takes no further records.
     is_complete: bool,
@@ -162,7 +164,8 @@ impl PendingFetch {
             return Err(Rejection::NotCoordinator.into());
         };
         if let Some(last) = ranges.last() {
-            // Such a record may crash its worker, so the coordinator has separated it from the next.
+            // A record that has failed this often may crash its worker, so the coordinator delivers
+            // it apart from others. The fetch must then take no further records.
             let is_suspect = last.is_suspect(delivery_limit);
             self.acquired.add(partition, buffer, offered_end, ranges);
             self.acquired.response.lock_duration_ms = lock_duration_ms;

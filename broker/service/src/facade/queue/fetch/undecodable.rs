@@ -1,4 +1,5 @@
-//! Rejects a batch that the broker cannot decode for a worker, which would stop its partition.
+//! Rejects a batch that the broker cannot decode for a worker. Otherwise the batch would block its
+//! partition.
 
 use std::ops::Range;
 
@@ -15,7 +16,8 @@ use crate::facade::Broker;
 use crate::runtime::error::BrokerError;
 
 impl Leader {
-    /// There are no records between `from` and the batch. Returns the next position.
+    /// Locks and rejects the batch, and returns the next position. There must be no records between
+    /// `from` and the batch.
     pub(super) async fn reject_batch(
         &self,
         broker: &Broker,

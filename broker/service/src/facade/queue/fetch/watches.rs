@@ -1,7 +1,9 @@
-//! Waits for a queue's idle partitions, with a few calls to the coordinator and to each remote leader.
+//! Waits for a queue's idle partitions, with a few calls to the coordinator and to each remote
+//! leader.
 //!
-//! A partition that becomes idle gets a further call. Replacing the running one would reset a stream
-//! for each record, and HTTP/2 closes a connection on which many responses cross their resets.
+//! When another partition becomes idle, it gets an additional call. Replacing the running call
+//! instead would reset an HTTP/2 stream for each record, and HTTP/2 closes a connection on which
+//! too many responses arrive for streams that were reset.
 
 use std::collections::BTreeMap;
 use std::future::poll_fn;
@@ -34,7 +36,7 @@ pub(super) struct Watches {
     coordinator: Vec<Watch<Position, Result<Vec<Position>, BrokerError>>>,
     leaders: BTreeMap<BrokerId, Vec<LeaderWatch>>,
     waiter: Arc<Waiter>,
-    /// The replicas with which `waiter` is registered, and its tokens.
+    /// The local replicas with which `waiter` is registered.
     replicas: BTreeMap<PartitionKey, Weak<PartitionHandle>>,
     tokens: BTreeMap<usize, PartitionKey>,
     next_token: usize,
@@ -47,15 +49,15 @@ struct Watch<Known, Output> {
     call: BoxFuture<'static, Output>,
 }
 
-/// Returns no bounds for a partition with an error.
+/// A watch on a remote leader. Its result has `None` for a partition with an error.
 type LeaderWatch = Watch<Offset, Vec<Option<Bounds>>>;
 
 fn is_watched<K: PartialEq, O>(watches: &[Watch<K, O>], key: &PartitionKey, known: &K) -> bool {
     watches.iter().any(|it| it.known.get(key) == Some(known))
 }
 
-/// If there are `count_max` watches, cancels all once the newest has run for `interval`. Returns
-/// that time if it is still ahead.
+/// Makes room for another watch. With `count_max` watches running, it cancels them all, but only
+/// once the newest has run for `interval`. If that is still in the future, it returns that time.
 fn make_space<K, O>(
     watches: &mut Vec<Watch<K, O>>,
     count_max: usize,
@@ -74,7 +76,8 @@ fn make_space<K, O>(
 }
 
 impl Watches {
-    /// Extends the watches to all idle partitions. Returns the time at which to repeat that, if any.
+    /// Starts watches for the idle partitions that have none. If some must wait, returns the time
+    /// at which to call this again.
     pub(super) fn update(
         &mut self,
         broker: &Arc<Broker>,
@@ -89,7 +92,8 @@ impl Watches {
             };
             match &leader.route {
                 Route::Local(partition) => {
-                    // The log may have grown before the registration.
+                    // The log may have grown just before the registration, which would wake nobody.
+                    // Check once more.
                     if let Some(token) = self.watch_replica(&partition.handle)
                         && partition.bounds().is_ok_and(|it| it.read_end() != *end)
                     {
@@ -107,7 +111,8 @@ impl Watches {
         repeat_at
     }
 
-    /// Returns the token of a new registration.
+    /// Registers the waiter with a local replica, and returns the token. Returns `None` if it is
+    /// already registered.
     fn watch_replica(&mut self, handle: &Arc<PartitionHandle>) -> Option<usize> {
         if self.replicas.get(&handle.key).map(Weak::as_ptr) == Some(Arc::as_ptr(handle)) {
             return None;
@@ -230,7 +235,8 @@ impl Watches {
         while let Some((known, positions)) = take_ended(&mut self.coordinator, context) {
             result = Poll::Ready(Ok(()));
             for ((key, known), position) in known.into_iter().zip(positions?) {
-                // Otherwise an acquisition has returned a position that may be newer.
+                // Update only a cursor that is still at the watched position. If it has moved, an
+                // acquisition has returned a position that may be newer than this one.
                 if let Some(cursor) = cursors
                     .get_mut(&key)
                     .filter(|it| it.position == known && known != position)
@@ -277,7 +283,8 @@ async fn wait_for_leader(
         bounds.is_some_and(|it| entry.position != read::Position::Offset(it.read_end().to_i64()))
     });
     if !has_grown {
-        // A leader that fails or shuts down responds at once.
+        // A leader that fails or shuts down responds at once. Wait, so that the watch does not
+        // spin.
         sleep_until(started + LEADER_POLL_INTERVAL).await;
     }
     bounds

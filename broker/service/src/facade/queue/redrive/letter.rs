@@ -47,7 +47,8 @@ impl DeadLetter {
     }
 }
 
-/// Returns the copies of the leading letters from one partition. Only the first may exceed `bytes_max`.
+/// Returns the copied records of the first letters, as long as they come from the same partition
+/// and fit into `bytes_max`. The first is returned even if it is larger.
 pub(super) fn batch(letters: &[DeadLetter], records_max: usize, bytes_max: usize) -> Vec<Record> {
     let mut partitions =
         letters.chunk_by(|a, b| (&a.topic, a.partition) == (&b.topic, b.partition));

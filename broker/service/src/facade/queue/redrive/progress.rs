@@ -1,6 +1,7 @@
-//! The progress of redrives: the start offsets of a second queue, on the dead-letter topic.
+//! Stores how far a redrive has read the dead-letter topic, as the start offsets of a second queue.
 //!
-//! A consumer group's offsets would expire, and the next redrive would repeat every dead letter.
+//! A consumer group would not do: its offsets expire, and the next redrive would then repeat every
+//! dead letter.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -37,7 +38,8 @@ impl RedriveLocks {
 }
 
 impl Broker {
-    /// Returns the offsets that remain in each partition. A token can skip letters only in a dry run.
+    /// Returns the offsets that remain in each partition. They start at the stored progress. Only a
+    /// dry run, which stores none, takes its start from the page token.
     pub(super) async fn redrive_ranges(
         &self,
         key: &GroupKey,
@@ -102,7 +104,8 @@ impl Broker {
     }
 }
 
-/// The common prefix gives both queues the same tenant.
+/// Returns the key of the queue that stores the progress. It starts with the original key, so both
+/// belong to the same tenant.
 fn progress_key(key: &GroupKey) -> Result<GroupKey, BrokerError> {
     GroupKey::parse(&format!("{key}{REDRIVE_SUFFIX}")).map_err(|error| {
         BrokerError::invalid(

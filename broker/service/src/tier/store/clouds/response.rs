@@ -21,8 +21,9 @@ pub(super) async fn classify(response: Response<HttpBody>) -> opendal::Result<Re
     let text = body.to_bytes();
     let ErrorBody { code, message } = ErrorBody::read(&parts.headers, &text);
     let kind = error_kind(status, &code);
-    // Google labels plain text and empty bodies as HTML. A proxy in front of a real store sends a
-    // page while that store is down or busy.
+    // Detect a web page, which a proxy in front of a store sends while the store is down or busy.
+    // The content type is not enough, because Google also labels plain text and empty bodies as
+    // HTML.
     let is_page = is_labelled_html(&parts.headers)
         && !parts.headers.contains_key(GOOGLE_REQUEST_ID)
         && is_html(&text);
@@ -183,7 +184,8 @@ impl ErrorBody {
                 message: String::from_utf8_lossy(body).replace("&#39;", "'"),
             },
         };
-        // Google's JSON API has one code for a missing object and a missing bucket.
+        // Google's JSON API has the same code for a missing object and a missing bucket, so look at
+        // the message.
         if error_body
             .message
             .starts_with("The specified bucket does not exist")

@@ -14,7 +14,8 @@ struct HeaderTransport {
     storage_class: Option<HeaderValue>,
 }
 
-/// The operator must already sign its requests, because the signature covers these headers.
+/// Adds the headers. `operator` must already sign its requests, so that the headers are added
+/// before the signature, which must cover them.
 pub(super) fn with_headers(operator: Operator, options: &S3Options) -> anyhow::Result<Operator> {
     let value = |text: &Option<String>| text.as_deref().map(HeaderValue::from_str).transpose();
     let transport = HttpTransporter::new(HeaderTransport {
@@ -40,8 +41,9 @@ impl HttpTransport for HeaderTransport {
                 );
                 headers.insert("x-amz-server-side-encryption-aws-kms-key-id", key.clone());
             }
-            // Only segments are written without a condition. Manifests are small and short-lived, and
-            // the cheaper classes charge for a minimum size and time.
+            // Set the storage class only on segments, which are the only objects written without a
+            // condition. Manifests are small and short-lived, and the cheaper classes charge for a
+            // minimum size and time.
             if let Some(class) = &self.storage_class
                 && !headers.contains_key(header::IF_NONE_MATCH)
             {

@@ -96,7 +96,7 @@ async fn capped_connections_alone() {
     }
 }
 
-/// The stored state comes first, so that it is at its limit when the other loads peak.
+/// The loads that store state run first, so that it is at its limit when the other loads peak.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs root and a release build"]
 async fn capped_together() {
@@ -127,7 +127,8 @@ async fn capped_small_broker_sheds_active_connections() {
     ];
     let site = cap.start(&settings).await;
     site.prepare_loads().await;
-    // Stalled readers use up the tenant's calls, so that most producers cannot connect beside them.
+    // Measure the producers alone first. Beside stalled readers, which use up the tenant's calls,
+    // most of them cannot connect.
     site.measure(&[(Load::ThrottledProducers, Protocol::Grpc)], 18);
     let loads = [Load::ThrottledProducers, Load::StalledReaders];
     site.measure(&loads.map(|it| (it, Protocol::Grpc)), 18);
@@ -156,12 +157,13 @@ async fn use_briefly(site: &Site, round: usize) {
         shop.produce(topic, 0..3, &batch(&[&"x".repeat(50_000)]), None)
             .await
             .unwrap();
-        // An id stays for a week, so an application reuses it.
+        // A transactional id is kept for a week, so reuse ids, as an application would.
         shop.commit_transaction(&format!("shop.{}", round % 100), topic)
             .await
             .unwrap();
     }
-    // The groups' logs are deleted in whole segments. This fills one of each in about three minutes.
+    // The groups' logs are deleted in whole segments. These commits fill one segment of each log in
+    // about three minutes.
     site.commit_large_offsets(&format!("shop.{}", round % 32), 100)
         .await;
     for _ in 0..8 {
@@ -210,7 +212,8 @@ async fn soak_memory_descriptors_and_disk_use_level_off() {
             *memory = site.resident_mib().max(*memory);
             disk_samples.push(directory_bytes(site.process.broker.data_dir()) >> 20);
         }
-        // The peak depends on how many of the groups' segments are nearly full at once.
+        // Use the mean, because the peak depends on how many of the groups' segments are nearly
+        // full at once.
         *disk = disk_samples.iter().sum::<u64>() / disk_samples.len() as u64;
         println!(
             "{round} rounds: at most {memory} MiB of memory and {descriptors} descriptors, {disk} MiB of disk on average"

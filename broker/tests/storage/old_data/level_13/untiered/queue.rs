@@ -7,7 +7,7 @@ use headwater_proto::v1::DeliveryOutcome::{Reject, Release};
 use crate::Harness;
 
 const REASON: &str = "unknown airport";
-/// The longest delay. It has passed in a fixture of an earlier day.
+/// The longest allowed delay. If the fixture was written on an earlier day, it has passed.
 const DELAY_MS: i32 = 86_400_000;
 
 pub(super) async fn write(harness: &mut Harness) {

@@ -1,7 +1,7 @@
 //! Chooses the partitions to prepare, read and acquire from, and applies the results.
 //!
-//! A read belongs to no fetch. If it is slow, the fetch takes another partition's records, and a
-//! later one takes these.
+//! A read is not tied to the fetch that caused it. If it is slow, that fetch takes another
+//! partition's records, and a later fetch uses the result.
 
 use headwater_core::group::queue::{Position, Request};
 use headwater_core::reason::Reason;
@@ -58,7 +58,8 @@ impl Dispatcher {
         }
     }
 
-    /// Slow jobs do not count, so that they cannot stop the other partitions.
+    /// Counts the running jobs of one kind, to limit them. Slow jobs are left out, so that they
+    /// cannot use up the limit and stop the other partitions.
     fn count_jobs(&self, job: Job) -> usize {
         let counts = |state: &State| matches!(state, State::Busy(it, since) if *it == job && self.now < *since + QUEUE_SLOW_READ);
         self.cursors.values().filter(|it| counts(&it.state)).count()
@@ -124,7 +125,8 @@ impl Dispatcher {
         }
     }
 
-    /// Returns `None` if the partition has no buffer that a fetch accepts.
+    /// Lets the oldest suitable fetch acquire from the partition's buffer. Returns `None` if there
+    /// is no such buffer or fetch.
     fn start_acquisition(&mut self, key: PartitionKey) -> Option<()> {
         let cursor = self.cursors.get_mut(&key)?;
         let (buffer, from) = cursor.buffer()?;

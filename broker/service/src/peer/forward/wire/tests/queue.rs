@@ -1,4 +1,5 @@
-//! Every request, response and error of queues. Fields of one type differ in value, so a swap shows.
+//! Round trips of every request, response and error of queues. Fields of the same type have
+//! different values, so that a swap is noticed.
 
 use std::ops::Range;
 
