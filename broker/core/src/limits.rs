@@ -356,8 +356,8 @@ pub const SYNC_THREADS_PER_ROUND_MAX: usize = 8;
 /// consumers can still commit offsets. The rest of the reserve is kept for operations that free
 /// space.
 pub const GROUPS_RESERVE_DIVISOR: u64 = 4;
-/// A truncation waits until half of the disk's reserve is free, but at least this much, and at most
-/// [`TRUNCATION_SPACE_BYTES_MAX`].
+/// A truncation writes small files, so it waits for free space on the disk. It needs half the size
+/// of the disk's reserve, clamped between this and [`TRUNCATION_SPACE_BYTES_MAX`].
 pub const TRUNCATION_SPACE_BYTES_MIN: u64 = 32 << 10;
 pub const TRUNCATION_SPACE_BYTES_MAX: u64 = 4 << 20;
 /// The wall clock is distrusted if it moves further than this relative to the monotonic clock.

@@ -98,7 +98,9 @@ struct Caller {
     /// The producer and the transaction of this connection's last AddPartitionsToTxn or
     /// AddOffsetsToTxn.
     last_added: Mutex<Option<(Producer, Serial)>>,
-    /// Checked for stalled offsets when the connection is next idle.
+    /// The transactional id of the last AddOffsetsToTxn. When the connection is next idle, the
+    /// broker checks whether the transaction's offsets have reached the group's coordinator; see
+    /// `stalled_offsets`.
     watched_transaction: Mutex<Option<TransactionalId>>,
     software: software::Software,
     drain: Arc<drain::Drain>,

@@ -16,7 +16,8 @@ pub(crate) struct Overlap {
     /// The first offset that is not compared yet.
     pub(crate) next: Offset,
     end: Offset,
-    /// The last local record. `None` once the source has returned an equal one.
+    /// The last local record, while the source has not returned an equal one. Once it has, this
+    /// becomes `None`.
     pub(crate) unmatched: Option<RecordDigest>,
     /// An offset at which the two sides have different records.
     pub(crate) conflict: Option<Offset>,

@@ -31,8 +31,8 @@ pub struct LeaderState {
     pub log_start: Offset,
     pub last_stable_offset: Offset,
     pub log_end: Offset,
-    /// Set to the topic's revision once the leader has stopped accepting batches because of that
-    /// revision.
+    /// Set while the topic is read-only and not even a mirror may append. It holds the topic's
+    /// revision, which shows that the leader has applied the change that stopped the appends.
     pub stopped_revision: Option<Revision>,
 }
 

@@ -136,7 +136,8 @@ pub struct Manifest {
     pub entries: Vec<Entry>,
     /// The highest offset that any compaction pass has reached, finished or not.
     pub first_dirty_offset: Offset,
-    /// Records below this offset may have replaced earlier ones, also in an unfinished pass.
+    /// Compaction has mapped the keys below this offset, in a finished or an unfinished pass. So
+    /// any record below it may have caused the removal of an earlier record with the same key.
     pub mapped_end: Offset,
     /// The result of the finished passes.
     pub progress: Progress,

@@ -265,8 +265,9 @@ impl Indexer {
     }
 
     fn add_batch(&mut self, header: &BatchHeader, max_timestamp_ms: i64) {
-        // Start a new interval at a large batch. Together with the batches before it, it might
-        // exceed a fetch, and the rest of their chunk would then have to stay cached.
+        // Give a large batch its own index entry, so that a chunk can end just before it. If it
+        // shared a chunk with the batches before it, a fetch might have room only for those. The
+        // chunk would then have to stay cached until the next fetch.
         let distance = self.position - self.last_entry_position;
         if distance > 0 && distance.max(header.size_bytes as u64) >= INDEX_INTERVAL_BYTES {
             let relative = header.base_offset.since(self.base_offset);

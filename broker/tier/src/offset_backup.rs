@@ -109,7 +109,9 @@ impl OffsetBackups {
     }
 }
 
-/// Whether the tier might never reach the ends in `old`, although it will reach those in `new`.
+/// Whether a backup with the log ends `old` must be written again with `new`. A restore prefers
+/// backups whose log ends the tier has reached. The tier might never reach those in `old`, for
+/// example after a leader change or a truncation.
 fn is_outdated(old: &LogEnds, new: &LogEnds) -> bool {
     old.partitions
         .iter()

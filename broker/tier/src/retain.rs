@@ -48,7 +48,8 @@ struct RetentionUnit {
 }
 
 impl RetainJob {
-    /// Like [`Tier::retain`], for a partition without a head.
+    /// Like [`Tier::retain`], for a partition that has no manifest in the tier, so that only its
+    /// local segments count.
     pub fn retain_local(&self) -> Option<Offset> {
         let units: Vec<_> = self.local_units(Offset::ZERO).collect();
         let total_bytes = units.iter().map(|unit| unit.bytes).sum::<u64>() + self.active_bytes;

@@ -1,4 +1,5 @@
-//! The Rust SDK as a worker of `tests/kafka/jobs.rs`, whose `history.rs` describes the output.
+//! A queue worker that uses the Rust SDK. The tests in `tests/kafka/jobs.rs` run it, and
+//! `src/job_history.rs` describes the lines that it prints.
 
 use std::io::Write as _;
 use std::time::Duration;

@@ -86,7 +86,7 @@ pub(crate) enum State {
     FullShareSession,
     /// The session holds the offsets 3 to 5, and the group has a dead-letter topic.
     DeadLetterShareSession,
-    /// The same with copies of the records.
+    /// Like `DeadLetterShareSession`, and each dead letter includes a copy of its record.
     CopiedDeadLetterShareSession,
     /// The same in the last delivery of offset 3.
     RetriedDeadLetterShareSession,

@@ -157,7 +157,8 @@ fn versions(mirrors: &[Arc<Mirror>]) -> Versions {
         .collect()
 }
 
-/// Returns the problems of sources by the Mirror's name. Such a source keeps its previous files.
+/// Writes the files of each Mirror's source to the Secret. If a source's files cannot be rendered,
+/// it keeps its previous ones, and the result has the problem under the Mirror's name.
 async fn publish_sources(
     target: &Target<'_>,
     cluster: &Cluster,

@@ -1,5 +1,6 @@
-//! The log ends of a cluster's tiered partitions. A backup of offsets includes them, so that a
-//! restore can tell which records the groups may have written by then.
+//! The log ends of a cluster's tiered partitions. A group's application appends its output before
+//! it commits its offsets. A backup of offsets therefore includes the log ends: if a restore
+//! recovers all logs up to them, no output of those commits is lost.
 
 use std::collections::BTreeMap;
 

@@ -21,7 +21,9 @@ use super::{
     Request, Response,
 };
 
-/// A delayed call of the same member can fence one join. Two members with one id would do so forever.
+/// Maximum number of joins in one call. A delayed call of the same member can fence the first join,
+/// so the call tries again. Without a limit, two members with the same id would fence each other
+/// forever.
 const JOINS_MAX: u32 = 2;
 
 /// The position at which a group starts in a partition without a committed offset.

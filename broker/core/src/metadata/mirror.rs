@@ -86,8 +86,9 @@ pub struct MirrorLink {
     pub source_id: Option<TopicId>,
     pub state: LinkState,
     pub phase: CopyPhase,
-    /// The copy has every tombstone that the source had at this Unix time. 0 if the copy is in
-    /// doubt, so that only a verification can show that it is complete.
+    /// The copy has every tombstone that the source had at this Unix time. 0 means that the copy
+    /// may differ from the source. Catching up does not settle that; only a verification against
+    /// the source does.
     pub complete_time_ms: i64,
 }
 

@@ -59,7 +59,8 @@ impl LocalLog {
         }
     }
 
-    /// Whether a tick would age a pass or unlink a replaced segment.
+    /// Whether a tick has work to do: the local tombstone removal offset has changed with time, or
+    /// a segment that compaction replaced can be deleted.
     pub(super) fn has_compaction_work(&self, now: Now) -> bool {
         self.config.log.compaction.is_some()
             && (self.local_tombstone_removal_offset_at(now) != self.local_tombstone_removal_offset

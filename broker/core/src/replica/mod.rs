@@ -360,8 +360,9 @@ impl Replica {
         if self.local.committed.enter_epoch(epoch, loss_epoch) {
             let log = &mut self.local.log;
             self.local.high_watermark = log.local_start();
-            // Cancel compaction. Its result could raise the referenced end after a truncation has
-            // been checked against the old one.
+            // A follower may truncate in place only above `referenced_end`, the end of the records
+            // that compaction has relied on. Cancel the running pass, because its result could
+            // raise that end after a truncation has been checked against it.
             log.cancel_pass();
             // An electable replica has led or followed since the loss.
             if is_electable {

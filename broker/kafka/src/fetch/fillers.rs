@@ -18,7 +18,8 @@ use super::batches::{Translated, translate};
 /// sends version 10, and loses its position on such a response.
 pub(super) const EMPTY_BATCH_ALONE_SINCE: i16 = 11;
 
-/// Bounds a connection's memory between fetches. A run that is forgotten is read again.
+/// Maximum number of runs of fillers that a connection remembers between fetches; see
+/// [`FillerRuns`]. The fillers of a forgotten run are read again.
 const RUNS_MAX: usize = 128;
 
 /// A partition of a request, with the offset that the client has sent.

@@ -1,4 +1,4 @@
-//! Dates records by their append, on the disk and in the tier.
+//! Looks up the times at which records were appended, whether they are on the disk or in the tier.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

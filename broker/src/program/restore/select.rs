@@ -11,7 +11,8 @@ use uuid::Uuid;
 use super::RestoreOptions;
 use crate::runtime::clock::format_timestamp;
 
-/// Maximum number of clusters in an error, which must fit into a condition of a Cluster.
+/// Maximum number of clusters that an error message lists. On Kubernetes, the message must fit into
+/// a status condition of the `Cluster` resource.
 const CLUSTERS_LISTED_MAX: usize = 64;
 
 /// The error of an optional restore that has nothing to restore. The new cluster may start empty.

@@ -88,8 +88,9 @@ async fn verify(root: &Path) {
 }
 
 async fn verify_bucket(root: &Path) {
-    // This relies on the fixture's lineages to select the cluster, and on its log ends to select
-    // the earlier of two offsets.
+    // The preview tests two stored formats. It needs the lineages (each cluster's name and
+    // ancestry) to choose among the bucket's clusters. It needs the log ends in the backups of
+    // offsets to choose the earlier of a group's two committed offsets.
     let report = preview(root).await.unwrap();
     assert_eq!(
         (report.problems_total, report.unread_objects),

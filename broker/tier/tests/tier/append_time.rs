@@ -10,7 +10,8 @@ use headwater_tier::{SegmentSource, UploadJob};
 use crate::fixture::{EPOCH, Fixture, KEY, RECORDS_PER_BATCH, at, batch, block_on};
 
 const HOUR_MS: i64 = 3_600_000;
-/// The second of the three segments has no marker.
+/// Append time markers, as offset and time. The test's segments start at 0, 10 and 20, so the
+/// second one has none.
 const MARKERS: [(u64, i64); 3] = [(0, HOUR_MS), (5, 2 * HOUR_MS), (25, 9 * HOUR_MS)];
 
 /// A segment in which offsets 15 to 24 are fillers.

@@ -11,7 +11,8 @@ use super::Check;
 /// ApiVersions v0, which needs no login: length, API key, version, correlation id and a null client id.
 const REQUEST: &[u8] = b"\0\0\0\x0a\0\x12\0\0hwdr\xff\xff";
 
-/// Rewrites a failed check if the server responds to Kafka's protocol.
+/// A check may have failed because `server` is a Kafka listener and not a gRPC one. If it responds
+/// to a Kafka request, this replaces the check's detail and remedy to say so.
 pub(super) async fn explain(check: &mut Check, server: SocketAddr, timeout: Duration) {
     let probe = async {
         let mut stream = TcpStream::connect(server).await?;

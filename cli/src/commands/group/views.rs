@@ -254,7 +254,8 @@ impl Printable for GroupView {
 /// A group's total and per-partition lag.
 #[derive(Serialize)]
 pub(super) struct LagView {
-    /// If some partitions are unknown, this is a lower bound, and `None` instead of 0.
+    /// The sum of the partitions' lags. If some of them are unknown, it is only a lower bound. A
+    /// lower bound of 0 says nothing, so it becomes `None`.
     lag: Option<u64>,
     partitions: Vec<PartitionView>,
 }

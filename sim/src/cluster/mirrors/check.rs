@@ -240,8 +240,10 @@ fn is_copy(log: &SourceLog, offsets: Range<Offset>, records: &[StoredRecord]) ->
             .all(|(offset, _)| records.iter().any(|it| it.offset == offset))
 }
 
-/// Whether the log agrees with the history from its last record up to `end`, as far as both still
-/// have those offsets. With compaction, a record on only one side proves nothing.
+/// Whether the copy (`history`) may continue from the source's `log` at `end`. The source must have
+/// the copy's last record before `end`, and no other record from there to `end`. Offsets that
+/// either side may have deleted are not compared. With compaction, a record on only one side proves
+/// nothing.
 fn continues(log: &SourceLog, history: &History, end: Offset, is_compacted: bool) -> bool {
     let earlier = history
         .batches

@@ -31,7 +31,8 @@ pub(super) struct Transaction {
     pub(super) copied: Option<Range<Offset>>,
     /// The serial under which the group holds its offset.
     pub(super) offsets_serial: Option<Serial>,
-    /// The records of its offset in the group's log.
+    /// Locates the records, in the group coordinator's log, that store this transaction's offset
+    /// commit.
     offset_records: Option<CoordinatorRecords>,
     /// Whether the producer has asked for a commit. All its batches are then acknowledged.
     pub(super) may_commit: bool,

@@ -127,8 +127,9 @@ fn run_after_commit(
     let state = log.transactions();
     let open = state.open(producer_id);
     let last_batch = open.and_then(|open| position(log, open.last_offset));
-    // If the last batch is from an earlier leader, end the run there. That leader may have appended
-    // more batches, which this log lacks.
+    // A `CommitRun` covers one leader epoch, and usually ends at the marker. If the transaction's
+    // last batch is from an earlier leader, end the run at that batch instead. That leader may have
+    // appended more batches, which this log lacks.
     let last = last_batch
         .filter(|batch| batch.epoch != marker.epoch)
         .unwrap_or(marker);

@@ -31,7 +31,8 @@ pub(crate) struct TransactionCoordinator<'a> {
 pub(crate) struct Config {
     /// The longest timeout that a producer may choose.
     pub(crate) timeout_ms_max: u32,
-    /// The memory at which new ids are rejected, and also the limit of the receipts.
+    /// New transactional ids are rejected once the ids use this much memory. The receipts of
+    /// markers have a separate budget of the same size.
     pub(crate) bytes_max: usize,
 }
 

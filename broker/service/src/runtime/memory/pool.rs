@@ -12,8 +12,9 @@ use tokio::time::{Instant, timeout};
 use crate::runtime::limits::{UNREAD_CHECK_INTERVAL, UNREAD_RESPONSE_TIMEOUT};
 use crate::runtime::net::CloseHandle;
 
-/// A namespace, or a principal that has none. `None` stands for the cluster itself, or for the only
-/// caller of a cluster without principals. It may use a whole pool.
+/// A namespace, or a principal that belongs to no namespace. `None` stands for the cluster itself,
+/// or for the only caller of a cluster without principals. Unlike other tenants, `None` may use a
+/// whole pool.
 pub type Tenant = Option<PrincipalName>;
 
 #[derive(Clone)]

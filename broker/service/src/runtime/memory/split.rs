@@ -119,7 +119,7 @@ pub struct MemoryNeeds {
     pub message_bytes_max: u64,
     /// Maximum size of a fetch response.
     pub fetch_bytes_max: u64,
-    /// The tier gets at least this; zeros without a tier.
+    /// The smallest size that the tier gets. All its fields are 0 if the broker has no tier.
     pub tier_min: TierSize,
     /// The tier grows with the limit, up to this.
     pub tier_max: TierSize,

@@ -162,9 +162,9 @@ impl Connection {
         })
     }
 
-    /// Makes the connection wait for the readers of its HTTP/2 streams after each `frame_bytes`.
-    /// They can then pause it before it reads too far ahead. Holds `buffer` until the connection
-    /// closes.
+    /// Makes the connection's task yield each time it has read `frame_bytes`. The tasks that read
+    /// its HTTP/2 streams then get to run, and can pause the connection before it reads too far
+    /// ahead. The permit `buffer` is held until the connection closes.
     pub fn read_in_frames(&mut self, frame_bytes: usize, buffer: Option<OwnedSemaphorePermit>) {
         self.turn_bytes_max = frame_bytes;
         self._frame_buffer = buffer;

@@ -484,7 +484,8 @@ pub(super) async fn call(
             QueueServiceClient.redrive,
             message!(RedriveRequest { queue: group })
         )),
-        // In the order of the service, these create, use and delete one mirror.
+        // The calls run in the order in which the service declares them. So the following ones
+        // create a mirror, use it, and then delete it.
         "CreateMirror" => errors(&send!(
             MirrorServiceClient.create_mirror,
             message!(CreateMirrorRequest {

@@ -14,7 +14,7 @@ use super::*;
 const LIMIT_MIB: u64 = 512;
 const PARTITIONS: i32 = 400;
 const LARGE_GROUP: &str = "shop.large";
-/// The duration of each unit of a load that would not end by itself.
+/// Some loads never end by themselves. They are stopped after this time, multiplied by their scale.
 const HOLD: Duration = Duration::from_secs(4);
 
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -154,9 +154,9 @@ impl Simulation {
                 let is_outrun = !known.contains_key(&producer.id)
                     && history.acknowledged_sequences.get(&producer.id).copied()
                         > header.last_sequence();
-                // Its last batches may also have been replaced by a batch of a later epoch, which
-                // was then truncated. That is harmless, because a fenced epoch sends no further
-                // batch.
+                // A replica may also have replaced the producer's last batches with a batch of a
+                // later producer epoch, which was then truncated. Forgetting them is harmless,
+                // because the earlier epoch is fenced and sends no further batch.
                 let is_fenced = !known.contains_key(&producer.id)
                     && marker_epochs.get(&producer.id) > Some(&producer.epoch);
                 if Some(header.base_offset) < removed_end && (has_lost || is_outrun || is_fenced) {

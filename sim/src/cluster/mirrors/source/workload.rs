@@ -139,7 +139,8 @@ impl SourceCluster {
         }
     }
 
-    /// Appends a batch, within a transaction if it has a producer for one.
+    /// Appends a batch. If `transactional` has a producer id, the batch is part of that producer's
+    /// transaction.
     pub(super) fn write(
         &mut self,
         name: &str,

@@ -19,7 +19,8 @@ use crate::cluster::check::{Counts, History};
 pub(super) struct PartitionCheck {
     pub(super) key: PartitionKey,
     pub(super) offsets: BTreeMap<Offset, Deliveries>,
-    /// The acquisitions that have no successful response, with the offsets of their reads.
+    /// The `Acquire` requests that have no successful response, and so may or may not have locked
+    /// records. Each has its member and the offsets that it could have locked.
     in_doubt: BTreeMap<Arrival, (MemberId, Range<Offset>)>,
     /// The requests that may have dropped state after an election with loss.
     pub(super) truncations: Vec<Align>,
