@@ -11,7 +11,7 @@ pub(super) fn count(value: impl TryInto<u64>) -> String {
     headwater_settings::format_count(value.try_into().unwrap_or(0))
 }
 
-/// Parses a whole number with an optional sign, also as [`count`] writes it.
+/// Parses a whole number. It may have a sign, and the thousands separators that [`count`] writes.
 pub(super) fn parse_integer(text: &str) -> Option<i64> {
     let digits = text.strip_prefix(['-', '+']).unwrap_or(text);
     let magnitude = i64::try_from(parse_number(digits).ok()?).ok()?;
@@ -70,7 +70,8 @@ pub(super) fn time(ms: i64) -> String {
     )
 }
 
-/// Parses a time as [`time`], [`time_argument`] or RFC 3339 writes it, or one such as `-1h`.
+/// Parses a time in the format of [`time`], [`time_argument`] or RFC 3339, or a relative time such
+/// as `-1h`.
 pub(super) fn parse_time(field: &str, text: &str, now_ms: i64) -> Result<i64, BrokerError> {
     let text = text.trim().trim_start_matches('@').trim_end_matches(" UTC");
     let ago = text.strip_prefix('-').and_then(|it| {

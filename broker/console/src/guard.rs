@@ -1,4 +1,4 @@
-//! The headers that confine the console's pages in a browser.
+//! The security headers that restrict what a browser may do with the console's pages.
 
 use axum::response::Response;
 use http::{HeaderName, HeaderValue};

@@ -13,12 +13,12 @@ use crate::layout::badge;
 pub(super) struct Lag {
     pub(super) records: LagTotal,
     pub(super) age_ms: LagTotal,
-    /// Records per second.
+    /// The change of the lag, in records per second.
     pub(super) growth: Option<f64>,
 }
 
 impl Lag {
-    /// Adds up the samples of a group's topics. Without any, all is unknown.
+    /// Combines the sampled lags of a group's topics. Without any sample, every field is unknown.
     pub(super) fn sampled(topics: &[TopicLag]) -> Lag {
         let total = |known, unknown_count| LagTotal {
             known,
@@ -55,8 +55,8 @@ impl Lag {
     }
 
     pub(super) fn trend(&self) -> Markup {
-        // A lag this short varies between samples only because of when the group commits. That is
-        // no trend.
+        // A lag shorter than the sampling interval varies between samples only with the timing of
+        // the group's commits. Do not show that as a trend.
         let is_short = self.age_ms.is_complete()
             && u128::from(self.age_ms.known) < GROUP_SAMPLE_INTERVAL.as_millis();
         match (self.records.value(), self.growth) {

@@ -17,7 +17,8 @@ use serde::{Deserialize, Serialize};
 use super::Console;
 
 const GROUP_HASH_CHARS: usize = 8;
-/// Browsers drop a cookie of more than 4,096 bytes, so a longer session continues in a second one.
+/// Maximum size of one cookie's value. Browsers drop a cookie of more than 4,096 bytes, so longer
+/// session data is split over two cookies.
 const COOKIE_BYTES: usize = 3_900;
 const COOKIE_SUFFIXES: [&str; 2] = ["", "-2"];
 const LIFETIME_MS: i64 = 8 * 3_600_000;
@@ -57,7 +58,8 @@ impl CookieKey {
 #[derive(Serialize, Deserialize)]
 struct Claims {
     name: String,
-    /// The concatenated results of [`CookieKey::group_hash`]. The names would not fit into a cookie.
+    /// The user's groups, as the concatenated results of [`CookieKey::group_hash`]. Their names
+    /// would not fit into a cookie.
     group_hashes: String,
     end_ms: i64,
     credential: CredentialRef,
@@ -221,8 +223,8 @@ impl Console {
                 subjects,
             } => Proof::certificate(&authority, &subjects),
         };
-        // Recover the groups by hashing those that have an account. The others have no rules, and
-        // so no effect.
+        // The cookie has only hashes of the user's groups. Recover the names by hashing every group
+        // that has an account here. A group without an account has no rules, so it does not matter.
         let hashes: BTreeSet<&[u8]> = claims
             .group_hashes
             .as_bytes()

@@ -1,4 +1,5 @@
-//! Lists that sort by a column. The field `sort` names it, after `-` for descending order.
+//! Sorts lists by a column. The query parameter `sort` names the column, with a leading `-` for
+//! descending order.
 
 use headwater_broker_service::runtime::error::BrokerError;
 use maud::{Markup, html};
@@ -86,7 +87,8 @@ impl<'a> Sort<'a> {
         Ok(pager(self.call, &["filter", "sort"], last.as_deref()))
     }
 
-    /// The first click on a heading shows the highest values.
+    /// Renders the table with headings that sort it. The first click on a heading puts the highest
+    /// values first.
     pub(super) fn table(&self, label: &str, rows: Markup) -> Markup {
         let direction = if self.is_descending {
             "descending"

@@ -88,7 +88,8 @@ where
     }
 }
 
-/// Some gRPC clients send no content type.
+/// Whether this is a gRPC request. An HTTP/2 `POST` without a content type counts as one, because
+/// some gRPC clients send none.
 fn is_grpc(request: &Request<Body>) -> bool {
     request.version() >= Version::HTTP_2
         && match request.headers().get(CONTENT_TYPE) {
@@ -102,8 +103,8 @@ fn prefix(length: usize) -> [u8; PREFIX_BYTES] {
     [0, a, b, c, d]
 }
 
-/// Makes each chunk a message of its own. The login's layer reserves memory by their prefixes, and
-/// the body's length may be unknown.
+/// Frames each chunk of the body as a separate gRPC message. The login layer reserves memory from
+/// each message's length prefix, and the length of the whole body may be unknown.
 fn frame_chunks(body: Body) -> Body {
     let frames = body.into_data_stream().map_ok(|chunk| {
         let parts = [Bytes::copy_from_slice(&prefix(chunk.len())), chunk];

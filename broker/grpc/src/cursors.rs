@@ -104,8 +104,8 @@ pub(super) struct Cursors {
 
 impl Cursors {
     pub(super) fn add(&mut self, mut cursor: Cursor) {
-        // A cursor that was paused or moved gets a new id. Drop its task, which would wake the old
-        // one.
+        // A cursor that was paused or moved is added again under a new id. Drop its wake task,
+        // which still refers to the old id.
         cursor.wake_task = None;
         cursor.is_queued = true;
         self.ready.push_back(self.next_id);
@@ -145,8 +145,8 @@ impl Cursors {
         }
     }
 
-    /// If this cursor must read from the tier, returns the ranges of the next cursors that must
-    /// too, for reading ahead.
+    /// If this cursor must read from the tier, returns the offsets that the cursors queued after it
+    /// need from the tier too. The tier can then read them ahead.
     fn cold_after(&self, cursor_id: usize) -> Vec<ColdRange> {
         let cold_range = |id: &usize| self.cursors.get(id)?.cold_range();
         if cold_range(&cursor_id).is_none() {

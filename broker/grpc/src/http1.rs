@@ -30,7 +30,7 @@ pub(super) async fn serve<S, B>(
     let info = connection.connect_info();
     let service = service_fn(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(info.clone());
-        // The routes are always ready.
+        // Skip `poll_ready`, because the routes are always ready.
         service.clone().call(request.map(Body::new))
     });
     let served = Builder::new()

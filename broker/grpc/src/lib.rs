@@ -60,7 +60,8 @@ impl Service {
         principal.expect("every listener authenticates a call before it routes it")
     }
 
-    /// Ignores `headwater-direct`, for the calls that any broker serves.
+    /// Returns the caller's principal for a call that any broker serves. It ignores the header
+    /// `headwater-direct`, with which a client refuses forwarding.
     fn proxied_principal<T>(&self, request: &tonic::Request<T>) -> Principal {
         self.principal(request).with_direct(false)
     }

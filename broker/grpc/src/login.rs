@@ -1,4 +1,5 @@
-//! Authenticates each call of the client listeners, reserves its memory, and ends its stream with the session.
+//! Authenticates each call on the client listeners and reserves its memory. Ends a call's stream
+//! when its login session ends.
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -208,8 +209,8 @@ impl http_body::Body for RequestBody {
     }
 }
 
-/// A response body, with a future for the end of its session, and the memory of its call. `None`
-/// once the session has ended, which also ends the body.
+/// A response body, a future that resolves when the login session ends, and the call's memory. It
+/// is `None` once the session has ended, which also ends the body.
 struct SessionBody(Option<(Body, BoxFuture<'static, LoginError>, Reservation)>);
 
 impl http_body::Body for SessionBody {

@@ -173,7 +173,8 @@ fn bounded<'a>(field: &str, name: &'a str) -> Result<&'a str, BrokerError> {
     ))
 }
 
-/// The metadata image validates the names and patterns.
+/// Converts a mirror's configuration. Its names and patterns are validated later, when the metadata
+/// applies it.
 fn parse_config(config: Option<v1::MirrorConfig>) -> Result<MirrorConfig, BrokerError> {
     let config = config.unwrap_or_default();
     let rate = u64::try_from(config.bytes_per_second_max).map_err(|_| {

@@ -81,7 +81,8 @@ fn parse(
             subscription: join::subscription(broker, principal, &request.topics, "")?,
             assignor: Assignor::Sticky,
             session_timeout_ms,
-            // One call learns of a revocation, and the next one confirms it.
+            // A rebalance takes two calls: one learns of a revocation, and the next one confirms
+            // it.
             rebalance_timeout_ms: 2 * session_timeout_ms,
         },
         cursor: request.cursor,
@@ -109,7 +110,9 @@ fn parse(
     })
 }
 
-/// The session starts at the call's last heartbeat, up to one read before its response.
+/// Returns the session timeout for a client's processing timeout. It adds a margin, because the
+/// session's timer starts at the call's last heartbeat, which can be one read earlier than the
+/// response.
 fn session_timeout_ms(processing_timeout_ms: i32) -> Result<u32, BrokerError> {
     let (min, max) = SESSION_TIMEOUT_MS.into_inner();
     let processing_ms = match u32::try_from(processing_timeout_ms) {

@@ -135,7 +135,7 @@ impl QueueService for Service {
         .await
     }
 
-    /// `ZeroCopyRoutes` serves `Receive`.
+    /// A placeholder. `Receive` is served by `ZeroCopyRoutes`, not by this service.
     type ReceiveStream = Empty<Result<v1::ReceiveResponse, Status>>;
 
     async fn acknowledge(

@@ -31,7 +31,7 @@ use tonic::body::Body;
 
 use super::transport::ConnectionInfo;
 
-/// A compression flag and a length.
+/// Size of a gRPC message's prefix: a compression flag and a length.
 const PREFIX_BYTES: usize = 5;
 /// Memory of a message's entry in the queue.
 const ENTRY_BYTES: usize = 256;
@@ -40,7 +40,7 @@ const ENTRY_BYTES: usize = 256;
 /// lock is held while the connection is paused.
 pub(super) type PartialMessages = tokio::sync::Mutex<Arc<()>>;
 
-/// Counts an incomplete message for its connection and for its tenant.
+/// While this exists, an incomplete message counts against its connection and its tenant.
 struct PartialMessage {
     _connection: Arc<()>,
     _bytes: Reservation,
@@ -54,7 +54,8 @@ pub(super) struct MessageMemory {
 /// Keeps the memory of a call's single message until the handler has returned.
 pub(super) type HandlerMemory = Arc<Mutex<Option<MessageMemory>>>;
 
-/// A request extension for the handlers that count their message themselves.
+/// A request extension with which a handler releases its message's memory early. It is for handlers
+/// that reserve memory for the message themselves.
 #[derive(Clone, Default)]
 pub(super) struct MessageHandle(Weak<Mutex<Option<MessageMemory>>>);
 
@@ -96,8 +97,8 @@ pub(super) fn meter(
 ) -> BodyEnd {
     let (end_sender, end) = oneshot::channel();
     let (sender, items) = mpsc::unbounded_channel();
-    // Allow twice the credit, because the credit of a produce stream counts only its batches, and
-    // not the fields around them.
+    // A produce stream's credit limits the bytes of its unacknowledged batches, but not the fields
+    // around them. So let the queue hold twice the credit.
     let queue_bytes = 2 * broker.limits().produce_stream_credit_bytes + CALL_UNRESERVED_BYTES;
     let queue = Arc::new(Semaphore::new(queue_bytes));
     let mut reader = Reader {

@@ -65,8 +65,8 @@ pub fn serve(
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let limits = &settings.limits;
-        // The window can be large, because only a client that ignores its credit can fill it; see
-        // `request_memory`.
+        // The HTTP/2 window can be large. Request bodies are read at once, so only a client that
+        // sends more than its produce credit can fill it; see `request_memory`.
         let window = u32::try_from(settings.memory.produce_bytes / 4)
             .unwrap_or(u32::MAX)
             .clamp(

@@ -363,8 +363,9 @@ fn parse_change(
         if paths.is_empty() {
             config.get(setting).is_some()
         } else {
-            // The path `config` covers the transport only if the request has extended settings. An
-            // older client that writes back `config` has never seen them, and must not reset them.
+            // The mask path `config` includes the replication transport only if the request has
+            // extended settings. An older client does not know those settings, so it must not reset
+            // them when it writes back `config`.
             let is_covered = extended.is_some() || setting.path != REPLICATION_TRANSPORT_PATH;
             (named("config") && is_covered) || named(setting.path)
         }

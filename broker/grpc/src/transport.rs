@@ -31,7 +31,7 @@ static TIMED_METHODS: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
     methods
 });
 
-/// The released unary methods that have no series in the histogram.
+/// The released unary methods whose latency is not measured.
 const UNTIMED_METHODS: &[&str] = &[
     "GetQuorum",
     "DrainBroker",

@@ -116,7 +116,8 @@ pub(crate) async fn show(call: &Call) -> Reply {
     .render(call)
 }
 
-/// Explains the unknown lag of partitions without a committed offset, and gives its upper bound.
+/// Returns a warning about the partitions without a committed offset. Their lag is unknown, so the
+/// warning gives an upper bound.
 fn uncommitted(view: &GroupView) -> Markup {
     let lags = view.partitions.iter().filter_map(|it| it.lag.as_ref().ok());
     let sizes: Vec<u64> = lags

@@ -8,7 +8,7 @@ use crate::format::{age, count, counted, quote, size};
 use crate::layout::{Page, badge, empty, figure, pager, qualified, table};
 use crate::text::exact;
 
-/// Each state with its tone and name.
+/// Each state with the style and the label of its badge.
 const STATES: [(MirrorState, &str, &str); 5] = [
     (MirrorState::Failed, "critical", "failed"),
     (MirrorState::Paused, "warning", "paused"),

@@ -23,7 +23,7 @@ pub(super) fn key(call: &Call) -> Result<GroupKey, BrokerError> {
     key_in(call, "queue")
 }
 
-/// Reports the redrive that has redirected to this page.
+/// Shows the result of a redrive, if the redrive form has redirected to this page.
 pub(super) fn redrive_result(call: &Call) -> Result<Markup, BrokerError> {
     let skipped = call.number::<u64>("skipped")?.filter(|it| *it > 0);
     Ok(

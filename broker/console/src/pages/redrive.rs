@@ -13,7 +13,7 @@ use crate::call::{Call, Reply, queue_link, redirect};
 use crate::format::{counted, quote};
 use crate::layout::{Page, empty, qualified};
 
-/// A request starts no further page of dead letters after this time.
+/// A redrive handles dead letters page by page. One request starts no new page after this time.
 const DURATION_MAX: Duration = Duration::from_secs(10);
 
 /// Redrives page by page. The result has a page token if dead letters may remain.
@@ -84,7 +84,8 @@ pub(crate) async fn show(call: &Call) -> Reply {
     .render(call)
 }
 
-/// Appends at most the previewed number of records, and then previews any others.
+/// Redrives at most the number of records that the preview showed. If dead letters may remain,
+/// redirects to a new preview.
 pub(crate) async fn apply(call: &Call) -> Reply {
     let key = key(call)?;
     let records_max = call.required_number("records")?;

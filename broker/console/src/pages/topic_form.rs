@@ -10,7 +10,7 @@ use crate::call::Call;
 use crate::format::quote;
 use crate::layout::select;
 
-/// The other settings are folded away.
+/// The settings that the form always shows. The others are in a collapsed section.
 const COMMON: [&str; 4] = [
     "retention_ms",
     "retention_bytes",
@@ -30,7 +30,8 @@ pub(super) fn check_unmanaged(call: &Call, name: &TopicName) -> Result<(), Broke
     }
 }
 
-/// Returns a setting's field, or its current value if the request lacks the field. Empty means the default.
+/// Returns the text that the form submitted for a setting, or the current value if the request
+/// lacks that field. An empty text selects the default.
 fn text(call: &Call, setting: &Setting, current: &TopicConfig) -> String {
     match call.fields.iter().find(|(name, _)| name == setting.name) {
         Some((_, text)) => text.trim().to_owned(),

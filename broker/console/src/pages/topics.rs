@@ -74,7 +74,7 @@ pub(crate) async fn partition_status(
         .partitions)
 }
 
-/// Returns the numbers of partitions that are not writable, and that are out of sync.
+/// Returns two counts: the partitions that are not writable, and those that are out of sync.
 fn problems(topic: &Topic) -> (usize, usize) {
     let min = topic.min_in_sync() as usize;
     let unwritable = topic

@@ -18,11 +18,12 @@ const SYNTAX: &str = "write a path, one of = != < <= > >=, and a value, such as 
 
 pub(super) struct Field {
     path: Vec<String>,
-    /// In jq's spelling.
+    /// The comparison operator, as jq writes it.
     operator: &'static str,
     accepts: fn(Ordering) -> bool,
     value: String,
-    /// Set if the value is a number without quotes, with its text for jq.
+    /// Set if `value` is an unquoted number. It holds the parsed number, and its text for a jq
+    /// filter.
     number: Option<(Decimal, String)>,
     /// Rules out most records without parsing them.
     finder: Option<Finder<'static>>,
@@ -93,7 +94,8 @@ impl Field {
         self.operator.starts_with(['<', '>'])
     }
 
-    /// A record without the field matches no operator.
+    /// Whether the JSON value meets the condition. One without the field never does, whatever the
+    /// operator.
     pub(super) fn matches(&self, json: &[u8]) -> bool {
         let lacks_value = |finder: &Finder<'_>| {
             finder.find(json).is_none() && memchr::memchr(b'\\', json).is_none()
@@ -138,7 +140,7 @@ impl Field {
         })
     }
 
-    /// Returns the same condition on a line of the command line's NDJSON.
+    /// Returns the condition as a jq filter for the NDJSON that the command line prints.
     pub(super) fn jq(&self) -> String {
         let steps = self.path.iter().map(|step| {
             let step = step

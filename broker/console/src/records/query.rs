@@ -103,8 +103,8 @@ impl Query {
     }
 }
 
-/// Parses the start of the list. It also returns a partition, because the list shows positions as
-/// `partition:offset`, and a user may paste one.
+/// Parses the partition and the position at which the list of records starts. The field `at` may
+/// give both, because the list shows positions as `partition:offset` and a user may paste one.
 fn parse_start(call: &Call) -> Result<(Option<i32>, Option<Position>), BrokerError> {
     let mut partition = call.number("partition")?;
     let text = call.get("at").trim();

@@ -23,8 +23,8 @@ use crate::call::{Call, record_link};
 use crate::format::time;
 use crate::text::Preview;
 
-/// The concurrent searches and tails of one tenant. The pools that all tenants share are a third
-/// larger.
+/// Maximum numbers of concurrent searches and live tails for one tenant. A tenant may use three
+/// quarters of a shared pool, so the pools are a third larger than these numbers.
 const SEARCHES_MAX: usize = 2;
 const TAILS_MAX: usize = 8;
 /// A search holds its permit for at most this long, so another waits as long.
@@ -53,7 +53,8 @@ impl Default for Permits {
     }
 }
 
-/// A reader also counts as a connection of its user.
+/// The permits of a search or a tail: its slot in the pool, and those that count it as a connection
+/// of its user.
 pub(super) type ReaderPermit = (Reservation, Vec<ConnectionPermit>);
 
 impl Call {

@@ -23,7 +23,7 @@ pub(super) enum Codec {
     Json(RecordFormat),
 }
 
-/// A request extension.
+/// The parsed head of a Connect call, stored in the request's extensions.
 #[derive(Clone)]
 pub(super) struct ConnectCall {
     pub(super) method: MethodDescriptor,
@@ -77,11 +77,14 @@ fn is_gzipped(head: &Parts) -> Result<bool, ConnectError> {
     }
 }
 
-/// Applies the console's guards. With TLS, a name that another site points here fails the handshake.
+/// Rejects unknown host names and cross-site requests, as the console does. With TLS any host name
+/// is allowed, because a foreign name that resolves to this broker (DNS rebinding) fails the
+/// handshake.
 fn check_origin(head: &Parts, broker: &Broker) -> Result<(), ConnectError> {
     let connection = head.extensions.get::<ConnectionInfo>();
     let is_encrypted = connection.is_some_and(|it| it.status.is_encrypted());
-    // A program in Kubernetes uses a Service's name. No public DNS zone has such names.
+    // Allow the names of Kubernetes Services, which programs in the cluster use. No public DNS zone
+    // has such names, so another site cannot point one here.
     let is_internal = |name: &str| {
         !name.contains('.') || name.ends_with(".svc") || name.ends_with(".svc.cluster.local")
     };
@@ -121,8 +124,8 @@ fn method(path: &str) -> Result<MethodDescriptor, ConnectError> {
     }
 }
 
-/// A page of another site can send the content types of forms without the server's consent, so
-/// those are never accepted.
+/// Selects the codec from the content type and the query. The content types of HTML forms are never
+/// accepted, because another site's page can send them without a CORS preflight.
 fn codec(head: &Parts) -> Result<Codec, ConnectError> {
     let format = match head.uri.query().unwrap_or_default() {
         "" => RecordFormat::Base64,

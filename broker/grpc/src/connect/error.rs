@@ -81,7 +81,8 @@ impl ConnectError {
     }
 }
 
-/// `debug` repeats the detail as JSON, so that a person can read its reason.
+/// Converts one detail of an error. The field `debug` repeats the encoded detail as JSON, so that a
+/// person can read it.
 fn detail(type_url: &str, value: &[u8]) -> Value {
     let name = type_url.rsplit('/').next().unwrap_or_default();
     let descriptor = DESCRIPTORS.get_message_by_name(name);

@@ -22,7 +22,7 @@ use tonic::Status;
 use super::records::{self, JsonRecord, RecordFormat};
 use super::syntax::{shorten, without_position};
 
-/// The public API, and the details of errors.
+/// The protobuf descriptors of the public API and of the error details.
 pub(super) static DESCRIPTORS: LazyLock<DescriptorPool> = LazyLock::new(|| {
     let mut pool = DescriptorPool::global();
     for set in [
@@ -58,7 +58,8 @@ pub(super) fn parse(
         DynamicMessage::deserialize(descriptor.clone(), &mut reader)
     };
     let message = convert(&fields).map_err(|error| {
-        // The library's errors do not name their field.
+        // The library's errors do not name the invalid field. Find it by converting one field at a
+        // time.
         let bad_field = fields.chunks(1).find(|it| convert(it).is_err());
         let place = bad_field.map_or(String::new(), |it| format!(", in {}", it.concat()));
         invalid(&format!("{}{place}", without_position(&error)))
@@ -70,7 +71,8 @@ pub(super) fn parse(
     Ok(encoded)
 }
 
-/// Returns an object's fields as `"name":value`, and separately `records`, if the message has that field.
+/// A visitor that splits a JSON object into its fields, each as the text `"name":value`. If the
+/// flag is set, the message has a field `records`, which is returned separately.
 struct SplitRecords(bool);
 
 impl<'a> Visitor<'a> for SplitRecords {
@@ -138,7 +140,8 @@ struct JsonMetadata {
     offset: String,
 }
 
-/// The JSON also has the fields with default values, such as partition 0.
+/// Converts an encoded message to JSON. Fields with default values, such as partition 0, are
+/// included.
 pub(super) fn print(
     descriptor: &MessageDescriptor,
     encoded: &[u8],

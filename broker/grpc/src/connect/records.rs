@@ -20,7 +20,7 @@ use super::syntax::{is_portable, without_position};
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum RecordFormat {
-    /// Protobuf's JSON mapping.
+    /// Keys and values are in base64, as in protobuf's JSON mapping.
     Base64,
     Text,
     /// Values are stored and returned as written, so no number is rounded. Keys and headers are text.
@@ -48,7 +48,8 @@ struct RecordFields<'a> {
     headers: Option<&'a RawValue>,
     #[serde(alias = "timestamp_ms")]
     timestamp_ms: Option<&'a RawValue>,
-    /// A consumed record has these two.
+    /// `offset` and `partition` are accepted and ignored, so that a consumed record can be produced
+    /// again as it is.
     #[serde(rename = "offset")]
     _offset: Option<IgnoredAny>,
     #[serde(rename = "partition")]
@@ -133,7 +134,8 @@ fn parse_record(
     })
 }
 
-/// serde would also accept an array of the fields.
+/// Parses a JSON object. It checks for the brace itself, because serde would also accept an array
+/// of the fields' values.
 fn object<'a, T: Deserialize<'a>>(json: &'a RawValue) -> Result<T, String> {
     if !json.get().starts_with('{') {
         return Err(r#"expected an object, such as {"value": "tea"}"#.to_owned());
@@ -141,7 +143,8 @@ fn object<'a, T: Deserialize<'a>>(json: &'a RawValue) -> Result<T, String> {
     serde_json::from_str(json.get()).map_err(|error| without_position(&error))
 }
 
-/// Decodes the one form of a field that is set.
+/// Decodes a field that has alternative forms, such as `value` and `valueBase64`. At most one of
+/// them may be set.
 fn parse_bytes(
     field: &str,
     forms: &[(Option<&RawValue>, RecordFormat)],
@@ -163,7 +166,7 @@ fn parse_bytes(
         RecordFormat::Json => Bytes::copy_from_slice(json.as_bytes()),
         RecordFormat::Text => text()?.into(),
         RecordFormat::Base64 => {
-            // The mapping allows the URL-safe alphabet, and missing padding.
+            // Protobuf's JSON mapping also allows URL-safe base64, and base64 without padding.
             let standard = text()?.replace('-', "+").replace('_', "/");
             let decoded = STANDARD_NO_PAD.decode(standard.trim_end_matches('='));
             decoded
@@ -254,7 +257,8 @@ fn print_bytes<M: SerializeMap>(
         (RecordFormat::Base64, _) => map.serialize_entry(field, &STANDARD.encode(bytes)),
         (_, Err(_)) => map.serialize_entry(&format!("{field}Base64"), &STANDARD.encode(bytes)),
         (RecordFormat::Text, Ok(text)) => map.serialize_entry(field, text),
-        // A plain `null` would be read as a tombstone, and surrounding white space would be lost.
+        // Embed the value as JSON only if it would be read back unchanged. A plain `null` would be
+        // read as a tombstone, and surrounding white space would be lost.
         (RecordFormat::Json, Ok(text)) => match serde_json::from_str::<Option<&RawValue>>(text) {
             Ok(Some(json)) if json.get() == text && is_portable(text) => {
                 map.serialize_entry(field, json)

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::de::{MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-/// The bytes that remain at each end of a long message.
+/// The number of bytes that [`shorten`] keeps at each end of a long error message.
 const MESSAGE_END_BYTES: usize = 200;
 
 /// Omits the middle of a long message. Serde quotes the input, which may have megabytes.
@@ -18,14 +18,16 @@ pub(super) fn shorten(message: &str) -> String {
     format!("{head}…{tail}")
 }
 
-/// Drops the line and the column, which refer to a part of the body.
+/// Returns the error's text without its line and column. They would mislead, because only a part of
+/// the body was parsed.
 pub(super) fn without_position(error: &serde_json::Error) -> String {
     let position = format!(" at line {} column {}", error.line(), error.column());
     shorten(error.to_string().trim_end_matches(&position))
 }
 
-/// Whether the usual parsers accept a text: it has no lone surrogate, no number beyond a double's
-/// range, and fewer than 128 levels. One such value would make a whole response unreadable.
+/// Whether common JSON parsers accept the text: it has no lone surrogate, no number beyond a
+/// double's range, and fewer than 128 levels. Embedding a value that fails this check would make
+/// the whole response unreadable.
 pub(super) fn is_portable(text: &str) -> bool {
     serde_json::from_str::<Decoded>(text).is_ok()
 }

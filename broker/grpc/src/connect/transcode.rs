@@ -34,7 +34,7 @@ pub(super) const JSON: &str = "application/json";
 pub(crate) struct Transcode<S> {
     pub(crate) inner: S,
     pub(crate) broker: Arc<Broker>,
-    /// One for each large conversion that may run.
+    /// Limits the number of large messages that are converted concurrently.
     pub(crate) permits: Arc<Semaphore>,
 }
 
@@ -130,7 +130,8 @@ where
         if is_metered {
             return Ok(response);
         }
-        // JSON can be several times larger than the message for which a read has reserved memory.
+        // Count the JSON response against the memory budget. It can be several times larger than
+        // the protobuf message for which the handler reserved memory.
         let estimate = broker.memory().responses.charge_list(&tenant, 0);
         Ok(response.map(|body| meter_response(body, broker, estimate, reader)))
     }
@@ -150,7 +151,8 @@ pub(super) fn response(content_type: &'static str, body: Bytes) -> Response<Body
     response
 }
 
-/// Joins the chunks of [`frame_chunks`](super::frame_chunks), each of whose prefixes is one frame.
+/// Reassembles the body that [`frame_chunks`](super::frame_chunks) has split into gRPC messages.
+/// Each length prefix arrives in a frame of its own.
 async fn read_chunks(
     mut body: Body,
     broker: &Broker,

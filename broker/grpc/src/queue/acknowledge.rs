@@ -16,7 +16,8 @@ use super::receipt::{Receipt, lock_owner};
 use crate::status;
 use crate::transport::ConnectionInfo;
 
-/// Memory of an acknowledgement and its result besides the reason, while it waits for its commit.
+/// Memory that one acknowledgement and its result take until they are committed, not counting the
+/// text of its `reason`.
 const ENTRY_BYTES: usize = 512;
 
 pub(super) async fn respond(

@@ -67,7 +67,7 @@ pub(super) fn settings(
         .collect())
 }
 
-/// Names a rejected setting as the request does.
+/// If the error names a setting by its key, replaces the key with the name of the request's field.
 pub(super) fn with_field_name(mut error: BrokerError) -> BrokerError {
     if let BrokerError::InvalidSetting { name, .. } = &mut error
         && let Some((_, field)) = FIELDS.iter().find(|it| it.0 == *name)
@@ -77,7 +77,8 @@ pub(super) fn with_field_name(mut error: BrokerError) -> BrokerError {
     error
 }
 
-/// `start` is the reset policy as it was written.
+/// Converts a queue's description. `start` is the queue's reset policy, in the text form in which
+/// it was set.
 pub(super) fn queue_to_wire(view: QueueView, start: &str) -> v1::Queue {
     let summary = &view.group.summary;
     let settings = &view.settings;

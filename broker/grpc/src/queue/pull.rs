@@ -65,7 +65,7 @@ pub(super) struct Worker {
 
 pub(super) struct Pulled {
     pub(super) response: v1::PullResponse,
-    /// That of the records, and that of the fields around them.
+    /// The reservations for the records, and for the response's other fields.
     memory: [ResponseMemory; 2],
 }
 
@@ -102,7 +102,8 @@ impl Worker {
             error = broker.wait_for_session_end(principal) => return Err(error.into()),
             fetched = broker.fetch_queue(principal, request) => fetched?,
         };
-        // A draining broker does not wait, so a worker's loop would spin.
+        // A draining broker returns an empty fetch without waiting. Fail instead, or the worker
+        // would call again in a busy loop.
         if fetched.partitions.is_empty() && *broker.draining().borrow() {
             return Err(BrokerError::Draining);
         }
@@ -140,7 +141,8 @@ impl Worker {
     }
 }
 
-/// Counts a response that must be sent, because its request has taken effect.
+/// Counts a response against the memory budget, even above the limit. The response must be sent,
+/// because its request has already taken effect.
 pub(super) fn charge(
     broker: &Broker,
     principal: &Principal,

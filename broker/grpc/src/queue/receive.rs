@@ -33,7 +33,7 @@ use crate::status;
 
 type Requests = Receiving<v1::ReceiveRequest>;
 
-/// The variants are boxed, because a channel allocates 32 items.
+/// The large variants are boxed, because a channel allocates space for 32 items at once.
 enum Event {
     Deliveries(Box<Pulled>),
     Drained { lock_duration_ms: u32 },
@@ -120,7 +120,8 @@ async fn open(
 struct WorkerStream {
     worker: Worker,
     credit: watch::Sender<usize>,
-    /// Whether the worker has withdrawn its credit for good.
+    /// Whether the worker has asked to drain, which permanently withdraws its credit for further
+    /// deliveries.
     is_drained: watch::Sender<bool>,
     events: mpsc::Sender<Event>,
 }
@@ -140,7 +141,8 @@ impl WorkerStream {
                 (Err(error.into()), false)
             }
         };
-        // The end of a login also ends both directions of the stream.
+        // Release the locks only if the worker has ended the stream. An expired login closes both
+        // directions too, and so looks the same; check for that.
         if is_ended_by_worker && broker.check_session(&self.worker.principal).is_ok() {
             Box::pin(session.close()).await;
         } else {

@@ -1,4 +1,5 @@
-//! Converts `SecurityOptions`, which holds what the released messages cannot; see ADR 44.
+//! Converts `SecurityOptions`. It holds the newer security settings, which cannot be added to
+//! messages that are already released; see ADR 44.
 
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_core::security::{
