@@ -1,5 +1,6 @@
-//! The ACL APIs. An ACL corresponds to a rule without a namespace. A rule with a namespace is shown
-//! under its Kafka spelling if it has an exact one, and otherwise as `namespace/name`.
+//! The ACL APIs. An ACL maps to a rule without a namespace. A rule with a namespace is listed under
+//! the name that Kafka clients use, if that name matches exactly the same resources. Otherwise it
+//! is listed as `namespace/name`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -38,8 +39,8 @@ struct Acl {
     principal: String,
     operation: i8,
     permission: i8,
-    /// Set if the rule is a prefix in the default namespace. It holds the prefix without that
-    /// namespace, as it applies to Kafka names.
+    /// Set if the rule matches a name prefix in the default namespace. It holds that prefix as
+    /// Kafka clients see it, without the namespace.
     default_prefix: Option<String>,
 }
 
@@ -49,8 +50,8 @@ impl Acl {
             (ResourceKind::Cluster, _) => (CLUSTER_NAME.to_owned(), false),
             (_, "") if rule.name.is_empty() => (WILDCARD.to_owned(), false),
             (kind, namespace) => {
-                // An allow rule for the groups or producers of another namespace matches no Kafka
-                // id, so it has no exact Kafka spelling.
+                // Kafka clients cannot name the groups or producers of another namespace. So no
+                // Kafka name is equivalent to an allow rule for them.
                 let is_exact = kind == ResourceKind::Topic
                     || rule.is_deny
                     || ["", default_namespace].contains(&namespace);

@@ -42,8 +42,8 @@ const GROUP_ERROR_SINCE: i16 = 2;
 const GROUP_NOT_FOUND_SINCE: i16 = 9;
 /// In both OffsetCommit and OffsetFetch.
 const TOPIC_IDS_SINCE: i16 = 10;
-/// The number of groups of one OffsetFetch that are read concurrently. They share one confirmation
-/// by the quorum.
+/// Maximum number of groups of one `OffsetFetch` that are read concurrently. Concurrent reads share
+/// the round trip in which the quorum confirms that the coordinators are current.
 const CONCURRENT_GROUPS_MAX: usize = 64;
 
 /// Commits offsets. Each partition has its own result.

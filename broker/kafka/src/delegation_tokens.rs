@@ -1,6 +1,6 @@
-//! The APIs of delegation tokens. They respond like a Kafka broker that has tokens disabled, which
-//! is Kafka's default. They exist because tools infer a broker's version from its APIs, and take
-//! one without these for Kafka 1.0.
+//! The delegation token APIs. They respond like a Kafka broker that has tokens disabled, which is
+//! Kafka's default. Tools infer a broker's version from its APIs, and would report Kafka 1.0 if
+//! these were missing.
 
 use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::{

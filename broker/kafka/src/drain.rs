@@ -19,7 +19,8 @@ use super::software::Software;
 /// sends it only after a fetch of up to 5 s.
 const HEARTBEAT_GAP_MAX: Duration = Duration::from_secs(9);
 
-/// Shared by all connections of a listener.
+/// Tracks how long a stopping broker must stay reachable for group members. All connections of a
+/// listener share it.
 #[derive(Default)]
 pub(super) struct Drain {
     last_member_request: Mutex<Option<Instant>>,
@@ -27,7 +28,8 @@ pub(super) struct Drain {
 }
 
 impl Drain {
-    /// Resolves when the broker is stopping, and each member has had the time for a heartbeat.
+    /// Resolves once the broker is stopping, and each member has had time to send another
+    /// heartbeat.
     pub(super) async fn wait(&self, broker: &Broker) {
         drop(broker.draining().wait_for(|draining| *draining).await);
         let deadline = *self.deadline.get_or_init(|| {

@@ -30,8 +30,8 @@ impl Caller {
         self.broker.group_key("", name)
     }
 
-    /// Parses a group id for an API that only reads. In those, a mirror may name a group of any
-    /// namespace.
+    /// Parses a group id for a read-only API. In these APIs, another cluster's mirror may name a
+    /// group of any namespace.
     pub(super) fn group_to_read(&self, id: &str) -> Result<GroupKey, BrokerError> {
         let (namespace, name) = self.split_group_id(id);
         self.broker.kafka_group_key(namespace, name)

@@ -104,8 +104,8 @@ struct Caller {
     watched_transaction: Mutex<Option<TransactionalId>>,
     software: software::Software,
     drain: Arc<drain::Drain>,
-    /// The member of the last consumer heartbeat, and the revision of the permissions with which
-    /// its assignment was filtered.
+    /// The member that sent the last consumer heartbeat, and the revision of the permissions at
+    /// that time. A member is sent only the part of its assignment that the permissions allow.
     last_heartbeat: Mutex<Option<(MemberId, Revision)>>,
     fetch_session: tokio::sync::Mutex<Option<fetch::FetchSession>>,
     share_session: tokio::sync::Mutex<Option<share::ShareSession>>,

@@ -81,7 +81,7 @@ pub(super) fn topic_by_id<'a>(
 /// Looks up a topic by id, without checking a permission.
 pub(super) fn any_topic_by_id(image: &Image, id: Uuid) -> Result<&Topic, BrokerError> {
     let found = image.topic_by_id(TopicId(id));
-    // The groups topic has an id too, but clients must not use it.
+    // The internal topic that stores the groups has an id too, but clients must not use it.
     found
         .filter(|topic| image.topic(&topic.name).is_some())
         .ok_or_else(|| unknown_id(id))

@@ -1,7 +1,8 @@
-//! The groups topic under Kafka's name for it. `Metadata` describes it on request, but its records
-//! are not in Kafka's format, so clients can neither read nor write it.
+//! Presents the internal groups topic as Kafka's `__consumer_offsets`.
 //!
-//! No list of topics has it, because existing pattern subscriptions would start to match it.
+//! `Metadata` describes it on request, but clients can neither read nor write it, because its
+//! records are not in Kafka's format. Topic lists omit it, because existing pattern subscriptions
+//! would start to match it.
 
 use headwater_broker_service::runtime::auth::Resource;
 use headwater_broker_service::runtime::error::BrokerError;

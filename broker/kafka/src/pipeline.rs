@@ -38,8 +38,9 @@ const RETRYABLE: [ErrorCode; 8] = [
 #[derive(Default)]
 pub(super) struct Pipelines {
     hasher: RandomState,
-    /// The key is a hash of the partition and producer, and a hash of the topic. With hashes,
-    /// memory use does not depend on the length of topic names, which the client chooses.
+    /// The key is a pair of hashes: one of the partition index and the producer, and one of the
+    /// topic. Hashes keep the memory independent of the length of topic names, which the client
+    /// chooses.
     pipelines: BTreeMap<(u64, u64), Pipeline>,
     /// Number of pipelines whose last batch was rejected.
     rejected_count: usize,
@@ -59,9 +60,9 @@ impl Pipelines {
         let key = self.key(topic, partition, producer);
         let pipeline = self.pipelines.entry(key).or_default();
         let position = pipeline.begin(producer.base_sequence);
-        // A recreated topic has a new id, so the producer's previous batch may be outstanding under
-        // another topic id. Check those too, unless this batch is a retry, which has nothing
-        // outstanding before it.
+        // A recreated topic has a new id, so the producer's previous batch may still be outstanding
+        // under the old id. Check the pipelines of other topic ids too. A retry needs no such
+        // check, because nothing is outstanding before it.
         let mut of_any_topic = self.pipelines.range((key.0, 0)..=(key.0, u64::MAX));
         match (position, topic) {
             (PipelinePosition::First, TopicRef::Id(_))

@@ -23,8 +23,8 @@ pub(super) async fn dispatch(
     }
     let responses = &caller.broker.memory().responses;
     let tenant = caller.principal.tenant();
-    // Metadata normally does not wait for memory behind slow lists, because clients need it to
-    // leave a failed broker.
+    // Clients need `Metadata` to move away from a failed broker. So it waits for memory only if it
+    // lists all topics, or if the tenant's unread list responses already exceed their limit.
     let is_metadata = matches!(request, Request::Metadata(_));
     let memory = if is_list(&request) || (is_metadata && responses.has_list_overdraft(tenant)) {
         responses.take_for_list(tenant).await

@@ -30,7 +30,8 @@ use super::error::{Failure, coordinator_failure, failure};
 const MEMBER_ID_BYTES_MAX: usize = 36;
 
 impl Caller {
-    /// Fails for a queue, whose start offsets a consumer must neither read nor commit.
+    /// Fails if the group is a queue. An ordinary consumer must neither read nor commit a queue's
+    /// start offsets.
     pub(super) async fn check_not_queue(
         &self,
         action: Action,
@@ -49,8 +50,8 @@ impl Caller {
 
     /// Returns `None` if there is no such queue. Checks no permission.
     async fn queue_topics(&self, group: &GroupKey) -> Result<Option<Vec<TopicId>>, BrokerError> {
-        // A request to a queue would raise the feature level. Below that level there are no queues
-        // anyway.
+        // Queues exist only from this feature level on. Below it, do not send the request, because
+        // that would raise the cluster's level.
         if self.broker.image().feature_level() < RECOVERY_LEVEL {
             return Ok(None);
         }

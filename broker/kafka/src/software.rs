@@ -6,10 +6,10 @@ use headwater_mirror::group_id::OPT_IN_CLIENT_ID;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Software {
-    /// KafkaJS, and other clients that predate version 3 of ApiVersions.
+    /// A client that sends no name, because it predates version 3 of ApiVersions. KafkaJS is one.
     Unnamed,
     Librdkafka,
-    /// Another cluster's mirror, which reads groups by their qualified ids.
+    /// Another cluster's mirror. It names groups by ids that include their namespace.
     Mirror,
     Other,
 }

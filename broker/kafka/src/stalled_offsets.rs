@@ -16,9 +16,11 @@ use tokio::time::{sleep, timeout};
 use super::Caller;
 use super::software::Software;
 
-/// librdkafka ignores a wake-up within one second of its last FindCoordinator request.
+/// Time between two checks for stalled offsets. librdkafka ignores a wake-up within one second of
+/// its last FindCoordinator request, so this is longer.
 const CHECK_INTERVAL: Duration = Duration::from_millis(1_200);
-/// Together, the checks outlast the default timeout of a transaction, which is one minute.
+/// Maximum number of checks for one transaction. Together they outlast the default transaction
+/// timeout of one minute.
 const CHECKS_MAX: u32 = 60;
 /// Longest wait for a failover during a lookup. It is short, because the lookup holds up the other
 /// requests of its connection.
@@ -26,8 +28,9 @@ const FAILOVER_WAIT_MAX: Duration = Duration::from_secs(5);
 const FAILOVER_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 impl Caller {
-    /// Returns the id if this client can stall and may describe it. A proxied client cannot stall,
-    /// because its only broker never leaves the Metadata response.
+    /// Returns the transactional id if this client can stall as the module describes, and may
+    /// describe the id. A proxied client cannot stall, because its only broker never leaves the
+    /// Metadata response.
     fn id_to_check(&self, name: &str) -> Option<TransactionalId> {
         if self.software != Software::Librdkafka || self.is_proxied() {
             return None;
@@ -45,9 +48,9 @@ impl Caller {
         }
     }
 
-    /// Delays the lookup of a transaction's coordinator. The client then connects to it late enough
-    /// for that connection to count as a wake-up. Closing this connection instead could leave the
-    /// client without one for its next lookup.
+    /// Delays the response to a lookup of a transaction's coordinator. The client then connects to
+    /// that coordinator late enough for librdkafka to treat the new connection as a wake-up. Waking
+    /// it by closing this connection could leave it with no connection for its next lookup.
     pub(super) async fn delay_coordinator_lookup(&self, name: &str) {
         let Some(id) = self.id_to_check(name) else {
             return;

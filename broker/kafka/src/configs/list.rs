@@ -9,7 +9,8 @@ use super::{BROKER, GROUP, LOGGER, TOPIC, check_type};
 use crate::error::to_failure;
 use crate::{Caller, names};
 
-/// Earlier versions can list only subscriptions to client metrics, and Headwater has none.
+/// The first version that can list resource types other than client metrics subscriptions, of which
+/// Headwater has none.
 const TYPES_SINCE: i16 = 1;
 
 pub(crate) fn list(

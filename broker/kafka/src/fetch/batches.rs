@@ -9,9 +9,10 @@ pub(super) enum Translated {
     OnlyFillers(BatchHeader),
 }
 
-/// Drops fillers, and removes Headwater's own fields from markers. A filler that reaches `read_end`
-/// becomes an empty batch instead, so that the consumer's position reaches the end too. The bytes
-/// are copied only if there is a control batch.
+/// Drops fillers, which only cover offsets without records, and removes Headwater's own fields from
+/// transaction markers. A filler that reaches `read_end` becomes an empty batch instead, so that
+/// the consumer's position reaches the end too. The bytes are copied only if there is a control
+/// batch.
 pub(super) fn translate(stored: Bytes, read_end: Offset) -> Translated {
     if !headers(&stored).any(|it| it.is_control()) {
         return Translated::Batches(stored);

@@ -1,5 +1,5 @@
-//! Reads past fillers on behalf of a consumer, because some clients advance their position only
-//! when they get records (ADR 51).
+//! Reads past fillers, the batches that cover offsets without records, on behalf of a consumer.
+//! Some clients advance their position only when they get records (ADR 51).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,8 +14,8 @@ use headwater_record::BatchHeader;
 use super::super::error;
 use super::batches::{Translated, translate};
 
-/// The first version of `Fetch` that may get an empty batch without any records before it. kafka-go
-/// sends version 10, and loses its position on such a response.
+/// The first version of `Fetch` whose response may consist of just an empty batch. kafka-go sends
+/// version 10, and loses its position on such a response.
 pub(super) const EMPTY_BATCH_ALONE_SINCE: i16 = 11;
 
 /// Maximum number of runs of fillers that a connection remembers between fetches; see
@@ -29,7 +29,8 @@ pub(super) struct ReadStart {
     fetch_offset: i64,
 }
 
-/// Only fillers lie between `fetch_offset` and the end of `last`.
+/// Consecutive fillers: the log has nothing else from `fetch_offset` to the end of the filler
+/// `last`.
 #[derive(Clone, Copy)]
 struct Run {
     fetch_offset: i64,
@@ -58,7 +59,8 @@ impl Run {
 pub(in super::super) struct FillerRuns(BTreeMap<PartitionKey, Run>);
 
 impl FillerRuns {
-    /// Moves the entries past their known fillers, and returns their original positions.
+    /// Advances each entry past the fillers that earlier fetches have read. Returns the positions
+    /// that the client requested.
     pub(super) fn skip(
         &mut self,
         entries: &mut [Result<FetchEntry, BrokerError>],
@@ -106,7 +108,8 @@ impl FillerRuns {
         has_moved && !has_response
     }
 
-    /// Returns whether the next read would start at another offset.
+    /// Translates one partition's result. Returns whether its next read would start at another
+    /// offset.
     fn translate_partition(
         &mut self,
         ReadStart { key, fetch_offset }: ReadStart,
@@ -166,7 +169,8 @@ impl FillerRuns {
         }
     }
 
-    /// Forgets the runs beyond the limit. It keeps this request's unfinished runs first.
+    /// Forgets the runs in excess of [`RUNS_MAX`]. It prefers to keep the unfinished runs of this
+    /// request's partitions.
     pub(super) fn shrink(&mut self, starts: &[Option<ReadStart>]) {
         if self.0.len() > RUNS_MAX {
             let requested: BTreeSet<_> = starts.iter().flatten().map(|it| it.key).collect();

@@ -35,7 +35,8 @@ const SKIP_TIME_MIN: Duration = Duration::from_millis(500);
 /// The results of a request's partitions, in request order.
 struct Results {
     fetched: Vec<FetchedPartition>,
-    /// `None` for a partition that was not read.
+    /// The position that the client requested in each partition, or `None` if the partition was not
+    /// read.
     starts: Vec<Option<ReadStart>>,
     /// The preferred read replicas, by index in `fetched`.
     followers: BTreeMap<usize, BrokerId>,

@@ -39,8 +39,8 @@ impl FetchSession {
         version: i16,
         request: &FetchRequest,
     ) -> Option<FetchSession> {
-        // Older versions get no session, because in one they might never get past the fillers at
-        // the end of a partition.
+        // Older versions get no fetch session. Within a session, they might never get past the
+        // fillers at the end of a partition.
         if version < EMPTY_BATCH_ALONE_SINCE
             || full::partition_count(request) < FETCH_SESSION_PARTITIONS_MIN
         {

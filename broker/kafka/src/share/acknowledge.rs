@@ -15,7 +15,8 @@ use super::{Consumer, ShareSession};
 use crate::Caller;
 use crate::error::{Failure, failure};
 
-/// As in Kafka, the last entry of a repeated partition counts.
+/// The acknowledgements of each partition. If a request repeats a partition, its last entry counts,
+/// as in Kafka.
 pub(super) type Acknowledgements =
     BTreeMap<PartitionId, Result<Vec<AcknowledgedRange>, BatchError>>;
 
@@ -62,8 +63,8 @@ async fn try_acknowledge(
                     error_message,
                     ..Default::default()
                 };
-                // Here this code means that the coordinator has failed over. Any broker accepts
-                // acknowledgements, so there is no leader to name.
+                // For an acknowledgement, this code means that the queue's coordinator has failed
+                // over. Give no leader hint, because any broker accepts acknowledgements.
                 if error_code == i16::from(ErrorCode::NotLeaderOrFollower) {
                     (
                         data.current_leader.leader_id,

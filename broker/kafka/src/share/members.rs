@@ -52,8 +52,9 @@ async fn try_heartbeat(
         .map(|it| subscribed_topics(caller, it))
         .transpose()
         .map_err(to_failure)?;
-    // Require `read` on each topic, although Kafka asks only for `describe`. Here a subscription
-    // also delivers the topic's records to the other workers and to the dead-letter topic.
+    // Require `read` on each topic, although Kafka asks only for `describe`. In Headwater, one
+    // member's subscription also makes the topic's records reach the queue's other workers and its
+    // dead-letter topic.
     for name in names.unwrap_or_default() {
         if let Ok(topic) = names::from_kafka(caller, &caller.broker.image(), name) {
             caller

@@ -54,7 +54,8 @@ pub(crate) async fn describe_offsets(
     }
 }
 
-/// A missing queue has no offsets.
+/// Returns a queue's start offsets by topic. A missing queue is not an error; it just has no
+/// offsets.
 async fn describe_topics(
     caller: &Caller,
     id: &str,
@@ -68,7 +69,8 @@ async fn describe_topics(
             .map(|it| it.partitions.len())
             .sum(),
     )?;
-    // As in Kafka, only the coordinator lists a group's topics.
+    // As in Kafka, only the coordinator answers a request for all of a group's topics. This call
+    // fails on other brokers.
     if requested.is_none() {
         let topics = caller.queue_topics(&group).await;
         topics.map_err(|error| group_failure(caller, &error))?;

@@ -18,8 +18,8 @@ use crate::topic_ref::TopicRef;
 /// A topic id and a partition index, as a client has sent them. The partition need not exist.
 pub(super) type PartitionId = (Uuid, i32);
 
-/// The leader's id and epoch if there is none to name. Clients would take the default of 0 for a
-/// real id and epoch.
+/// The leader id and epoch to send when there is no leader hint. The fields default to 0, which
+/// clients would take for a real id and epoch.
 pub(super) const UNKNOWN_LEADER: (i32, i32) = (-1, -1);
 
 pub(super) fn id_of(key: PartitionKey) -> PartitionId {

@@ -3,15 +3,15 @@
 use headwater_core::group::queue::{AcknowledgedRange, Outcome};
 use headwater_record::Offset;
 
-/// Limit of the ranges in one request. Each byte of a request can become a range, which is far
-/// larger.
+/// Maximum number of ranges in one request. A single byte of the request can become a range, which
+/// takes far more memory.
 const RANGES_MAX: usize = 100_000;
 
 /// An acknowledgement batch, as both ShareFetch and ShareAcknowledge carry it.
 pub(super) struct Batch<'a> {
     pub(super) first_offset: i64,
     pub(super) last_offset: i64,
-    /// Either one type for all offsets, or a type for each.
+    /// The acknowledgement types: either one for all offsets, or one for each offset.
     pub(super) types: &'a [i8],
 }
 

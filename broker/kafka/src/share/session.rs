@@ -32,7 +32,8 @@ pub(crate) struct ShareSession {
 }
 
 impl ShareSession {
-    /// A consumer that replaces its own session keeps its locks, as in Kafka.
+    /// Opens a session in place of the connection's previous one. If both belong to the same
+    /// consumer, it keeps its record locks, as in Kafka.
     pub(super) fn open<'a>(
         caller: &Caller,
         slot: &'a mut Option<ShareSession>,
