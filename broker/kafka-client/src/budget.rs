@@ -1,5 +1,5 @@
-//! Bounds the memory of one call's results. They can be far larger than the response, which has
-//! each name once, whereas each offset or ACL gets its own copy.
+//! Bounds the memory of one call's results, which can be far larger than the response. The response
+//! has each name once, whereas each offset or ACL in the results gets its own copy.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 

@@ -8,7 +8,8 @@ use headwater_kafka::{ApiKey, Request, Response, messages};
 pub(crate) const BATCHED_LOOKUP: i16 = 4;
 /// `OffsetFetch` takes several groups from this version on (Kafka 3.0).
 pub(crate) const BATCHED_OFFSETS: i16 = 8;
-/// Headwater hides fillers from older versions of `Fetch`, and a mirror must see them.
+/// The oldest version of `Fetch` that the client sends. A mirror must see the fillers of a
+/// Headwater source (batches that cover offsets without records), and older versions hide them.
 pub(crate) const FETCH_MIN: i16 = 11;
 
 /// A request with the type of its response.
@@ -56,7 +57,7 @@ calls! {
     ApiVersions: ApiVersionsRequest, ApiVersionsResponse, |_| 0..=0;
     SaslHandshake: SaslHandshakeRequest, SaslHandshakeResponse, |_| 1..=1;
     SaslAuthenticate: SaslAuthenticateRequest, SaslAuthenticateResponse, |_| 1..=2;
-    // Older versions cannot forbid the creation of topics.
+    // Versions before 4 cannot turn off the automatic creation of topics.
     Metadata: MetadataRequest, MetadataResponse.throttle_time_ms, |_| 4..=12;
     // Version 13 replaces names with ids.
     Fetch: FetchRequest, FetchResponse.throttle_time_ms,
@@ -71,7 +72,8 @@ calls! {
     // Version 10 replaces names with ids.
     OffsetFetch: OffsetFetchRequest, OffsetFetchResponse.throttle_time_ms,
         |it| if it.groups.is_empty() { 3..=7 } else { BATCHED_OFFSETS..=9 };
-    // Up to version 5, a group that is not classic is reported as `Dead` instead of as an error.
+    // Stop at version 5. Up to there, a group that does not use the classic protocol is reported as
+    // `Dead`, and not as an error.
     DescribeGroups: DescribeGroupsRequest, DescribeGroupsResponse.throttle_time_ms, |_| 1..=5;
     ConsumerGroupDescribe: ConsumerGroupDescribeRequest,
         ConsumerGroupDescribeResponse.throttle_time_ms, |_| 0..=1;

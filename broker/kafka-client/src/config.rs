@@ -22,7 +22,8 @@ pub struct SourceConfig {
     pub login: Option<Login>,
 }
 
-/// An unusable file. The text names keys and quotes no secret.
+/// The error for a properties file that cannot be used. Its message names keys, but never quotes a
+/// secret.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}: {problem}", path.display())]
 pub struct ConfigError {
@@ -31,7 +32,7 @@ pub struct ConfigError {
 }
 
 impl SourceConfig {
-    /// Also reads the PEM files that it names. Blocking.
+    /// Reads a properties file, and the PEM files that it names. Blocking.
     pub fn read(path: &Path) -> Result<SourceConfig, ConfigError> {
         read_file(path)
             .map_err(|error| error.to_string())

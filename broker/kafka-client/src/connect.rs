@@ -58,7 +58,8 @@ pub(crate) fn brokers_request() -> MetadataRequest {
     }
 }
 
-/// Starts the next attempt whenever one fails or is slow, as in RFC 8305.
+/// Returns the first attempt that succeeds. The next attempt starts whenever one fails or is slow,
+/// as in Happy Eyeballs (RFC 8305).
 pub(crate) async fn first_ok<T, E>(
     attempts: Vec<impl Future<Output = Result<T, E>>>,
 ) -> Result<T, Vec<E>> {

@@ -29,7 +29,7 @@ const CLIENT_ID: &str = "headwater-mirror";
 /// Waits until this many bytes of the memory budget are free.
 pub type Reserve = Arc<dyn Fn(usize) -> BoxFuture<'static, Memory> + Send + Sync>;
 
-/// Must be dropped after a call that has failed or was cancelled.
+/// A connection to one broker. It must not be reused after a call has failed or was cancelled.
 pub(crate) struct Connection {
     pub(crate) id: u64,
     pub(crate) address: String,
@@ -74,7 +74,8 @@ impl Connection {
         Ok(responses.remove(0))
     }
 
-    /// Returns one response per call after one round trip. `bytes_max` bounds their sum.
+    /// Sends all calls without waiting in between, and returns one response for each. `bytes_max`
+    /// bounds the total size of the responses.
     pub(crate) async fn pipeline<C: Call>(
         &mut self,
         calls: &[C],

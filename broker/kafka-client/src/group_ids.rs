@@ -1,6 +1,8 @@
-//! Translates qualified group ids for a broker that has only plain ones, as Kafka does.
+//! Translates qualified group ids (`namespace/name`) for a broker that knows only plain ids, such
+//! as Kafka.
 //!
-//! This is decided per connection, because a source's brokers may differ during an upgrade.
+//! Each connection decides whether to translate, because a source's brokers may differ during an
+//! upgrade.
 
 use headwater_kafka::{Request, Response, Str};
 use headwater_mirror::group_id;
@@ -33,7 +35,8 @@ pub(crate) fn unqualify(request: &mut Request) -> Result<(), SourceError> {
     Ok(())
 }
 
-/// Puts every group into the default namespace, even if its id has a slash.
+/// Turns a response's plain group ids into qualified ones. Every group is put into the default
+/// namespace, even if its id has a slash.
 pub(crate) fn qualify(response: &mut Response) {
     let ids: Vec<&mut Str> = match response {
         Response::ListGroups(it) => it.groups.iter_mut().map(|it| &mut it.group_id).collect(),

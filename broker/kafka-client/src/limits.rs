@@ -7,7 +7,7 @@ use std::time::Duration;
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(15);
 /// If an address has not connected after this long, the next one is tried in parallel.
 pub(crate) const CONNECT_STAGGER: Duration = Duration::from_millis(500);
-/// Kafka's default `request.timeout.ms`.
+/// Time limit of a request. It equals Kafka's default `request.timeout.ms`.
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 /// A response is read in parts of this size. Each part gets its own [`REQUEST_TIMEOUT`], so a slow
 /// link still works.
@@ -20,12 +20,14 @@ pub(crate) const BOOTSTRAP_CONNECTION_AGE_MAX: Duration = Duration::from_secs(60
 
 /// Maximum size of a properties file. It leaves room for PEM text in the values.
 pub(crate) const CONFIG_BYTES_MAX: u64 = 1 << 20;
-/// Addresses that one attempt to connect tries.
+/// Maximum number of addresses that one connection attempt tries.
 pub(crate) const ADDRESSES_MAX: usize = 32;
 pub(crate) const BROKERS_MAX: usize = 1_024;
-/// Idle connections that are kept per broker. Fetches and other requests each have this many.
+/// Maximum number of idle connections per broker. The limit applies separately to connections for
+/// fetches and for other requests.
 pub(crate) const IDLE_CONNECTIONS_MAX: usize = 4;
-/// Brokers that one call waits for at a time. Each can send [`RESPONSE_BYTES_MAX`].
+/// Maximum number of brokers that one call queries concurrently. Each response can take
+/// [`RESPONSE_BYTES_MAX`].
 pub(crate) const PARALLEL_BROKERS_MAX: usize = 4;
 
 /// Maximum size of a response before the cluster id is checked: API versions, SASL messages and the
@@ -34,14 +36,14 @@ pub(crate) const HANDSHAKE_BYTES_MAX: usize = 512 << 10;
 /// Maximum size of a response without records. A partition with three replicas takes 42 bytes of
 /// metadata.
 pub(crate) const RESPONSE_BYTES_MAX: usize = 16 << 20;
-/// Memory of the results of one call, which may come from many responses.
+/// Maximum memory of one call's results, which may come from many responses.
 pub(crate) const RESULT_BYTES_MAX: usize = 128 << 20;
 /// Memory allowed for a partition's fields and its topic's name in a fetch response, whether
 /// encoded or decoded.
 pub(crate) const PARTITION_OVERHEAD_BYTES: usize = 1 << 10;
-/// Groups or topics that one round trip describes.
+/// Maximum number of groups or topics that are described in one round trip.
 pub(crate) const NAMES_PER_REQUEST: usize = 250;
-/// Groups whose coordinators one round trip finds.
+/// Maximum number of groups whose coordinators are looked up in one round trip.
 pub(crate) const LOOKUPS_PER_REQUEST: usize = 2_000;
 /// Maximum characters of the source's text that an error message quotes.
 pub(crate) const QUOTED_CHARS_MAX: usize = 200;

@@ -28,8 +28,8 @@ use crate::limits::{
 pub(crate) enum Target {
     Any,
     Broker(NodeId),
-    /// Fetches have connections of their own, because the mirror repeats its overlap check whenever
-    /// a fetch uses another connection.
+    /// A broker's connections for fetches. They are kept apart, because whenever a fetch uses
+    /// another connection, the mirror must check again that the source's log continues its copy.
     Fetch(NodeId),
 }
 
@@ -41,13 +41,13 @@ pub(crate) struct Pool {
 
 #[derive(Default)]
 struct State {
-    /// The other fields were learned through these servers. They are reset if the properties file
-    /// names other ones.
+    /// The servers from which the other fields were learned. If the properties file names other
+    /// servers, the whole state is reset.
     bootstrap_servers: Vec<String>,
     bootstrap_count: usize,
     cluster_id: Option<String>,
     brokers: BTreeMap<NodeId, String>,
-    /// By connection id.
+    /// The idle connections of each target, by connection id.
     idle: BTreeMap<Target, BTreeMap<u64, Connection>>,
 }
 
@@ -97,7 +97,7 @@ impl Pool {
         Ok(version.is_some())
     }
 
-    /// Also updates the addresses of the brokers.
+    /// Requests metadata, and updates the brokers' addresses from the response.
     pub(crate) async fn metadata(
         &self,
         request: MetadataRequest,
@@ -195,7 +195,8 @@ impl Pool {
             .map(|it| self.connect(config, it))
             .collect();
         let mut connection = first_ok(attempts).await.map_err(|errors| {
-            // Sorted, so that a finding keeps its text while the cause lasts.
+            // Sort the errors. The message ends up in a health finding, whose text should stay the
+            // same while the cause does.
             let errors: BTreeSet<String> = errors.iter().map(ToString::to_string).collect();
             Unavailable(Vec::from_iter(errors.into_iter().take(3)).join("; "))
         })?;

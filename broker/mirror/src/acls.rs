@@ -33,8 +33,9 @@ pub fn plan(
     acls: &[SourceAcl],
     time_ms: i64,
 ) -> AclPlan {
-    // During a cutover, an operator adds an ACL at the source that denies writes. Copying it would
-    // stop the producers here too, so no ACL is copied once a topic is promoted.
+    // During a cutover, an operator denies writes at the source with an ACL. A copy of that ACL
+    // would also stop the producers of this cluster. So stop copying ACLs once any topic is
+    // promoted, that is, writable here.
     if image
         .linked_topics(&mirror.name)
         .any(|(_, link)| link.is_promoted())
@@ -169,9 +170,9 @@ fn to_rule(acl: &SourceAcl, default_namespace: &str) -> Result<Rule, String> {
     if rule.kind == ResourceKind::Cluster {
         return Err("ACLs of the cluster are not copied; use `headwater user`".into());
     }
-    // A Headwater source lists a prefix in its default namespace as `NAMESPACE/PREFIX`. Here, the
-    // default namespace also holds the copies from the source's other namespaces, so the same rule
-    // could cover more topics.
+    // A Headwater source lists a prefix rule of its default namespace as `NAMESPACE/PREFIX`. In
+    // this cluster, the default namespace also holds topics copied from the source's other
+    // namespaces. So the same rule could cover more topics here.
     let is_default = |(namespace, _)| namespace == default_namespace;
     let is_qualified = rule.is_prefix && rule.name.split_once('/').is_some_and(is_default);
     if is_qualified || !rule.namespace.is_empty() {
@@ -195,8 +196,8 @@ fn to_principal(
         .ok_or_else(|| "no principal can have this name; map it to another".to_owned())
 }
 
-/// Turns all rules of a principal that has too many into errors. Otherwise its command would fail,
-/// and block the rules of all other principals.
+/// If a principal has more rules than the limit allows, turns all of them into errors. Otherwise
+/// the command that stores them would fail, and block the rules of all other principals.
 fn reject_excess(results: &mut [Result<PrincipalRule, String>]) {
     let mut counts: BTreeMap<PrincipalName, usize> = BTreeMap::new();
     for (name, _) in results.iter().flatten() {

@@ -19,7 +19,7 @@ use crate::host::Host;
 use crate::source::{Position, Source, SourceError};
 use crate::state::{Duty, Notes, Problem, SharedState};
 
-/// A mirror with its two clusters.
+/// A mirror, with access to this cluster (`host`) and to the cluster that it copies (`source`).
 #[derive(Clone, Copy)]
 pub(crate) struct Context<'a> {
     pub(crate) host: &'a dyn Host,
@@ -27,8 +27,8 @@ pub(crate) struct Context<'a> {
     pub(crate) mirror: &'a Mirror,
 }
 
-/// Runs the controller's duties forever. If the mirror has not pinned its source's cluster id yet,
-/// this only pins it and returns; the caller then restarts it.
+/// Runs the controller's periodic jobs forever. If the mirror has not stored its source's cluster
+/// id yet, this only stores the id and returns; the caller then starts it again.
 pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
     let timers = host.timers();
     let source = host.connect(mirror);
@@ -45,7 +45,8 @@ pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
         }
         return;
     }
-    // Separate loops, because an adoption can take hours, and a checkpoint waits for records.
+    // The jobs have separate loops, so that none delays another. Adopting an existing topic can
+    // take hours, and a checkpoint waits for records to be copied.
     let discover = async {
         loop {
             record(Duty::Discovery, topics::discover(context).await);

@@ -31,9 +31,9 @@ pub(crate) fn stable_batches(
     let classified = batches.map(move |batch| {
         let offset = previous_end.max(from);
         let batch = batch.map_err(|source| MirrorError::Batch { offset, source })?;
-        // The CRC does not cover the base offset, so check that it is plausible. A response may
-        // have batches beyond its watermarks, because Kafka takes those before it reads. But no
-        // batch may jump from below the last stable offset to beyond the high watermark.
+        // The CRC does not cover the base offset, so check that it is plausible. A batch may lie
+        // beyond the response's watermarks, because Kafka records them before it reads the log. But
+        // the offsets must not jump from below the last stable offset to beyond the high watermark.
         let has_jumped =
             offset < fetched.last_stable_offset && fetched.high_watermark < batch.offsets.end;
         if batch.offsets.start < previous_end || has_jumped {
@@ -102,7 +102,7 @@ impl Converted {
         converted
     }
 
-    /// Returns the fillers for offsets that the source has deleted.
+    /// Returns fillers, batches without records, that cover offsets which the source has deleted.
     pub(crate) fn gap(offsets: Range<Offset>) -> Converted {
         let mut converted = Converted::new(offsets.start);
         converted.error = converted.fill_to(offsets.end).err();
@@ -141,8 +141,8 @@ impl Converted {
 }
 
 fn copy_from(batch: &SourceBatch, start: Offset) -> Result<Vec<Batch>, RecordError> {
-    // The copy drops the producer id. Both clusters count these ids from about 0, so after a
-    // promotion a local producer with the same id would have its batches taken for retries.
+    // Drop the producer id. Both clusters assign these ids from about 0, so a local producer could
+    // get the same one. Once the topic is writable, its batches would be mistaken for retries.
     let producer = Some(batch.producer).filter(|it| it.id >= 0);
     let copy = batch.to_batch(planted::substitute(
         Bug::MirrorKeepsProducer,

@@ -12,7 +12,7 @@ use crate::limits::DECODED_BYTES_MAX;
 pub(crate) struct RecordDigest {
     pub(crate) offset: Offset,
     pub(crate) key: u128,
-    /// Covers the timestamp, the value and the headers.
+    /// A hash of the timestamp, the value and the headers.
     contents: u64,
     /// Whether compaction may remove the record even if no later record has its key. That holds for
     /// a tombstone, and for a record without a key.

@@ -17,7 +17,7 @@ pub(crate) type Offsets = BTreeMap<PartitionKey, Offset>;
 pub(crate) type Leaders = BTreeMap<PartitionKey, PartitionReport>;
 
 impl SourceTopic {
-    /// Whether this is another topic than the one that had `id`.
+    /// Whether this topic was recreated since it had `id`. It is `false` if either id is unknown.
     pub(crate) fn replaces(&self, id: Option<TopicId>) -> bool {
         self.id.zip(id).is_some_and(|(now, before)| now != before)
     }

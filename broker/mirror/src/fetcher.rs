@@ -31,14 +31,14 @@ struct Fetcher<'a> {
     mirror: &'a Mirror,
     state: &'a SharedState,
     image: Arc<Image>,
-    /// The partitions that have a copy.
+    /// The partitions that have a [`PartitionCopy`].
     keys: BTreeSet<PartitionKey>,
     idle: Vec<PartitionCopy>,
     tasks: FuturesUnordered<BoxFuture<'a, Event>>,
     busy_leaders: BTreeSet<NodeId>,
     starting_count: usize,
     metadata: Option<Result<SourceMetadata, SourceError>>,
-    /// Monotonic time of the last response. `None` while a request is pending.
+    /// Monotonic time of the source's last metadata response. `None` while a request is pending.
     metadata_at_ms: Option<u64>,
     is_metadata_stale: bool,
     /// The rate limit allows no further fetch before this monotonic time, in microseconds.
@@ -53,7 +53,7 @@ enum Event {
     Fetched(Round),
 }
 
-/// Never returns. The mirror must have pinned its source.
+/// Copies records forever. The mirror must already have stored its source's cluster id.
 pub(crate) async fn run(host: &dyn Host, mirror: &Mirror, state: &SharedState) {
     let source = host.connect(mirror);
     let mut fetcher = Fetcher {
@@ -111,8 +111,8 @@ impl Fetcher<'_> {
                 assert!(was_busy, "a fetch has ended that never started");
                 self.state.lock().fetched_bytes += round.fetched_bytes;
                 if let Some(rate) = self.mirror.config.bytes_per_second_max {
-                    // Up to one second of unused rate counts as credit. Otherwise the duration of
-                    // each fetch would lower the rate.
+                    // Let the limiter catch up on up to one second of unused allowance. Otherwise
+                    // the time spent on each fetch would keep the rate below the limit.
                     let since_us = self
                         .throttled_until_us
                         .max(now_ms.saturating_sub(1_000) * 1_000);

@@ -3,15 +3,15 @@
 //! `shop/x` is group `x` of namespace `shop`. A group of the default namespace has its plain name,
 //! with a leading slash if the name contains one: `x`, `/shop/x`.
 
-/// A connection opts in to qualified group ids by sending this client id in its first `ApiVersions`
-/// request. The APIs that read groups then use them.
+/// A client opts in to qualified group ids by sending this client id in its first `ApiVersions`
+/// request. On that connection, the APIs that read groups then use qualified ids.
 pub const OPT_IN_CLIENT_ID: &str = "headwater-mirror.qualified-group-ids";
 
 /// A broker confirms the opt-in by listing this API key in its `ApiVersions` response. No request
 /// has this key.
 pub const CONFIRMATION_API_KEY: i16 = 0x4857;
 
-/// An empty namespace selects the default one.
+/// Returns a group's qualified id. An empty `namespace` means the default one.
 pub fn qualify(namespace: &str, name: &str) -> String {
     if namespace.is_empty() && !name.contains('/') {
         name.to_owned()

@@ -1,4 +1,5 @@
-//! Selects a mirror's topics, and changes their states.
+//! Selects a mirror's topics and changes their links. A link is the metadata that ties a local
+//! topic to its source, and holds its mirroring state.
 
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{
@@ -115,7 +116,8 @@ pub(crate) async fn set_state(
     edit(host, mirror, topics, |_, link| link.state = state.clone()).await
 }
 
-/// Changes links in one command, except those that have failed or are promoted.
+/// Changes the links of `topics` in one metadata command. Skips topics that have failed or are
+/// promoted.
 pub(crate) async fn edit(
     host: &dyn Host,
     mirror: &Mirror,
@@ -161,7 +163,8 @@ pub(crate) fn delete_retention_ms(topic: &Topic) -> Option<u64> {
         .then(|| config.delete_retention_ms.unwrap_or_default())
 }
 
-/// Whether the copy is in doubt, or the source may have removed a tombstone before it was copied.
+/// Whether the topic must be verified against its source. That is so if it is marked as in doubt,
+/// or if the source may have removed a tombstone before it was copied.
 pub(crate) fn needs_verification((topic, link): Linked<'_>, now_ms: i64) -> bool {
     let is_expired =
         |retention_ms| link.complete_time_ms.saturating_add_unsigned(retention_ms) < now_ms;
@@ -172,7 +175,8 @@ pub(crate) fn is_in_doubt(link: &MirrorLink) -> bool {
     link.complete_time_ms == IN_DOUBT_TIME_MS
 }
 
-/// Makes every planned promotion verify the topic.
+/// Marks a topic as possibly different from its source, so that every planned promotion verifies it
+/// first.
 pub(crate) async fn mark_in_doubt(
     host: &dyn Host,
     mirror: &Mirror,

@@ -24,25 +24,27 @@ pub struct Mirrors(Mutex<BTreeMap<Revision, Arc<SharedState>>>);
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct MirrorMetrics {
     pub mirror: String,
-    /// Since the broker's start.
+    /// The bytes fetched from the source since the broker started.
     pub fetched_bytes: u64,
-    /// The number of overlap checks since the broker's start that could not compare their record,
-    /// because the source had removed it.
+    /// Before copying continues, the last copied record is compared with the source's. This counts
+    /// the checks since the broker's start that were impossible, because the source had removed the
+    /// record.
     pub unchecked_overlaps: u64,
     /// The total lag of the unpromoted partitions that this broker leads. `None` if any of them is
     /// stopped.
     pub lag: Option<u64>,
-    /// The number of those partitions that are paused, failed or retrying.
+    /// The number of unpromoted partitions that this broker leads and that are paused, failed or
+    /// retrying.
     pub stopped_partitions: u64,
-    /// The last Unix time at which all those partitions were caught up. After a restart, it is the
-    /// time of the last checkpoint.
+    /// The last Unix time at which all unpromoted partitions that this broker leads were caught up.
+    /// After a restart, it is the time of the last checkpoint.
     pub caught_up_time_ms: Option<i64>,
     /// Unix time of the last checkpoint. Only the broker that runs the controller reports it.
     pub checkpoint_time_ms: Option<i64>,
 }
 
 impl Mirrors {
-    /// Never returns.
+    /// Runs the tasks of all mirrors. Never returns.
     pub async fn run(&self, host: &dyn Host) {
         let mut tasks: FuturesUnordered<BoxFuture<'_, ()>> = FuturesUnordered::new();
         loop {
@@ -62,9 +64,10 @@ impl Mirrors {
         }
     }
 
-    /// Returns when the mirror is deleted.
+    /// Runs one mirror's tasks until the mirror is deleted.
     async fn run_mirror(&self, host: &dyn Host, first: Arc<Mirror>, state: Arc<SharedState>) {
-        // The mirror without its checkpoint time. The tasks restart whenever this value changes.
+        // Returns the mirror's current definition. The tasks restart whenever it changes, so it
+        // omits the checkpoint time.
         let current = || {
             let image = host.image();
             let mirror = image

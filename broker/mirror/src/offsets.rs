@@ -80,8 +80,8 @@ impl GroupOffsets {
     }
 
     /// Commits the offsets of each group for which `is_due` holds. A group that does not accept all
-    /// of them is removed from `groups`. Returns a message for each group that has kept other
-    /// offsets.
+    /// of its offsets is removed from `groups`. Returns a message for each group whose local
+    /// offsets stay different from the source's.
     pub(crate) async fn commit(
         &mut self,
         host: &dyn Host,

@@ -22,7 +22,8 @@ use crate::source::SourceError;
 use crate::state::bounded;
 use crate::status::{TopicStatus, describe};
 
-/// `mirror_service.proto` describes the fields of these types.
+/// A request to promote topics. `mirror_service.proto` describes the fields of this and the
+/// following types.
 #[derive(Clone, Debug, Default)]
 pub struct PromoteRequest {
     pub topics: Vec<String>,
@@ -219,9 +220,9 @@ impl Promotion {
             .await
     }
 
-    /// Copies the groups' final offsets. Their serial is the image's revision, which is at least
-    /// that of the pause. So a late periodic checkpoint, whose serial is lower, cannot overwrite
-    /// them.
+    /// Copies the groups' final offsets. A commit with a lower serial never overwrites one with a
+    /// higher serial. These use the image's revision, which is at least that of the pause, so a
+    /// late periodic checkpoint cannot overwrite them.
     async fn copy_last_offsets(
         &mut self,
         context: Context<'_>,

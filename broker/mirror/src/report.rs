@@ -61,7 +61,7 @@ pub struct Progress {
     pub is_copying: bool,
     /// The source's last known high watermark.
     pub source_end: Option<Offset>,
-    /// All records that the source had at this Unix time are fetched.
+    /// Every record that the source had at this Unix time has been fetched.
     pub caught_up_time_ms: Option<i64>,
     /// The error that is being retried.
     pub error: Option<String>,

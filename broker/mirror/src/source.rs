@@ -35,7 +35,8 @@ pub trait Source: Send + Sync {
         topics: &[String],
     ) -> Result<Vec<Result<Vec<SourceSetting>, SourceError>>, SourceError>;
 
-    /// Lists the groups of every broker that can have committed offsets. Fails if any broker does.
+    /// Lists the groups that can have committed offsets, from all brokers. Fails if the request to
+    /// any broker fails.
     async fn groups(&self) -> Result<Vec<String>, SourceError>;
 
     /// Returns each group's committed offsets, in request order. Offsets of a transaction that has
@@ -88,7 +89,7 @@ pub struct SourceTopic {
     /// `None` if the source has no topic ids.
     pub id: Option<TopicId>,
     pub is_internal: bool,
-    /// By partition index. Never empty.
+    /// The leader of each partition, by index. Never empty.
     pub leaders: Vec<Option<NodeId>>,
 }
 
@@ -102,11 +103,11 @@ pub struct SourcePartition {
 
 #[derive(Clone, Debug)]
 pub struct FetchRequest {
-    /// The source fills the response in this order.
+    /// The partitions with their fetch offsets. The source fills the response in this order.
     pub partitions: Vec<(SourcePartition, Offset)>,
     /// The source responds after this time if it has no records.
     pub wait_ms_max: u32,
-    /// The first batch may exceed both limits.
+    /// Size limit of the response. The first batch may exceed both this and `partition_bytes_max`.
     pub bytes_max: usize,
     pub partition_bytes_max: usize,
 }
@@ -127,7 +128,7 @@ pub struct Fetched {
     pub last_stable_offset: Offset,
     pub high_watermark: Offset,
     pub aborted: Vec<AbortedTransaction>,
-    /// The last batch may be truncated.
+    /// The batches as the source stores them. The last one may be truncated.
     pub batches: Bytes,
 }
 
@@ -149,7 +150,7 @@ pub enum Position {
 pub struct SourceSetting {
     pub key: String,
     pub value: String,
-    /// Whether the topic itself sets it.
+    /// Whether the value is set on the topic, and not inherited from a default.
     pub is_override: bool,
 }
 

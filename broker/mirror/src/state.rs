@@ -25,11 +25,12 @@ impl SharedState {
 
 #[derive(Default)]
 pub(crate) struct MirrorState {
-    /// Outlives a pause, so that a forced promotion can report the last known lag.
+    /// The state of each partition. It is kept during a pause, so that a forced promotion can
+    /// report the last known lag.
     pub(crate) partitions: BTreeMap<PartitionKey, PartitionState>,
     pub(crate) fetched_bytes: u64,
     pub(crate) unchecked_overlaps: u64,
-    /// Empty unless this broker runs the controller.
+    /// The state of the controller's periodic jobs. Empty unless this broker runs the controller.
     pub(crate) duties: BTreeMap<Duty, DutyState>,
     pub(crate) checkpoint_time_ms: Option<i64>,
 }
@@ -142,7 +143,7 @@ impl MirrorState {
         state.failing_since_ms = is_failing.then(|| state.failing_since_ms.unwrap_or(now_ms));
     }
 
-    /// Publishes the notes of a run that has not ended yet.
+    /// Publishes a duty's list of ignored items early, while the duty is still running.
     pub(crate) fn set_ignored(&mut self, duty: Duty, ignored: Vec<String>) {
         self.duties.entry(duty).or_default().notes.ignored = bounded(ignored);
     }
@@ -203,7 +204,7 @@ fn reason(is_source_unavailable: bool) -> FindingReason {
     }
 }
 
-/// Replaces the end of a long list by its count.
+/// Shortens a list to [`MESSAGES_MAX`] entries. The last one then says how many were omitted.
 pub(crate) fn bounded(mut messages: Vec<String>) -> Vec<String> {
     if messages.len() > MESSAGES_MAX {
         let omitted = messages.drain(MESSAGES_MAX - 1..).count();

@@ -14,7 +14,8 @@ use crate::links::{self, Linked};
 use crate::report::total_lag;
 use crate::state::bounded;
 
-/// `mirror_service.proto` describes the fields of these types.
+/// The status of a mirror. `mirror_service.proto` describes the fields of this and the following
+/// types.
 #[derive(Clone, Debug)]
 pub struct MirrorStatus {
     pub mirror: Arc<Mirror>,
@@ -33,7 +34,7 @@ pub struct TopicStatus {
     pub lag: Option<u64>,
     pub caught_up_time_ms: Option<i64>,
     pub needs_verification: bool,
-    /// By index.
+    /// In the order of the partition indexes.
     pub partitions: Vec<PartitionStatus>,
 }
 

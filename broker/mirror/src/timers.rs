@@ -1,6 +1,6 @@
 //! The long timers of mirroring.
 
-/// Brokers use the defaults. Tests shorten them.
+/// The intervals and timeouts that tests shorten. Brokers always use the defaults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timers {
     /// Interval of checkpoints, and of the search for new topics and partitions.
@@ -8,8 +8,9 @@ pub struct Timers {
     /// Interval at which settings, ACLs and the fetchers' view of the source are refreshed. At least
     /// `checkpoint_interval_ms`.
     pub sync_interval_ms: u64,
-    /// A checkpoint that waits longer for its records becomes a finding. An open transaction delays
-    /// it, so this exceeds Kafka's default transaction timeout of one minute.
+    /// A health finding is raised if a checkpoint waits longer than this for records to be copied.
+    /// An open transaction delays a checkpoint, so this exceeds Kafka's default transaction timeout
+    /// of one minute.
     pub checkpoint_wait_ms_max: u64,
     /// An error becomes a finding only after this long, so that an election or a restart causes
     /// none.

@@ -22,7 +22,7 @@ use crate::source::{NodeId, Position, SourceError, SourceMetadata, SourcePartiti
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Verification {
-    /// The offsets that both sides have.
+    /// The compared offsets: those that both the source and the copy still have.
     pub offsets: Range<Offset>,
     pub equal_records: u64,
     /// The first differing offset, with a description.
@@ -72,7 +72,8 @@ pub(crate) struct Comparison<'a> {
     key: PartitionKey,
     partition: SourcePartition,
     leader: NodeId,
-    /// The sides compact at different times, so only each key's last record must be on both.
+    /// Whether the topic is compacted. The source and the copy compact at different times, so only
+    /// each key's last record must then be in both.
     is_compacted: bool,
 }
 

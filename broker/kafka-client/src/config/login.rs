@@ -11,7 +11,7 @@ const JAAS_FORM: &str = r#"sasl.jaas.config must have the form MODULE required u
 /// SASL credentials. It has no `Debug`, because the password is secret.
 #[derive(Clone)]
 pub struct Login {
-    /// `None` is PLAIN.
+    /// The SCRAM mechanism, or `None` for PLAIN.
     pub(crate) scram: Option<Mechanism>,
     pub username: String,
     pub(crate) password: String,

@@ -36,7 +36,8 @@ const KEY: Keys = Keys {
 /// The TLS settings of a source.
 pub struct Tls {
     pub(crate) connector: Connector,
-    /// Without a CA, the operating system's roots are trusted.
+    /// Whether the file configures a CA. If not, the operating system's root certificates are
+    /// trusted.
     pub has_ca: bool,
     pub has_client_certificate: bool,
 }
@@ -100,7 +101,8 @@ fn read_file(key: &str, path: &Path) -> Result<Pem, String> {
     Pem::read(path).map_err(|error| format!("{key}: {error}"))
 }
 
-/// Restores the lines of a PEM text that continuation lines have joined.
+/// Restores the line breaks of a PEM text. A properties file loses them when it joins continuation
+/// lines.
 fn with_line_breaks(text: &str) -> String {
     let parts = text.split("-----").map(|part| {
         if part.starts_with("BEGIN ") || part.starts_with("END ") {

@@ -8,10 +8,10 @@ use crate::budget::Budget;
 use crate::error::check_code;
 use crate::pool::{Pool, Target};
 
-/// Matches every value, in each field of the filter.
+/// The value that means "any" in each field of an ACL filter.
 const ANY: i8 = 1;
 
-/// A source without an authorizer has no ACLs.
+/// Lists the source's ACLs. The list is empty if the source has no authorizer.
 pub(super) async fn list(pool: &Pool) -> Result<Vec<SourceAcl>, SourceError> {
     let request = DescribeAclsRequest {
         resource_type_filter: ANY,

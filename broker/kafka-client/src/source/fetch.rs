@@ -101,7 +101,8 @@ fn clamp(value: impl TryInto<i32>) -> i32 {
     value.try_into().unwrap_or(i32::MAX)
 }
 
-/// Keeps the order of the partitions. A topic is listed again for each run of its partitions.
+/// Encodes a request, keeping the order of its partitions. A topic is listed again if its
+/// partitions are not adjacent.
 fn to_wire(request: &FetchRequest) -> wire::FetchRequest {
     let mut topics: Vec<wire::FetchTopic> = Vec::new();
     for (partition, offset) in &request.partitions {

@@ -62,7 +62,8 @@ async fn fetch_from(
     Ok(results.collect())
 }
 
-/// Converts the response of a version that has one group.
+/// Converts a response of an older version, which has a single group, to the form that newer
+/// versions use for each group.
 fn to_group(response: OffsetFetchResponse) -> OffsetFetchResponseGroup {
     let partition = |it: OffsetFetchResponsePartition| OffsetFetchResponsePartitions {
         partition_index: it.partition_index,

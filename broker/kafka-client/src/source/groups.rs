@@ -31,10 +31,11 @@ pub enum GroupKind {
     Workers,
 }
 
-/// `None` for a group without members.
+/// The topics that a group's members use, or `None` if it has no members.
 type Topics = Option<BTreeSet<String>>;
 
-/// Each broker lists only the groups that it coordinates.
+/// Lists the groups of all brokers. Each must be asked, because it lists only the groups that it
+/// coordinates.
 pub(super) async fn list(pool: &Pool) -> Result<BTreeMap<String, GroupKind>, SourceError> {
     let nodes = pool.brokers().await?.into_keys();
     let calls: Vec<_> = nodes.map(|it| list_at(pool, Target::Broker(it))).collect();
@@ -70,8 +71,8 @@ pub(super) async fn topics(pool: &Pool, groups: &[String]) -> Result<Vec<Topics>
         .collect()
 }
 
-/// Each group protocol has its own describe request, which reports the groups of other protocols as
-/// unknown.
+/// Returns the topics of groups that have the same coordinator. The classic and the consumer
+/// protocol each need their own describe request, which reports the other's groups as unknown.
 async fn topics_at(
     pool: &Pool,
     target: Target,
@@ -130,7 +131,8 @@ async fn consumer_groups(
     let mut described = Vec::new();
     for group in pool.call(target, request).await?.groups {
         if group.error_code == i16::from(ErrorCode::TopicAuthorizationFailed) {
-            // A member has a topic that the login may not describe, so Kafka hides all members.
+            // Kafka hides all members if one of them uses a topic that our login may not describe.
+            // So the group has members, but its topics are unknown.
             described.push((group.group_id, Some(BTreeSet::new())));
         } else if !other_protocol.map(i16::from).contains(&group.error_code) {
             check_code(ApiKey::ConsumerGroupDescribe, group.error_code)?;

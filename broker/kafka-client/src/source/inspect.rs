@@ -26,7 +26,8 @@ pub struct Inspector<'a> {
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Quota {
-    /// Entity types, such as `user`, with their names. `None` is the type's default.
+    /// The entity that the quota applies to, as pairs of a type, such as `user`, and a name. A name
+    /// of `None` stands for that type's default quota.
     pub entity: Vec<(String, Option<String>)>,
     /// The limits that are set, such as `producer_byte_rate`.
     pub keys: Vec<String>,
@@ -38,7 +39,7 @@ impl Inspector<'_> {
         self.pool.brokers().await
     }
 
-    /// Connects to a broker, which checks its version, the login and the cluster id.
+    /// Opens a connection to a broker, to check its API versions, the login and the cluster id.
     pub async fn probe(self, node: NodeId) -> Result<(), SourceError> {
         let target = Target::Broker(node);
         self.pool.release(target, self.pool.open(target).await?);
@@ -90,8 +91,8 @@ impl Inspector<'_> {
         Ok(sizes)
     }
 
-    /// Looks at the producers that have an open transaction. Returns, for each topic, the timestamp
-    /// of the one that has been idle longest.
+    /// Returns a timestamp for each topic that has an open transaction: that of the last write by
+    /// the producer whose transaction has been idle longest.
     pub async fn open_transactions(
         self,
         leader: NodeId,

@@ -62,7 +62,7 @@ pub(super) fn offset(api: ApiKey, value: i64) -> Result<Offset, SourceError> {
     Offset::from_i64(value).ok_or_else(|| malformed(api, format!("it has the offset {value}")))
 }
 
-/// Removes duplicates, which Kafka rejects.
+/// Groups partitions by topic. This also removes duplicates, which Kafka would reject.
 pub(super) fn by_topic(partitions: &[SourcePartition]) -> BTreeMap<&str, BTreeSet<i32>> {
     let mut topics: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
     for partition in partitions {

@@ -23,7 +23,7 @@ pub(super) struct Exchange {
     pub(super) header: RequestHeader,
     pub(super) request: Request,
     pub(super) response: Response,
-    /// Sent instead of the response.
+    /// If set, these bytes are sent instead of the response.
     pub(super) raw: Option<Vec<u8>>,
     pub(super) closes: bool,
 }
@@ -41,7 +41,7 @@ pub(super) struct Cluster {
     pub(super) directory: TempDir,
     pub(super) tls: Mutex<Option<(ServerCertificate, ClientAuthorities)>>,
     pub(super) reserved: Arc<Mutex<Vec<usize>>>,
-    /// A request got no response.
+    /// Notified when the script leaves a request without a response.
     pub(super) stalled: Notify,
     script: Mutex<Script>,
     headers: Mutex<Vec<RequestHeader>>,
@@ -109,7 +109,8 @@ impl Cluster {
         let tls = self.tls.lock().clone();
         let mut stream: Box<dyn Stream> = match tls {
             Some((certificate, clients)) => {
-                // An offer of HTTP/2 would fail the handshake.
+                // Accept only the ALPN protocol `kafka`, so that a client that offers HTTP/2 fails
+                // the handshake.
                 let stream = certificate
                     .acceptor(Some(&clients), &[b"kafka"])
                     .accept(tcp)

@@ -1,4 +1,4 @@
-//! Brokers that are slow, silent, foreign or malformed.
+//! Brokers that are slow or silent, belong to another cluster, or send malformed responses.
 
 use std::time::{Duration, Instant};
 

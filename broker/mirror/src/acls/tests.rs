@@ -52,7 +52,7 @@ fn plan_for(image: &Image, acls: &[impl AsRef<str>]) -> AclPlan {
     plan(image, image.mirror("old").unwrap(), "default", &acls, 0)
 }
 
-/// Returns the ignored ACLs.
+/// Applies the plan for these ACLs to the image, and returns those that were not copied.
 fn copy(image: &mut Image, acls: &[impl AsRef<str>]) -> Vec<String> {
     let plan = plan_for(image, acls);
     for command in &plan.commands {

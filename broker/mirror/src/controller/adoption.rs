@@ -1,4 +1,5 @@
-//! Links existing topics whose records are a prefix of the source's.
+//! Adoption: lets a mirror continue an existing local topic whose records are a prefix of the
+//! source's.
 
 use std::collections::BTreeMap;
 
@@ -67,8 +68,9 @@ impl Adoptions {
                 }
             }
         }
-        // Keep the note even for a topic that was just adopted, until the next run. Other brokers
-        // see its link a little later, and would meanwhile show neither.
+        // Report even a topic that was just adopted as pending, until the next round. Other brokers
+        // learn of its link to the mirror a little later, and would meanwhile show it as neither
+        // pending nor mirrored.
         notes.ignored = self.pending(&candidates);
         Ok(notes)
     }
@@ -120,7 +122,8 @@ async fn adopt(
     .await?;
     let result = link(context, metadata, candidate, id).await;
     if matches!(result, Err(MirrorError::Mismatch(_))) {
-        // A producer wrote to the topic before it became read-only. Make it writable again.
+        // The adoption has failed, because a producer wrote to the topic before it became
+        // read-only. Make the topic writable again.
         host.propose(Command::SetReadOnly {
             id,
             is_read_only: false,
@@ -145,8 +148,8 @@ async fn link(
     let topic = image
         .topic_by_id(id)
         .ok_or(Rejected::TopicNotFound { id })?;
-    // Partitions may have been added during the wait. The link is conditional only on the revision
-    // read after it, so check the count again.
+    // Partitions may have been added during the wait. The command that links the topic detects only
+    // changes from now on, so check the partition count again.
     check_partition_count(topic, candidate)?;
     let settings = source
         .topic_settings(&[candidate.name.to_owned()])
@@ -174,8 +177,9 @@ async fn link(
             None if result.offsets.end < end => {
                 format!("the source lacks its offsets from {}", result.offsets.end)
             }
-            // No record could be compared. Once linked, the log start would follow the source's,
-            // and delete local records that may be unrelated to the source.
+            // The two logs share no offsets, so nothing shows that they are related. Reject the
+            // topic: once linked, its log start would follow the source's, which would delete the
+            // local records.
             None if result.offsets.is_empty() && start < end => {
                 "the source has deleted all of its offsets".to_owned()
             }
@@ -191,8 +195,8 @@ async fn link(
     let updates = vec![topic.link_update(link)];
     host.propose(mirror.command(MirrorChange::SetLinks { updates }))
         .await?;
-    // Copy the settings only now. The link suspends local retention; without it, the source's
-    // retention settings could delete local records.
+    // Copy the settings only after linking the topic, which suspends local retention. Any earlier,
+    // the source's retention settings could delete local records.
     let image = host.image();
     match image.topic_by_id(id).filter(|it| it.config == topic.config) {
         Some(topic) => {

@@ -1,7 +1,8 @@
-//! Copies group offsets once all records that the source had at their commit are copied.
+//! Checkpoints: copies the groups' offsets, but only after all records that the source had when
+//! they were committed.
 //!
-//! Clamping each offset to its own partition is not enough: a job's input offset could arrive
-//! before its output, which a failover would then lose.
+//! Clamping each offset to its own partition's end is not enough. A job's input offset could arrive
+//! before the output that it wrote elsewhere, and a failover would then lose that output.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,8 +27,8 @@ use crate::state::{Duty, Notes, Problem, SharedState};
 
 #[derive(Default)]
 pub(super) struct Checkpoints {
-    /// For each partition in its first copy, the source's end when it was first seen. The first
-    /// copy is complete once it reaches that offset.
+    /// For each partition whose history is still being copied, the source's end offset when the
+    /// partition was first seen. This first copy is complete once it reaches that offset.
     first_ends: Offsets,
     /// The offsets that the last checkpoint committed, by group. Unchanged ones are not committed
     /// again.
@@ -196,8 +197,9 @@ async fn record(
     links::edit(host, mirror, topics, |topic, link| {
         link.phase = link.phase.after_checkpoint();
         let is_old = |retention_ms| time_ms.abs_diff(link.complete_time_ms) > retention_ms / 4;
-        // If the copy may already have missed a tombstone, catching up does not bring it back. Keep
-        // the old time then, so that the topic still needs a verification.
+        // The source may have removed a tombstone before it was copied, and catching up does not
+        // bring that back. In that case keep the old time, so that the topic still has to be
+        // verified against the source.
         if links::delete_retention_ms(topic).is_some_and(is_old)
             && !links::needs_verification((topic, link), now_ms)
         {

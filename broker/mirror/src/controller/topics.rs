@@ -15,7 +15,7 @@ use crate::settings;
 use crate::source::{SourceError, SourceMetadata, SourceSetting, SourceTopic};
 use crate::state::Notes;
 
-/// A topic that the mirror includes, but has not linked.
+/// A source topic that the mirror's patterns select, but that is not linked to a local topic yet.
 pub(crate) struct Unlinked<'a> {
     pub(crate) name: &'a str,
     pub(super) source: &'a SourceTopic,
@@ -64,7 +64,8 @@ pub(crate) fn unlinked<'a>(
     included.filter_map(resolve).collect()
 }
 
-/// Creates new topics and partitions, and fails the topics that were recreated.
+/// Creates local copies of new topics and partitions. Marks a topic as failed if it was recreated
+/// at the source.
 pub(super) async fn discover(context: Context<'_>) -> Result<Notes, MirrorError> {
     let image = context.host.image();
     let mut notes = Notes::default();

@@ -54,7 +54,7 @@ fn response(batches: &[Vec<u8>], aborted: &[(i64, u64)]) -> Fetched {
     }
 }
 
-/// Also checks that a log would accept the result.
+/// Converts a response, and checks that a log would accept the result.
 fn convert(fetched: &Fetched, from: u64) -> Converted {
     let mut end = Offset::new(from);
     let converted = Converted::response(stable_batches(fetched, end), end);

@@ -24,10 +24,11 @@ pub(super) struct PartitionCopy {
     pub(super) source: SourcePartition,
     pub(super) is_compacted: bool,
     pub(super) is_first_copy: bool,
-    /// Whether the topic's link requires a verification.
+    /// Whether the metadata marks the topic as in doubt, so that it must be verified against the
+    /// source.
     pub(super) is_marked_in_doubt: bool,
-    /// Set if the overlap check was inconclusive, because compaction may have removed its record.
-    /// The copy then waits until the topic's link is marked as in doubt.
+    /// Set if the overlap check was inconclusive: one side lacks the record to compare, possibly
+    /// because of compaction. Copying then waits until `is_marked_in_doubt` is set.
     pub(super) is_in_doubt: bool,
     pub(super) state: PartitionState,
     /// Set once the copy cannot continue. The fetcher then marks the topic as failed, with this
@@ -36,7 +37,8 @@ pub(super) struct PartitionCopy {
     /// The number of overlap checks that could not compare their record, because the source no
     /// longer had it. The fetcher moves this count to the metrics.
     pub(super) unchecked_count: u64,
-    /// Monotonic time of the last batches. The partition that has waited longest is fetched first.
+    /// Monotonic time at which the partition last received batches. The one that has waited longest
+    /// is fetched first.
     pub(super) served_at_ms: u64,
     phase: Phase,
     leader_epoch: LeaderEpoch,
@@ -45,16 +47,18 @@ pub(super) struct PartitionCopy {
     appends: VecDeque<BoxFuture<'static, Result<(), Rejection>>>,
     /// The source's leader epoch in the last batch that was received.
     last_batch_epoch: Option<i32>,
-    /// The source's leader epoch that caused the last overlap check.
+    /// The source's leader epoch that caused the last overlap check. Each new epoch causes one
+    /// check.
     checked_epoch: Option<i32>,
     /// The source's log start, from the last response that passed all checks.
     source_start: Offset,
-    /// Monotonic time since which the source has lacked copied records.
+    /// Monotonic time since which the source has lacked records that were already copied from it.
     short_since_ms: Option<u64>,
     /// The high watermark of the source that the copy is working towards. `None` once it has caught
     /// up.
     target: Option<Target>,
-    /// An open transaction that keeps `target` out of reach for this long is an error.
+    /// If an open transaction at the source keeps the copy from reaching `target` for this long, an
+    /// error is reported.
     target_wait_ms_max: u64,
     retry_at_ms: u64,
     retry_ms: u64,
@@ -68,7 +72,7 @@ struct Target {
 }
 
 enum Phase {
-    /// Waits until the local log is committed.
+    /// Not fetching. The copy starts again once the whole local log is committed.
     Stopped,
     Checking(Overlap),
     /// The overlap check has passed on this connection.
@@ -212,8 +216,8 @@ impl PartitionCopy {
             }
         });
         let converted = Converted::response(batches, self.end);
-        // The source has served a fetch at our end, so its log cannot start after that. Ignore a
-        // log start that claims otherwise.
+        // The source has just served a fetch at the local log's end, so its log cannot start after
+        // that offset. Ignore a reported log start that does.
         if fetched.log_start <= self.end {
             self.source_start = fetched.log_start;
         }
@@ -349,7 +353,8 @@ impl PartitionCopy {
         self.suspect(now, cause);
     }
 
-    /// Retries, and fails once the source has lacked copied records for the whole grace period.
+    /// Handles a source that lacks records which were already copied. Retries, and fails the copy
+    /// once that has lasted for [`TRUNCATION_GRACE_MS`].
     fn suspect(&mut self, now: Now, cause: String) {
         let since_ms = self.short_since_ms.unwrap_or(now.monotonic_ms);
         if now.monotonic_ms - since_ms >= TRUNCATION_GRACE_MS {

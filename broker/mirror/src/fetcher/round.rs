@@ -8,7 +8,7 @@ use crate::source::{FetchRequest, FetchResponse, Memory, NodeId, Position, Sourc
 
 pub(super) struct Round {
     pub(super) leader: NodeId,
-    /// When the round starts, each of them has a fetch position.
+    /// The partitions to fetch. When the round starts, none of them is stopped.
     pub(super) copies: Vec<PartitionCopy>,
     pub(super) fetched_bytes: u64,
 }
@@ -32,8 +32,9 @@ impl Round {
             partitions: positions.collect(),
             wait_ms_max: FETCH_WAIT_MS_MAX,
             bytes_max,
-            // Give one partition only a part of the response, so that the others get records too. A
-            // partition in its overlap check may need just one batch anyway.
+            // Limit each partition to a share of the response, so that the others get records too.
+            // A partition that is only comparing its last record with the source may need just one
+            // batch anyway.
             partition_bytes_max: bytes_max / self.copies.len().clamp(1, 4),
         };
         // The response is matched with the copies by position.

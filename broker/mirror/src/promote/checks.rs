@@ -67,8 +67,8 @@ impl<'a> Checks<'a> {
         }
     }
 
-    /// Adds a blocker for the first partition of each topic that is still written at the source, or
-    /// not completely copied.
+    /// Adds a blocker for each topic that is still written at the source, or is not completely
+    /// copied. It names the first such partition.
     pub(super) fn check_ends(&mut self, earlier: Option<&Checks<'_>>, leaders: &Leaders) {
         for (topic, link) in self.topics {
             let blocker = of_topic(&self.ends, topic.id).find_map(|(key, end)| {
@@ -123,7 +123,8 @@ impl<'a> Checks<'a> {
         Ok(())
     }
 
-    /// Finds consumers that commit without being members, as Flink's do.
+    /// Adds a blocker for each group whose offsets have changed since `earlier`. This detects
+    /// consumers that commit without being members, as Flink's do.
     pub(super) async fn check_commits(
         &mut self,
         earlier: &GroupOffsets,
@@ -166,8 +167,8 @@ impl<'a> Checks<'a> {
         Ok(self.topics.iter().filter_map(describe).collect())
     }
 
-    /// Verifies the topics that need it, and the last record of each partition
-    /// that has no current overlap check.
+    /// Compares records with the source. A topic that needs a verification is compared in full. In
+    /// other topics, a partition that is not being copied now has only its last record compared.
     pub(super) async fn check_records(&mut self, leaders: &Leaders) -> Result<(), MirrorError> {
         let host = self.context.host;
         for (topic, link) in self.topics {

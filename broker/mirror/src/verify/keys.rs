@@ -17,7 +17,8 @@ pub(super) struct KeyTable {
     keys: BTreeMap<u128, LastValue>,
 }
 
-/// The offset of a key's last value on each side. `None` after a tombstone.
+/// The offset of a key's last record in the source and in the copy. `None` if that record is a
+/// tombstone.
 #[derive(Default)]
 struct LastValue {
     source: Option<Offset>,
