@@ -463,8 +463,8 @@ const KEYS_AFTER_TOPICS: &[Key] = &[
     },
     Key {
         name: "mirror.sources_dir",
-        // The operator mounts a Secret at this default. It cannot set the key instead, because
-        // version 0.1.0 would reject it.
+        // The Kubernetes operator mounts a Secret at this default path. It cannot configure another
+        // path, because a broker of version 0.1.0 would reject the unknown key.
         default: "/etc/headwater/mirrors",
         form: None,
         help: "Directory with a file NAME.properties for each source of a mirror, read at each \

@@ -1,4 +1,4 @@
-//! The syntax of `log.level`, and the released names of its targets.
+//! Parses `log.level`, and keeps the log targets of earlier releases working.
 
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::filter::LevelFilter;
@@ -41,7 +41,7 @@ pub fn parse_filter(text: &str) -> Result<EnvFilter, String> {
         .map_err(|_| problem.to_owned())
 }
 
-/// The released target of each module that has moved, and its target now.
+/// For each module that has moved, its log target in earlier releases and its current one.
 const MOVED_TARGETS: &[(&str, &str)] = &[
     (
         "headwater_broker::config",
@@ -135,7 +135,8 @@ mod tests {
 
     use super::*;
 
-    /// `Targets` matches as `EnvFilter` does, but needs no call site.
+    /// Counts the log levels that `filter` enables for `target`. It uses `Targets`, which matches
+    /// like `EnvFilter` but needs no call site.
     fn level_count(filter: &str, target: &str) -> usize {
         let targets: Targets = filter.parse().unwrap();
         [

@@ -408,7 +408,8 @@ fn topics(reader: &Reader<'_>) -> Result<TopicDefaults, ConfigError> {
     })
 }
 
-/// Returns the configured size of the tier, with `auto` for the settings that have that value.
+/// Returns the configured size of the tier. A setting with the value `auto` takes its size from the
+/// parameter `auto`.
 fn tier_size(reader: &Reader<'_>, auto: TierSize) -> Result<TierSize, ConfigError> {
     let auto = match reader.text("tier.url", |url| Ok(url.to_owned()))?.as_str() {
         "none" => return Ok(TierSize::default()),

@@ -69,7 +69,8 @@ pub struct Settings {
     /// The memory limit and its split among components.
     pub memory: MemorySplit,
     pub logging: Logging,
-    /// The text from which the other fields were parsed.
+    /// The settings in text form, as clients may see them. The other fields were parsed from these
+    /// values.
     pub described: Vec<DescribedSetting>,
 }
 
@@ -131,7 +132,8 @@ pub struct ExternalListen {
 /// This broker's part of the security settings. Users and rules are in the metadata.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Security {
-    /// Whether to require authentication in a cluster that has never required it.
+    /// Whether the broker turns on mandatory logins at startup. It applies only to a cluster that
+    /// has never required them.
     pub requires_login: bool,
     pub is_tls_terminated_elsewhere: bool,
     pub session_max: Option<Duration>,
@@ -237,7 +239,7 @@ pub struct TopicDefaults {
     pub auto_create: bool,
     /// Defaults for all other topic settings.
     pub(super) config: EffectiveConfig,
-    /// The keys that the configuration states.
+    /// The keys that the configuration sets explicitly.
     pub(super) explicit_keys: Vec<&'static str>,
 }
 

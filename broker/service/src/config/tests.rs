@@ -36,7 +36,7 @@ fn layers(yaml: &str, variables: &[(&str, &str)], flags: &[(&str, &str)]) -> Lay
     }
 }
 
-/// Drops the text, so that comparisons are about the parsed values.
+/// Parses the settings and clears their text form, so that tests compare only parsed values.
 fn load(layers: &Layers) -> Result<Settings, ConfigError> {
     let mut settings = Settings::parse(&RawConfig::read(layers)?, &machine())?;
     settings.described.clear();

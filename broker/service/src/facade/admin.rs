@@ -76,8 +76,9 @@ impl Broker {
     ) -> Result<Topic, BrokerError> {
         let name = self.topic_name("topic.name", &plan.name)?;
         self.authorize(principal, Action::Create, Resource::Topic(&name))?;
-        // If the topic's Kafka name falls into a tenant's namespace, the caller must be allowed to
-        // create the topic there too.
+        // Kafka clients write a namespace as a prefix, as in `shop.orders`. If this topic's Kafka
+        // name looks like one of a tenant's, the caller must also be allowed to create that
+        // tenant's topic.
         let owned = name.colliding_name(self.default_namespace());
         if let Some(owned) = owned.filter(|it| {
             self.tenants().contains(it.namespace()) && self.image().topic(&name).is_none()

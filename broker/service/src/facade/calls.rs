@@ -127,8 +127,9 @@ impl Broker {
         receipt.map(Response::Marked)
     }
 
-    /// Appends a marker to a local partition, and succeeds once it is committed. It takes no memory
-    /// from a budget, because the batches that hold that memory may be waiting for it.
+    /// Appends a transaction marker to a local partition, and succeeds once it is committed. It
+    /// reserves no memory, because the batches that hold the budget may themselves be waiting for
+    /// this marker.
     pub(super) async fn append_marker(
         &self,
         key: PartitionKey,
@@ -150,8 +151,9 @@ impl Broker {
         else {
             return Err(TransactionError::Unavailable);
         };
-        // A skipped marker was not replicated, so nothing proves that this broker still leads. Its
-        // lease does not either (ADR 37). Confirm the epoch with the quorum.
+        // If the replica skipped the marker, nothing was replicated, so nothing proves that this
+        // broker still leads. Even a valid lease does not (ADR 37). Confirm the leader epoch with
+        // the quorum.
         let is_confirmed = skipped_in.is_none()
             || (Box::pin(self.metadata.confirm_image_shared()).await
                 && self.image().partition(key).map(|it| it.leader_epoch) == skipped_in);

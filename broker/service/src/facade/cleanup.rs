@@ -1,4 +1,5 @@
-//! Reports and ends the pause of cleanup that follows a restore or a recovery.
+//! Cleanup (retention, compaction and garbage collection) is paused after a restore or a recovery.
+//! This module reports and ends that pause.
 
 use headwater_boxed::boxed;
 use headwater_core::limits::CLEANUP_PAUSE_MS;
@@ -19,7 +20,8 @@ impl Broker {
         validate_only: bool,
     ) -> Result<bool, BrokerError> {
         self.authorize(principal, Action::Alter, Resource::Cluster)?;
-        // No command can start a pause. So if even a stale image has none, cleanup is not paused.
+        // No metadata command starts a pause; commands only end one. So if even a stale image shows
+        // no pause, there is none.
         let was_paused = self.image().is_cleanup_paused();
         if was_paused && !validate_only {
             self.metadata

@@ -12,7 +12,8 @@ impl Broker {
         self.observe_client(TrafficCause::Produce, principal, bytes);
     }
 
-    /// Skips a forwarded fetch, which the requesting broker counts.
+    /// Counts a fetch response. A fetch that another broker has forwarded is skipped, because that
+    /// broker counts it.
     pub(super) fn observe_sent(&self, principal: &Principal, bytes: usize) {
         if bytes > 0 && !principal.is_broker() {
             self.observe_client(TrafficCause::Fetch, principal, bytes);

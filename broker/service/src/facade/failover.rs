@@ -1,4 +1,5 @@
-//! Lets a call wait for a new leader or coordinator, so that a thin client need not.
+//! Lets a call wait for a new leader or coordinator, so that simple clients need no retry logic for
+//! a failover.
 
 use std::time::Duration;
 
@@ -14,7 +15,8 @@ pub(super) struct FailoverWait<'a> {
 }
 
 impl FailoverWait<'_> {
-    /// `timeout` is the time for which the client waits.
+    /// Starts a wait that lasts at most `LEADER_WAIT`, and no longer than the client's own
+    /// `timeout`.
     pub(super) fn new(broker: &Broker, timeout: Option<Duration>) -> FailoverWait<'_> {
         let deadline = Instant::now() + timeout.unwrap_or(LEADER_WAIT).min(LEADER_WAIT);
         FailoverWait { broker, deadline }

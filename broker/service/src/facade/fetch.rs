@@ -192,8 +192,8 @@ impl Broker {
         (fetched, memory)
     }
 
-    /// Reads for the broker itself, without waiting for records. A batch above the entry's limit is
-    /// still decoded up to the size of an ordinary response.
+    /// Reads one partition for the broker's own use, without waiting for records. A batch that
+    /// exceeds `entry.bytes_max` is still decoded, up to the default size of a response.
     #[boxed]
     pub(super) async fn read_partition(
         &self,

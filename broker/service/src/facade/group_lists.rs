@@ -19,7 +19,8 @@ use crate::runtime::limits::{LIST_PAGE_SIZE_MAX, REPORT_TIMEOUT};
 pub struct GroupListing {
     /// Sorted by key.
     pub groups: Vec<GroupSummary>,
-    /// The partitions of the groups topic whose groups are missing.
+    /// The partitions of the groups topic whose coordinator is unavailable. Their groups are
+    /// missing from the list.
     pub unavailable: Vec<PartitionIdx>,
     /// Whether a coordinator may have more groups.
     pub is_truncated: bool,

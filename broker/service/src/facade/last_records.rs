@@ -105,8 +105,8 @@ impl RecordEnds for Broker {
         let last = self.resolve_at(&partition, Position::Last(1));
         let last = timeout(RECORD_END_TIMEOUT, last).await.ok()?.ok()?;
         let end = last.bounds.high_watermark;
-        // The search stops at an open transaction, and cannot see later records. The end is then
-        // unknown.
+        // The search for the last record stops at an open transaction, and cannot see later
+        // records. Return `None` in that case.
         (last.bounds.read_end() == end).then(|| last.offset.plus(1).min(end))
     }
 }
@@ -192,7 +192,8 @@ impl Search {
         None
     }
 
-    /// Takes the remaining records from a filtered batch, or all of it if it cannot be decoded.
+    /// Ends the search inside a batch from which compaction has removed records. If the batch
+    /// cannot be decoded, all of it is included.
     fn finish_in(mut self, batch: &Bytes) -> Search {
         let batch = Batch::verify(batch.clone(), batch.len());
         self.oldest = match batch

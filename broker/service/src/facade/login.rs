@@ -36,7 +36,7 @@ pub enum Credential<'a> {
     },
     Token {
         token: &'a [u8],
-        /// The name that the client claims, which must be its principal or its subject.
+        /// SASL's authorization identity. It must equal the token's principal or subject.
         authorization: Option<&'a str>,
     },
     Malformed(AuthError),
@@ -249,7 +249,8 @@ impl Broker {
             .check_session(identity, self.now().wall_ms)
     }
 
-    /// Audits a client certificate that has failed the TLS handshake. The cluster need not have users.
+    /// Writes an audit entry for a client certificate that has failed the TLS handshake, even if
+    /// the cluster has no users.
     pub fn audit_rejected_certificate(&self, address: SocketAddr, reason: String) {
         self.metrics.security.failed_logins.inc();
         let client = ClientInfo {

@@ -53,7 +53,8 @@ impl Broker {
         Err(self.refine_offline_error(partition, partition.offline_error()))
     }
 
-    /// Whether another broker may have taken over a partition that this broker leads in its image.
+    /// Whether another broker may have taken over a partition, although this broker's metadata
+    /// still shows itself as the leader.
     pub fn may_be_deposed(&self, key: PartitionKey) -> bool {
         let has_followers = |partition: &Partition| partition.replicas.len() > 1;
         !self.session.has_lease(self.clock.now().monotonic_ms)
@@ -151,8 +152,8 @@ impl Broker {
             // Retry if the local start offset has moved. Records removed from the disk between the
             // tier lookup and the local lookup were searched by neither.
             if partition.published()?.view.local_start() == local_start {
-                // If no record is at or after the time, the result is the log's end, which needs a
-                // confirmation.
+                // If no record is at or after the time, the result is the log's end. Confirm that
+                // this broker still leads, because a newer leader may have later records.
                 if resolved
                     .as_ref()
                     .is_ok_and(|found| found.timestamp_ms.is_none())

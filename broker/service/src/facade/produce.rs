@@ -234,7 +234,8 @@ impl Broker {
         parts.into_iter().map(append).collect()
     }
 
-    /// Returns the partitioner of a request without a cursor. Only keyless records take a turn.
+    /// Returns the partitioner for a request without a cursor. The topic's round-robin position
+    /// advances only if the request has records without a key.
     fn partitioner(
         &self,
         topic: &Topic,

@@ -115,9 +115,9 @@ impl Broker {
         }
         let after = self.image();
         let outcome = |key: &PartitionKey| match before.evaluate_election(*key, kind)? {
-            // Judge by the state after the election. The candidate may have failed before the
-            // command was applied, or a former replica may have won although there was no
-            // candidate.
+            // Derive the outcome from the metadata after the election. The expected winner may have
+            // failed before the command was applied. A former replica may also have won where no
+            // winner was expected.
             ElectionOutcome::Winner(_) | ElectionOutcome::NoCandidate => {
                 Some(match after.evaluate_election(*key, kind)? {
                     ElectionOutcome::NotNeeded => {
@@ -131,7 +131,9 @@ impl Broker {
         Ok(partitions.iter().map(outcome).collect())
     }
 
-    /// Elects the live copies that are better than the candidates that the metadata knows.
+    /// For an unclean election, asks the live brokers for their copies of each partition's log.
+    /// Elects the broker with the best copy, if that is not the one that the metadata alone would
+    /// choose.
     async fn elect_better_copies(
         &self,
         image: &Image,
@@ -151,7 +153,8 @@ impl Broker {
             if let Some(broker) = best.filter(|_| best != candidate) {
                 let command = Command::ElectUncleanLeader { partition, broker };
                 match self.propose_at_level(command).await {
-                    // The partition has a leader again, or is deleted. Its outcome says so.
+                    // The partition has regained a leader or was deleted meanwhile. That is no
+                    // error; the election's outcome reports it.
                     Err(BrokerError::Metadata(_)) if !self.image().is_leaderless(partition) => {}
                     proposed => proposed?,
                 }

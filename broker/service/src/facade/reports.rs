@@ -1,7 +1,7 @@
-//! Reports on the whole cluster, which all protocols show.
+//! Reports on the whole cluster, shared by all protocols.
 //!
-//! Each broker knows only its own part. It gets the other parts from the other brokers as responses
-//! of the public API, so a report has the type of such a response.
+//! Each broker knows only its own part, and requests the rest from the other brokers through the
+//! public API. The reports therefore use that API's response types.
 
 mod health;
 mod overview;

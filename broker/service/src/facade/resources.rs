@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use super::Broker;
 
-/// Empty until the operator reports. All names have the form `namespace/name`.
+/// The resources that the Kubernetes operator manages. Empty until it has reported them. All names
+/// have the form `namespace/name`.
 #[derive(Default)]
 pub struct ManagedResources {
     /// Identifies this version of the list to the operator.

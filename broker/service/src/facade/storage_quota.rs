@@ -19,7 +19,8 @@ pub(super) type StorageUsage = ArcSwap<Sample>;
 pub(super) struct Sample {
     /// The namespaces that have a quota.
     pub(super) namespaces: Vec<TenantUsage>,
-    /// The topics that accept no records, with the quota.
+    /// The topics that accept no records because their namespace's quota is used up, each with that
+    /// quota.
     full_topics: HashMap<TopicId, usize>,
 }
 
@@ -30,7 +31,8 @@ impl Broker {
         sample.full_topics.get(&TopicId(partition.topic)).copied()
     }
 
-    /// Runs forever. Without a quota, it only waits for one.
+    /// Measures the namespaces' storage forever. While none has a quota, it only waits for one to
+    /// be set.
     #[boxed]
     pub async fn enforce_storage_quotas(self: Arc<Broker>) {
         let mut changes = self.watch_security();

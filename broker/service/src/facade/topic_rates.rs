@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 
 use super::{Broker, SAMPLE_INTERVAL_MS};
 
-/// A rate is the average of one minute.
+/// The number of sample intervals that a rate is averaged over. They add up to one minute.
 const INTERVALS_MAX: usize = (60_000 / SAMPLE_INTERVAL_MS) as usize;
 
 /// The high watermarks of the partitions that this broker leads, at one time.
@@ -23,7 +23,7 @@ pub(super) struct HighWatermarks {
 
 struct Interval {
     elapsed_ms: u64,
-    /// Omits idle topics.
+    /// The number of offsets that each topic has gained in the interval. Omits idle topics.
     offsets: BTreeMap<TopicId, u64>,
 }
 
@@ -85,8 +85,8 @@ impl Broker {
             let is_new = image
                 .topic_by_id(id)
                 .is_some_and(|it| it.create_time_ms >= before.wall_ms - SAMPLE_INTERVAL_MS);
-            // A partition without an earlier sample is skipped, unless its topic is new. This
-            // broker has just taken it over, and its existing records are not growth.
+            // Skip a partition without an earlier sample: this broker has just become its leader,
+            // and its existing records are not growth. A new topic is the exception.
             let start = before
                 .offsets
                 .get(key)

@@ -248,8 +248,9 @@ fn sample_groups(
     (samples, lags)
 }
 
-/// Returns a group's lag in each topic. It starts from the lag without any offsets, and corrects
-/// that for each offset. The cost thus grows with the offsets, not with the partitions.
+/// Returns a group's lag in each topic. It first computes the lag as if the group had no committed
+/// offsets, and then corrects it for each offset. The cost thus grows with the number of offsets,
+/// not of partitions.
 fn topic_lags(group: &Positions, logs: &Logs, now_ms: i64) -> BTreeMap<TopicId, GroupLag> {
     let without_offsets = |topic| {
         let total = LagTotal {

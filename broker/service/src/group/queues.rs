@@ -15,7 +15,8 @@ pub(crate) const REDRIVE_SUFFIX: &str = ".__redrive";
 
 pub(crate) type Statuses = BTreeMap<PartitionKey, PartitionStatus>;
 
-/// Lists and metrics omit such a queue.
+/// Whether the group is a helper queue that stores the progress of redrives. Lists and metrics omit
+/// these.
 pub(crate) fn is_redrive_progress(group: &GroupSummary) -> bool {
     group.kind == GroupKind::Queue
         && group.member_count == 0
@@ -34,9 +35,9 @@ where
     })
 }
 
-/// Returns the status that a first fetch would give each partition without a start offset. For
-/// `by_duration` it assumes the log start. The resulting backlog makes an autoscaler start a
-/// worker, whose fetch then resolves the real offset.
+/// For each partition without a start offset, returns the status that it would have after a first
+/// fetch. With the reset policy `by_duration`, it assumes the log start. The resulting backlog
+/// makes an autoscaler start a worker, whose fetch then resolves the real offset.
 pub(crate) async fn unstarted_partitions<E, F>(
     image: &Image,
     key: &GroupKey,

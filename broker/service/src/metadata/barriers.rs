@@ -1,15 +1,15 @@
-//! Limits the rate of barriers: the metadata entries that readers cause when they need a current
-//! image.
+//! Limits the rate of barriers. A barrier is a metadata entry that a broker commits to make sure
+//! that its image is current.
 
 use tokio::time::Instant;
 
 use crate::runtime::limits::{SHARED_BARRIER_BURST, SHARED_BARRIER_INTERVAL};
 
-/// The shared barriers that the quorum has committed.
+/// Tracks this broker's committed barriers, each of which concurrent readers share.
 #[derive(Default)]
 pub(super) struct SharedBarriers {
     last_started_at: Option<Instant>,
-    /// The time at which a full burst is available again.
+    /// The time at which the rate limit again allows [`SHARED_BARRIER_BURST`] barriers in a row.
     refilled_at: Option<Instant>,
 }
 

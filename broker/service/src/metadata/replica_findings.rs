@@ -78,8 +78,8 @@ fn conflict_finding(image: &Image, conflict: &Conflict, topic: &str, own_id: Bro
     if !conflict.is_removed {
         return Finding::new(FindingReason::TruncationRefused, subject, message);
     }
-    // The remedy is a move, which must keep the number of replicas. So this broker takes the place
-    // of the last one.
+    // The finding suggests moving the partition to this broker. A move must keep the number of
+    // replicas, so this broker replaces the last one.
     let current = image.partition(conflict.key).map(Partition::final_replicas);
     let current = current.unwrap_or_default();
     let others = current.iter().filter(|id| **id != own_id);

@@ -1,4 +1,5 @@
-//! `MirrorReportService` and its client. Only a partition's leader knows its progress.
+//! `MirrorReportService` and its client. They collect a mirror's progress from all brokers, because
+//! only a partition's leader knows how far it is copied.
 
 use std::sync::Arc;
 

@@ -60,7 +60,8 @@ pub trait LocalReplicas: Send + Sync {
     /// Returns the append time of the first record at or after each position, where it is known.
     async fn append_times(&self, positions: Vec<LogPosition>) -> BTreeMap<LogPosition, i64>;
 
-    /// `None` if this broker has no open log of the partition, not even as a former replica.
+    /// Describes this broker's copy of the partition's log. Returns `None` if it has no open log,
+    /// not even one left from a former replica.
     fn log_copy(&self, key: PartitionKey) -> Option<LogCopy>;
 
     /// `None` if this broker has no open replica of the partition.
@@ -230,7 +231,7 @@ impl RemoteBrokers<'_> {
         responses.failed.pop().map_or(Ok(copies), Err)
     }
 
-    /// Returns the ends of all tiered partitions, as far as their leaders respond.
+    /// Returns the log ends of all tiered partitions. Omits those whose leader does not respond.
     pub(crate) async fn all_log_ends(self, local: &dyn LocalReplicas) -> LogEnds {
         let call = |channel, request| async move {
             let mut client =

@@ -7,7 +7,7 @@ use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::traffic_service_server::TrafficService;
 use tonic::{Request, Response, Status};
 
-/// The samples of this broker.
+/// This broker's measurements of the traffic between zones.
 pub trait LocalTraffic: Send + Sync {
     fn zone_traffic(&self) -> Vec<v1::ZoneTraffic>;
 }

@@ -11,7 +11,7 @@ use http::uri::Authority;
 pub enum Host {
     /// `localhost` or a loopback address.
     Local,
-    /// Another address, or an allowed name.
+    /// An IP address other than loopback, or an allowed host name.
     Remote,
 }
 

@@ -112,8 +112,8 @@ pub enum BrokerError {
     /// be.
     #[error("{cause}; {}", stored_text(stored_partitions))]
     PartlyStored {
-        /// Usually the cause's reason. It differs if that one would mislead the client about
-        /// whether a retry is safe.
+        /// The reason that the client sees. It is that of `cause`, unless that would mislead the
+        /// client about whether a retry is safe.
         reason: Reason,
         cause: Box<BrokerError>,
         stored_partitions: Vec<u32>,
@@ -188,7 +188,8 @@ pub enum BrokerError {
     /// The metadata state machine rejected a change.
     #[error(transparent)]
     Metadata(#[from] Rejected),
-    /// A mirror's source, or a part of this cluster, has failed an operation on the mirror.
+    /// An operation on a mirror has failed because of its source, or because of a part of this
+    /// cluster.
     #[error("{0}")]
     MirrorUnavailable(String),
     /// No majority of the quorum can be reached.

@@ -62,7 +62,8 @@ pub const GROUP_FINDINGS_MAX: usize = 100;
 
 /// Time for which a finding reports that a queue's unfinished records were removed from the log.
 pub const QUEUE_REMOVAL_REPORT: Duration = Duration::from_secs(3_600);
-/// Maximum number of queues on one page. Each backlog takes a lookup in every partition.
+/// Maximum number of queues on one page of a list. Each queue's backlog needs a lookup in all of
+/// its partitions.
 pub const QUEUE_LIST_PAGE_SIZE_MAX: usize = 100;
 /// Maximum deliveries of a `Pull` or an `Acknowledge`, and maximum credit of a `Receive` stream.
 pub const DELIVERIES_MAX: usize = 10_000;
@@ -88,12 +89,13 @@ pub const HTTP_CONNECTION_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time in which a TLS handshake must complete, in which a gRPC connection must start HTTP/2, and in
 /// which a connection must log in if that is required.
 pub const ADMISSION_TIMEOUT: Duration = Duration::from_secs(10);
-/// Time for which the gRPC port waits for the start of a TLS handshake or an HTTP/1 request, before
-/// it assumes plain HTTP/2. It must be short: with several addresses, the SDK of version 0.1 lets
-/// the server speak first, and waits only a second for that.
+/// How long the gRPC port waits for the first bytes of a TLS handshake or an HTTP/1 request, before
+/// it assumes plain HTTP/2. It must be short: when the SDK of version 0.1 is given several
+/// addresses, it waits for the server to speak first, and gives up after a second.
 pub const TLS_SILENCE_MAX: Duration = Duration::from_millis(250);
-/// Replaces [`TLS_SILENCE_MAX`] on loopback if logins are required. Version 0.1 of the command line
-/// waits 5 s for the server's first bytes in its tunnel to a pod.
+/// Replaces [`TLS_SILENCE_MAX`] for loopback connections if logins are required. Version 0.1 of the
+/// command line reaches a pod through a tunnel, and there waits up to 5 s for the server's first
+/// bytes.
 pub const TLS_SILENCE_IN_TUNNEL_MAX: Duration = Duration::from_secs(3);
 /// Bytes that are read from a connection before it has logged in. They hold the largest token.
 /// A TLS handshake has the same limit.
@@ -123,8 +125,8 @@ pub const FETCH_QUOTA_SECONDS: u64 = 2;
 pub const AUDIT_FLUSH_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum distinct audit events whose repeats are counted in one interval.
 pub const AUDIT_EVENTS_MAX: usize = 2_000;
-/// Distinct denials that are written for each principal even when the general limit is reached.
-/// Together, these may at most double that limit.
+/// The number of distinct denials per principal that the audit log writes even after its overall
+/// limit is reached. These extra lines may at most double that limit.
 pub const AUDIT_EVENTS_PER_PRINCIPAL_MIN: usize = 100;
 /// Maximum anonymous clients that a broker remembers.
 pub const ANONYMOUS_CLIENTS_MAX: usize = 1_000;
@@ -217,22 +219,23 @@ pub const UNREAD_RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Interval at which a request that waits for memory looks for responses that have stayed unread
 /// too long.
 pub const UNREAD_CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// Maximum time that a fetch or a gRPC message waits for memory. It exceeds
-/// [`UNREAD_RESPONSE_TIMEOUT`], and ends before a client's request or a keepalive ping times out.
+/// Maximum time that a fetch or a gRPC message waits for memory. It is longer than
+/// [`UNREAD_RESPONSE_TIMEOUT`], after which stalled readers lose their memory, and shorter than the
+/// timeouts of clients' requests and keepalive pings.
 pub const MEMORY_WAIT_MAX: Duration = Duration::from_secs(20);
 /// One concurrent disk read is allowed for each this many bytes of the memory limit, within the
 /// bounds below.
 pub const MEMORY_PER_DISK_READ_BYTES: u64 = 32 * MIB;
 pub const DISK_READS_MIN: usize = 4;
 pub const DISK_READS_MAX: usize = 128;
-/// Maximum concurrent disk reads without a reservation. Each can return a batch of any size.
+/// Maximum number of concurrent disk reads that have no memory reservation. Each can return a batch
+/// of any size.
 pub const STARVED_READS_MAX: usize = 2;
-/// Maximum concurrent fetches from other brokers without a reservation.
+/// Maximum number of concurrent fetches from other brokers that have no memory reservation.
 pub const STARVED_FORWARDED_READS_MAX: usize = 8;
-/// This fraction of the response budget is set aside for responses of up to
-/// [`FETCH_STARVED_BYTES`].
+/// The response budget divided by this is set aside for responses of up to [`FETCH_STARVED_BYTES`].
 pub const SMALL_BUDGET_DIVISOR: u64 = 32;
-/// This fraction of the response budget is set aside for lists and descriptions.
+/// The response budget divided by this is set aside for lists and descriptions.
 pub const LIST_BUDGET_DIVISOR: u64 = 8;
 /// Memory that a list response reserves until its real size is known. It holds about 5,000 entries.
 pub const LIST_RESPONSE_BYTES: usize = 1 << 20;
@@ -240,10 +243,11 @@ pub const LIST_RESPONSE_BYTES: usize = 1 << 20;
 pub const PRESSURE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Minimum interval between two warnings about nearly full memory.
 pub const PRESSURE_WARNING_INTERVAL: Duration = Duration::from_secs(10);
-/// A read of this size makes a connection's buffers grow.
+/// A socket read of at least this size makes a connection's buffers grow, so the connection then
+/// counts as having large buffers.
 pub const LARGE_READ_BYTES: usize = 4 << 10;
-/// When memory is nearly full, each tenant keeps at least this many connections with large buffers,
-/// and as many without.
+/// When memory is nearly full, the broker closes connections. It leaves each tenant at least this
+/// many with large buffers, and as many without.
 pub const PRESSURE_CONNECTIONS_MIN: usize = 100;
 /// Memory of an open gRPC call: its tasks, its HTTP/2 stream and [`CALL_UNRESERVED_BYTES`].
 pub const CALL_BYTES: usize = 12 << 10;
@@ -252,8 +256,8 @@ pub const CALL_BYTES: usize = 12 << 10;
 pub const CALL_UNRESERVED_BYTES: usize = 2 << 10;
 /// Memory of one partition of a subscription.
 pub const CURSOR_BYTES: usize = 256;
-/// Connections that are accepted beyond `limits.connections_max`. Each may only log in, and then
-/// replace a connection of another tenant.
+/// The number of connections that are accepted beyond `limits.connections_max`. Such a connection
+/// may only log in. It stays open if it can then replace a connection of another tenant.
 pub const SPARE_CONNECTIONS: usize = 64;
 /// Interval at which the logs of namespaces with a storage quota are measured.
 pub const STORAGE_QUOTA_INTERVAL: Duration = Duration::from_secs(1);
@@ -308,8 +312,8 @@ pub const REPLICATION_RESPONSE_BYTES_MAX: usize = REQUEST_BYTES_MAX + 2 * REPLIC
 /// the next response to be received while the previous one is written to disk.
 pub const REPLICATION_RESPONSES_IN_FLIGHT: usize = 2;
 
-/// A fetcher appends responses of up to this size itself. It leaves larger ones to the shards, so
-/// that it can read the next response meanwhile.
+/// A replication fetcher thread appends responses of up to this size itself. It hands larger ones
+/// to the storage threads, so that it can read the next response meanwhile.
 pub(crate) const FETCHER_APPEND_BYTES_MAX: usize = 256 * 1024;
 /// If receiving a fetch response takes longer than this, its memory reservation is released, so
 /// that a slow leader does not block the responses of other leaders.
@@ -322,9 +326,11 @@ pub const REPLICATION_FETCHES_PER_MESSAGE: usize = 4_096;
 pub const REPLICATION_REQUEST_BYTES_MAX: usize = 1 << 20;
 /// Maximum number of replication requests queued while the follower does not read its responses.
 pub const REPLICATION_REQUESTS_WAITING_MAX: usize = 64;
-/// Maximum number of download results in one replication request. A leader offers ten objects per second.
+/// Maximum number of download results that a follower reports in one replication request. For
+/// comparison, a leader offers ten transfer objects per second.
 pub const TRANSFER_DOWNLOADS_PER_MESSAGE: usize = 64;
-/// Interval at which a cluster without topics that use the bucket checks for leftover transfer objects.
+/// Interval at which a cluster checks for leftover transfer objects while no topic replicates
+/// through the bucket.
 pub const TRANSFER_IDLE_SWEEP_INTERVAL: Duration = Duration::from_secs(3_600);
 /// Initial backoff before a closed replication stream is reopened.
 pub const REPLICATION_BACKOFF_MIN: Duration = Duration::from_millis(20);
@@ -348,9 +354,10 @@ pub const FAILOVER_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 pub const POLL_RECORDS_DEFAULT: usize = 500;
 /// Default time for which a `Poll` waits, so that a plain loop does not spin.
 pub const POLL_WAIT_DEFAULT: Duration = Duration::from_secs(5);
-/// Default processing timeout. It is also the time for which a crashed member keeps its partitions.
+/// Default time that a `Poll` client may spend between two calls. A crashed member also keeps its
+/// partitions for this long.
 pub const POLL_PROCESSING_MS_DEFAULT: u32 = 60_000;
-/// A `Poll` reads at least this much, because it only estimates the size of `max_records`.
+/// Minimum size of a `Poll`'s read. The size that `max_records` records need is only an estimate.
 pub const POLL_READ_BYTES_MIN: usize = 16 << 10;
 /// Maximum number of partitions for which a `Poll` response has a warning.
 pub const POLL_WARNINGS_MAX: usize = 16;
@@ -359,7 +366,8 @@ pub const POLL_WARNINGS_MAX: usize = 16;
 pub const JSON_FIELDS_BYTES_MAX: usize = 256 << 10;
 /// Concurrent conversions between large JSON and protobuf messages.
 pub const JSON_CONVERSIONS_MAX: usize = 2;
-/// A message up to this size is converted on the runtime's own threads.
+/// A message of up to this size is converted between JSON and protobuf directly, instead of on a
+/// blocking thread.
 pub const JSON_INLINE_BYTES_MAX: usize = 8 << 10;
 /// An idle HTTP/1 connection is closed after this time, because it has no keepalive pings.
 pub const HTTP1_IDLE_TIMEOUT: Duration = Duration::from_secs(60);
@@ -383,7 +391,8 @@ pub const SHARD_MESSAGES_PER_STEP_MAX: usize = 1_024;
 /// requested.
 pub const TIER_READS_MAX: usize = 16;
 
-/// Maximum tasks that read ahead. Each read starts one, which lives until its requests have ended.
+/// Maximum number of tasks that read ahead from the tier. Each read starts one, which lives until
+/// its requests to the store have ended.
 pub const TIER_READ_AHEADS_MAX: usize = 128;
 
 /// A fetch divides its response evenly among at most this many partitions that need the tier. If
@@ -427,8 +436,9 @@ pub const LIST_REPORT_TIMEOUT: Duration = Duration::from_secs(2);
 /// KiB.
 pub const REPORT_BYTES_MAX: usize = 32 << 20;
 
-/// Maximum size of a request to `MirrorService`, enough for a thousand of the longest topic names in
-/// each of its lists. Decoded, empty patterns take twelve times their size.
+/// Maximum size of a request to `MirrorService`. It allows a thousand of the longest topic names in
+/// each list. The limit is low because a list of empty patterns takes twelve times as much memory
+/// once decoded.
 pub const MIRROR_REQUEST_BYTES_MAX: usize = 1 << 20;
 /// Maximum concurrent verifications of mirrored partitions. Each has a table of keys, whose memory
 /// no budget counts.
@@ -508,16 +518,16 @@ pub const KAFKA_IDLE_MAX: Duration = Duration::from_secs(600);
 /// Maximum concurrent offset lookups for one Kafka request. Each may wait for the tier.
 pub const KAFKA_CONCURRENT_LOOKUPS_MAX: usize = 256;
 
-/// Timeout for receiving the rest of a request, during which its reserved memory is
-/// unavailable to other requests. It equals the clients' default request timeout.
+/// Timeout for receiving the rest of a request. Until it has arrived, other requests cannot use the
+/// memory reserved for it. The value equals the clients' default request timeout.
 pub const REQUEST_STALL_MAX: Duration = Duration::from_secs(30);
 
 /// Maximum number of responses queued on a Kafka connection. Beyond it the broker stops reading
 /// requests.
 pub const KAFKA_RESPONSES_WAITING_MAX: usize = 1_024;
 
-/// Maximum number of producer and partition pairs with a rejected batch that one Kafka connection
-/// tracks, about 64 bytes each.
+/// A Kafka connection remembers each producer and partition for which a batch was rejected. This is
+/// the maximum number of such pairs, which take about 64 bytes each.
 pub const KAFKA_REJECTED_PRODUCERS_MAX: usize = REQUEST_PARTITIONS_MAX;
 
 /// Maximum number of records without a key that one Kafka response lists. A compressed batch can
@@ -570,8 +580,8 @@ pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 /// Minimum average time between two barriers: the metadata entries with which a broker confirms,
 /// for readers, that it still leads.
 pub const SHARED_BARRIER_INTERVAL: Duration = Duration::from_millis(100);
-/// Number of barriers that may follow each other without a pause. A client that fetches its offsets
-/// one partition at a time needs many.
+/// The number of barriers that may be committed in a row before [`SHARED_BARRIER_INTERVAL`]
+/// applies. A client that fetches its offsets one partition at a time needs many.
 pub const SHARED_BARRIER_BURST: u32 = 200;
 /// Timeout for retrying a change that keeps conflicting with other changes of the same topic. Below
 /// the 30 s that Kafka clients wait.
@@ -662,13 +672,14 @@ pub const TRANSACTIONS_PAGE_MAX: usize = 1_000;
 pub(crate) const QUEUE_REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// A broker forgets a queue's position in a partition that no fetch has named for this long.
 pub(crate) const QUEUE_IDLE_TIME: Duration = Duration::from_secs(10);
-/// Minimum interval between two watches of a queue that has reached the end of its logs. There,
-/// each new record would otherwise cause a new watch. A redelivery can be late by this much.
+/// Minimum interval between two long polls on a queue's coordinator, once the queue has reached the
+/// end of its logs. Otherwise each new record would start another poll. A redelivery can be late by
+/// this much.
 pub(crate) const QUEUE_WATCH_INTERVAL: Duration = Duration::from_millis(200);
-/// Maximum number of one queue's waiting calls to its coordinator, and to each leader.
+/// Maximum number of long polls that one queue has open on its coordinator, and on each leader.
 pub(crate) const QUEUE_WATCHES_MAX: usize = 8;
-/// Once a queue has [`QUEUE_WATCHES_MAX`] calls, it waits this long for one of them to end. Then it
-/// replaces them all with a single call.
+/// Once a queue has [`QUEUE_WATCHES_MAX`] long polls, it waits this long for one of them to end.
+/// Then it replaces them all with a single one.
 pub(crate) const QUEUE_WATCH_MERGE_DELAY: Duration = Duration::from_millis(50);
 /// Bounds on the size of a read of new records. Several fetches share one read.
 pub(crate) const QUEUE_READ_BYTES_MIN: usize = 64 << 10;
@@ -676,18 +687,19 @@ pub(crate) const QUEUE_READ_BYTES_MAX: usize = 1 << 20;
 /// Size of a read for a redelivery. It is small, because the neighbouring records are probably
 /// done.
 pub(crate) const QUEUE_REREAD_BYTES: usize = 16 << 10;
-/// Time for which the unused part of a read is kept for later fetches. The next refresh after that
-/// drops it.
+/// How long the unused records of a read stay buffered for later fetches. They are dropped at the
+/// queue's first refresh after this time.
 pub(crate) const QUEUE_BUFFER_TIME: Duration = Duration::from_millis(500);
-/// An acquisition offers this many more records than it needs, because other brokers may have
-/// acquired the first ones.
+/// When a fetch asks the coordinator to lock records, it names this many more than it needs. Other
+/// brokers may already have locked the first ones.
 pub(crate) const QUEUE_OFFER_EXTRA_RECORDS: u64 = 512;
 /// Maximum number of concurrent reads for one queue, and of concurrent offset lookups.
 pub(crate) const QUEUE_JOBS_MAX: usize = 16;
 /// A read that has run for this long counts as slow, and no longer keeps the next partition from
 /// being read.
 pub(crate) const QUEUE_SLOW_READ: Duration = Duration::from_millis(50);
-/// Even a fetch with a shorter wait waits this long for existing records to be read.
+/// A fetch waits up to this long for records that already exist to be read, even if it asked for a
+/// shorter wait.
 pub(crate) const QUEUE_READ_WAIT: Duration = Duration::from_secs(1);
 /// Maximum time for which a fetch that has records waits for further reads.
 pub(crate) const QUEUE_FILL_TIME: Duration = Duration::from_millis(5);

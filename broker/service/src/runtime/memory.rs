@@ -51,12 +51,13 @@ pub struct Memory {
     pub followers: FollowerMemory,
     /// State of the consumer groups coordinated here.
     pub groups: GroupMemory,
-    /// Memory for gRPC messages whose connection also carries incomplete ones. Waiting for `ingest`
-    /// would pause the connection, and stall those too.
+    /// Memory for a gRPC message that does not fit into `ingest` while another one on its
+    /// connection is incomplete. Waiting for `ingest` would pause the connection, so the incomplete
+    /// message could not finish.
     pub interleaved: Pool,
     /// The part of `ingest` and `interleaved` whose messages have not fully arrived.
     pub incomplete: Pool,
-    /// Open gRPC calls, with the partitions of their subscriptions.
+    /// Memory for open gRPC calls, including the partitions of their subscriptions.
     pub calls: Pool,
 }
 

@@ -64,7 +64,7 @@ pub struct Tls {
     loaded: ArcSwap<Loaded>,
     reload_error: ArcSwapOption<String>,
     metrics: TlsMetrics,
-    /// Changes with the certificates.
+    /// Signals each reload of the certificates.
     reloads: watch::Sender<()>,
     pub on_rejection: OnceLock<RejectionHandler>,
 }

@@ -17,8 +17,9 @@ pub(crate) enum QueuedCall {
     DeadLetters(DeadLetterCall, mpsc::UnboundedSender<Input>),
 }
 
-/// The channel needs no limit of its own: each call stands for a waiting batch, a stored
-/// participant or a partition of a queue, and those are limited.
+/// Queues the calls of replicas and coordinators. The channel needs no limit of its own: each call
+/// stands for a waiting batch, a participant of a transaction or a partition of a queue, and those
+/// are limited.
 pub struct CallQueue {
     sender: mpsc::UnboundedSender<QueuedCall>,
     receiver: Mutex<mpsc::UnboundedReceiver<QueuedCall>>,

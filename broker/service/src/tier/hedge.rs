@@ -11,8 +11,8 @@ use tokio::time::{Instant, timeout};
 const LATENCY_FACTOR: u32 = 3;
 const DELAY_MIN: Duration = Duration::from_millis(100);
 
-/// A hedge costs this many credits, and each successful read earns one. So an overloaded store gets
-/// at most 5% more requests.
+/// Credits limit the repeated requests: each costs this many, and each successful read earns one.
+/// So an overloaded store gets at most 5% more requests.
 const CREDITS_PER_HEDGE: u32 = 20;
 const CREDITS_MAX: u32 = 8 * CREDITS_PER_HEDGE;
 
@@ -21,7 +21,7 @@ pub(super) struct Hedger(Mutex<State>);
 
 #[derive(Default)]
 struct State {
-    /// A moving average.
+    /// The moving average of the reads' latency.
     latency: Duration,
     credits: u32,
 }

@@ -52,7 +52,7 @@ impl MonitoredStore {
 type Call<'a, T> = BoxFuture<'a, Result<T, StoreError>>;
 
 impl Monitor {
-    /// Runs a call that sends a request.
+    /// Runs a call that always sends a request, so that its success shows that the store works.
     async fn request<T>(
         &self,
         kind: RequestKind,
@@ -66,9 +66,9 @@ impl Monitor {
         result
     }
 
-    /// Runs a call that may send no request, so a prompt success says nothing about the store. A
-    /// call that stays silent is recorded as failing before it ends, because the attempts of a
-    /// request take minutes to time out.
+    /// Runs a call that might not contact the store, so a quick success is not recorded. A call
+    /// without a response for `silence_tolerated` is recorded as a failure while it still runs,
+    /// because a request and its retries take minutes to time out.
     async fn call<T>(
         &self,
         kind: RequestKind,

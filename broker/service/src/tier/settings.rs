@@ -32,8 +32,9 @@ pub struct Tier {
 }
 
 impl Tier {
-    /// Returns the age at which an active segment rolls. It leaves half of the recovery point for
-    /// the sync, the upload and the commit.
+    /// Returns the age at which an active segment rolls: half of the recovery point, the time
+    /// within which records must reach the tier. The other half is left for the sync, the upload
+    /// and the commit.
     pub fn segment_age_max(&self) -> Option<Duration> {
         self.recovery_point.map(|it| it / 2)
     }

@@ -58,8 +58,8 @@ pub struct StoreOptions {
     pub retry_delay_min: Duration,
     /// Maximum backoff before a retry.
     pub retry_delay_max: Duration,
-    /// Maximum concurrent read, list and stat requests. It is more than reads and read-ahead can
-    /// use together, so that a replay cannot hold back the verification of uploads.
+    /// Maximum number of concurrent read, list and stat requests. It exceeds what consumers' reads
+    /// and read-ahead can use together, so that they cannot delay the requests that verify uploads.
     pub reads_max: usize,
     /// Maximum concurrent writes and deletions. Separate from reads, so that uploads never block
     /// consumers.

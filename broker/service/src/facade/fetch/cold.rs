@@ -44,8 +44,9 @@ impl PartitionRead {
 }
 
 impl Broker {
-    /// Fills the rest of a response from the partitions that need the tier. They are read one after
-    /// another, so that no read is in vain, while read-ahead loads the following ones concurrently.
+    /// Fills the rest of a response from the partitions whose records are only in the tier. They
+    /// are read one after another, so that nothing is read that no longer fits. Meanwhile,
+    /// read-ahead loads the following partitions concurrently.
     pub(super) async fn read_cold(
         &self,
         reads: &mut [PartitionRead],
@@ -72,7 +73,8 @@ impl Broker {
         let mut queue: VecDeque<_> = cold.iter().map(|read| read.cold_range()).collect();
         queue.extend(upcoming.iter().cloned().map(Some));
         let (deadline, mut largest_bytes) = (Instant::now() + COLD_FETCH_TIME_MAX, 0);
-        // Moving the window after each read would delay a response whose chunks are all cached.
+        // Advance the read-ahead window only when a read has to wait. Advancing it after every read
+        // would delay a response whose chunks are all cached.
         let mut window_read_bytes = None;
         for read in cold {
             let read_bytes = read

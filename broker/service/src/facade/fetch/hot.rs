@@ -5,7 +5,8 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::limits::READ_NOW_PARTITIONS_MAX;
 use crate::storage::partition::tail::TailCache;
 
-/// A response is full once batches of this total size have not fitted in.
+/// A batch that does not fit into the response is discarded after it is read. Once this many bytes
+/// are discarded, the response counts as full.
 const DISCARDED_BYTES_MAX: usize = 1 << 20;
 
 /// Reads each partition once, within `bytes_max` in total. The response holds at least one batch if
@@ -17,7 +18,8 @@ pub(super) fn read_all(
     let (mut total, mut discarded_bytes) = (ReadTotals::default(), 0);
     for read in &mut reads {
         let remaining = bytes_max.saturating_sub(total.bytes);
-        // A nearly full response would otherwise read a batch of every further partition in vain.
+        // Stop early. Otherwise a nearly full response would read and discard a batch from every
+        // remaining partition.
         if total.bytes > 0 && (remaining == 0 || discarded_bytes > DISCARDED_BYTES_MAX) {
             break;
         }

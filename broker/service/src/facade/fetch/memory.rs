@@ -18,7 +18,8 @@ use crate::runtime::task::spawn_if_pending;
 /// Reserves memory for one read, and returns the allowed size with it.
 pub(super) type Reserve<'a> = &'a (dyn Fn() -> (usize, ResponseMemory) + Sync);
 
-/// Limits the threads that read from the disk. The allocator keeps pages of up to 4 MiB for each.
+/// Limits the number of threads that read from the disk, because the allocator keeps up to 4 MiB of
+/// pages for each thread.
 pub(in crate::facade) struct DiskReads(Arc<Semaphore>);
 
 impl DiskReads {
@@ -37,7 +38,8 @@ impl DiskReads {
     }
 }
 
-/// The queues of the reads without a reservation. A slow leader must not delay those of the disk.
+/// Limits the concurrent reads that have no memory reservation. Local and forwarded reads have
+/// separate limits, so that a slow remote leader does not delay reads from the disk.
 pub(in crate::facade) struct StarvedReads {
     local: Semaphore,
     forwarded: Semaphore,
@@ -91,7 +93,8 @@ impl Broker {
         sizes.max().unwrap_or_default() as usize
     }
 
-    /// Returns `false` after a timeout, or when the broker shuts down.
+    /// Waits until `bytes` of response memory are reserved. Returns `false` after a timeout, or
+    /// when the broker shuts down.
     pub(super) async fn wait_for_memory(&self, memory: &mut ResponseMemory, bytes: usize) -> bool {
         let (reserved, mut draining) = (
             self.memory.responses.wait_for(memory, bytes),

@@ -132,7 +132,8 @@ impl Broker {
         Ok(found.filter(|(offset, _)| *offset < local_start))
     }
 
-    /// Returns the epochs that a reader from the epoch `requested` needs to detect a truncation.
+    /// Returns the leader epoch history that a reader whose last epoch is `requested` needs to
+    /// detect a truncation. Older epochs come from the tier if necessary.
     #[boxed]
     pub async fn epoch_history(
         &self,
@@ -146,7 +147,7 @@ impl Broker {
             .filter(|it| history.needs_tier(requested, it.loss_epoch))
             .and_then(|it| it.tier);
         if let Some(head) = head {
-            // Boxed, so that the usual lookup needs no memory for it.
+            // Boxed, so that this rare read does not enlarge the future of every lookup.
             let read = Box::pin(self.tier()?.tier.manifest(key, head.number));
             let manifest = with_read_timeout(key, read)
                 .await

@@ -35,9 +35,9 @@ impl Broker {
         Ok(response)
     }
 
-    /// Adds the assignment to the response of a member that subscribes by pattern. A change of
-    /// permissions changes which part of the assignment the member may see, but not its epoch, so
-    /// it would not be sent otherwise.
+    /// Adds the current assignment to the heartbeat response of a member that subscribes by
+    /// pattern. An assignment is normally sent only with a new member epoch. But a change of
+    /// permissions alters the part that the member may see, without a new epoch.
     #[boxed]
     pub async fn repeat_assignment(
         &self,

@@ -9,10 +9,10 @@ use crate::peer::forward::CoordinatorRequest;
 impl Broker {
     /// Queries a coordinator on this broker.
     ///
-    /// A deposed coordinator lacks its successor's commits, and an exactly-once job that rewinds to
-    /// its offsets would repeat transactions. A valid lease does not rule that out. So a request
-    /// for stable offsets first catches up with the metadata, which stops a coordinator whose
-    /// leader epoch has changed.
+    /// A deposed coordinator lacks its successor's commits, so an exactly-once job that resumed
+    /// from its offsets would repeat transactions. Even a broker with a valid lease may be deposed.
+    /// So a request for stable offsets first catches up with the metadata, which stops a
+    /// coordinator whose leader epoch has changed.
     pub(in crate::facade) async fn query_local_coordinator(
         &self,
         partition: PartitionIdx,
@@ -33,8 +33,9 @@ impl Broker {
         let input = move |ticket| query.input(ticket);
         match self.groups.query_partition(partition, input).await? {
             response if !is_unconfirmed => Ok(response),
-            // The offsets could not be confirmed. Report them as pending, which clients retry.
-            // librdkafka can hang after `NotCoordinator`.
+            // The coordinator could not confirm that it is still current. Report the offsets as
+            // pending, so that clients retry. Do not return `NotCoordinator`, after which
+            // librdkafka can hang.
             Response::Offsets(offsets) if !offsets.is_empty() => {
                 let pending = offsets.into_iter().map(|(key, _)| (key, Progress::Pending));
                 Ok(Response::Offsets(pending.collect()))

@@ -63,8 +63,8 @@ impl Broker {
     ) -> Result<(), BrokerError> {
         self.group_request(principal, group, Request::Delete)
             .await?;
-        // Only a queue with a dead-letter topic can have redrive progress, and such a queue has
-        // settings.
+        // Delete the stored progress of the queue's redrives too. That needs a dead-letter topic,
+        // which is a setting, so a group with default settings has none.
         if self.image().group_settings(group) != GroupSettings::default() {
             Box::pin(self.delete_redrive_progress(group)).await?;
         }

@@ -32,7 +32,7 @@ use crate::storage::partition::read::{Isolation, Position};
 /// The stored size of a record beyond its key, value and headers, roughly.
 const RECORD_OVERHEAD_BYTES: usize = 32;
 
-/// See the message of the same name.
+/// A call of `Poll`. The API's `PollRequest` message describes the fields.
 pub struct PollRequest {
     pub group: GroupKey,
     pub join: Join,
@@ -72,7 +72,8 @@ struct Poller<'a> {
     principal: &'a Principal,
     request: PollRequest,
     call: PollCall,
-    /// The partitions that failed in the last read. The next read waits briefly for the others.
+    /// The partitions that failed in the last read. The next read skips them, and waits only
+    /// briefly for the others.
     unavailable: BTreeSet<PartitionKey>,
     warnings: BTreeMap<PartitionKey, BrokerError>,
     polled: Polled,
@@ -112,7 +113,8 @@ impl Broker {
         Ok(poller.finish())
     }
 
-    /// A cursor can be forged, or be older than a rule.
+    /// Removes the partitions that the principal may not read from a cursor. The client may have
+    /// forged the cursor, or got it before the rules changed.
     fn without_denied(&self, principal: &Principal, mut cursor: PollCursor) -> PollCursor {
         let image = self.image();
         cursor.forget(|key| {
@@ -124,7 +126,8 @@ impl Broker {
 }
 
 impl Poller<'_> {
-    /// A missing topic fails a member's first call, because its name is probably misspelt.
+    /// Fails a member's first call if a subscribed topic is missing, because its name is probably
+    /// misspelt.
     async fn check_topics(&mut self) -> Result<(), BrokerError> {
         let (broker, principal) = (self.broker, self.principal);
         let topics = self.request.join.subscription.topics();
@@ -172,7 +175,9 @@ impl Poller<'_> {
         }
     }
 
-    /// Without a cursor, the client might never use or remove the member, which would keep its partitions.
+    /// Leaves the group if a member's first call fails for a reason other than unavailability. The
+    /// client gets no cursor then, so it might never use or remove the member, which would keep its
+    /// partitions.
     async fn leave_after(&self, error: &BrokerError) {
         if self.request.cursor.is_empty()
             && error.reason().class() != ErrorClass::Unavailable
@@ -262,7 +267,8 @@ impl Poller<'_> {
         } else {
             ASSIGNMENT_POLL_INTERVAL
         });
-        // Waiting for the whole debt could end the session.
+        // A client over its quota owes a delay. Sleep only until the next heartbeat, because the
+        // whole delay could outlast the session.
         let debt = self
             .broker
             .charge(self.principal, QuotaKind::ConsumeBytes, 0);
@@ -300,7 +306,8 @@ impl Poller<'_> {
                 }
                 Ok(Payload::Batches(_)) => {}
             }
-            // The partition has recovered, but a change of its position is still reported.
+            // The partition has recovered, so drop its warning. Keep a warning that its offset was
+            // out of range: the client must learn that its position was moved.
             if let Entry::Occupied(warning) = self.warnings.entry(key)
                 && warning.get().reason() != Reason::OffsetOutOfRange
             {
@@ -369,7 +376,8 @@ impl Poller<'_> {
         }
     }
 
-    /// Retention has deleted the next records, or the log has lost those before the position.
+    /// Moves each out-of-range position to the nearest offset in the log. Either retention has
+    /// deleted the records at the position, or the log has lost records and now ends before it.
     async fn move_into_range(&mut self, reads: Vec<(Route, Offset)>) -> Result<(), BrokerError> {
         let lookups = reads
             .iter()
@@ -386,8 +394,8 @@ impl Poller<'_> {
         Ok(())
     }
 
-    /// Leaves a partition for a later read, unless its error needs a person. Skipping damaged
-    /// records, for example, is an operator's decision.
+    /// Leaves a failed partition for a later read, with a warning. An error that needs a person's
+    /// decision, such as whether to skip damaged records, fails the call instead.
     fn defer(&mut self, key: PartitionKey, error: BrokerError) -> Result<(), BrokerError> {
         use ErrorClass::{Limit, NotFound, Unavailable};
         if !matches!(error.reason().class(), Unavailable | NotFound | Limit) {

@@ -8,7 +8,8 @@ use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 
 impl Broker {
-    /// Members adopt the settings with their next heartbeat. With `validate_only`, nothing is changed.
+    /// Changes a group's settings. Members adopt them with their next heartbeat. With
+    /// `validate_only`, nothing is changed.
     #[boxed]
     pub async fn alter_group_settings(
         &self,
@@ -29,7 +30,7 @@ impl Broker {
             .await
     }
 
-    /// The caller has authorised the change.
+    /// Stores a change of a group's settings. The caller must already have authorised it.
     pub(in crate::facade) async fn store_group_settings(
         &self,
         principal: &Principal,

@@ -51,9 +51,9 @@ impl PartitionView {
 /// A group's lag, or a queue's backlog, in one partition.
 pub struct Lag {
     pub bounds: Bounds,
-    /// Number of unconsumed offsets up to the last record. If the committed offset is absent or
-    /// beyond the end, a consumer may start anywhere. The number is then unknown, unless the
-    /// partition is empty.
+    /// The number of offsets from the committed offset to the last record. It is unknown if the
+    /// committed offset is absent or beyond the end, because a consumer may then start anywhere. An
+    /// empty partition's lag is always known.
     pub records: Option<u64>,
     /// Time since the append of the oldest unconsumed record, if known.
     pub age_ms: Option<u64>,

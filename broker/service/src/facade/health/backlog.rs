@@ -36,9 +36,9 @@ impl Broker {
         )
     }
 
-    /// Estimates when the disk will be full. `led_growth` is in bytes per second, over the
-    /// partitions that this broker leads. The partitions that it follows use the same store, so
-    /// their backlog is assumed to grow alike.
+    /// Estimates when the disk will be full. `led_growth` is the growth of the upload backlog, in
+    /// bytes per second, in the partitions that this broker leads. The partitions that it follows
+    /// upload to the same object store, so their backlog is assumed to grow alike.
     fn seconds_until_full(&self, led_growth: u64) -> u64 {
         let image = self.image();
         let low_bytes = self.storage.limits().low_bytes;

@@ -1,4 +1,5 @@
-//! Arguments of the remedies that open the data directory or the bucket themselves.
+//! Builds the arguments of the commands that findings suggest as remedies, for those commands that
+//! open the data directory or the bucket directly.
 
 use std::path::Path;
 

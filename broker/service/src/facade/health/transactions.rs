@@ -3,8 +3,8 @@
 use crate::facade::Broker;
 use crate::runtime::findings::{Finding, FindingReason};
 
-/// A last stable offset that has not moved for `transactions.timeout_max / STALL_DIVISOR` is
-/// reported.
+/// A finding reports a last stable offset that has not moved for `transactions.timeout_max` divided
+/// by this number.
 const STALL_DIVISOR: u32 = 3;
 /// One transaction can stall many partitions.
 const FINDINGS_MAX: usize = 10;

@@ -29,7 +29,8 @@ use crate::runtime::net::CloseHandle;
 use crate::storage::partition::read::{Isolation, Position};
 use crate::storage::partition::reply::{ReplyRoute, ReplyTo};
 
-/// Acts with the broker's own permissions, so it stays inside the facade.
+/// The broker as its mirrors see it. It acts with the broker's own permissions, so it must not be
+/// exposed outside the facade.
 pub(super) struct MirrorHost<'a>(pub(super) &'a Broker);
 
 impl Broker {
@@ -126,8 +127,9 @@ impl Host for MirrorHost<'_> {
                 self.0.audit_change(&Principal::local(), &change);
             }
         }
-        // Wait until this broker's replicas follow the change. The partition limit counts only open
-        // replicas, and a promoted topic should be writable at once.
+        // Wait until this broker has applied the change to its replicas. The next check of the
+        // partition limit counts only open replicas, and a promoted topic should be writable at
+        // once.
         with_timeout("this broker's storage", self.0.metadata.wait_reconciled()).await
     }
 
@@ -175,8 +177,9 @@ impl Host for MirrorHost<'_> {
             );
             outcomes.push(outcome);
         }
-        // The fetcher may be waiting for memory, and then does not poll the returned future. So a
-        // separate task releases this response's memory.
+        // Await the appends in a separate task, which then releases the fetch response's memory.
+        // The fetcher does not poll the returned future while it waits for memory, so it could not
+        // release it.
         let completion = tokio::spawn(async move {
             let mut result = Ok(());
             for outcome in outcomes {

@@ -12,7 +12,8 @@ use headwater_record::Offset;
 
 type Result<T> = std::result::Result<T, SourceError>;
 
-/// Fails each request, so that the finding names the setting.
+/// A source that fails every request with this error, so that the mirror's health finding names the
+/// missing setting.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "broker {0} has no mirror.sources_dir; set it on every broker, to the directory with the file SOURCE.properties"

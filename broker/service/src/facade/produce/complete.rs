@@ -22,13 +22,13 @@ use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::CLIENT_RACK_BYTES_MAX;
 
-/// See `ProduceRecordsRequest`.
+/// A call of `ProduceRecords`. The API's `ProduceRecordsRequest` describes the fields.
 pub struct CompleteRequest {
     pub topic: String,
     pub cursor: Bytes,
     pub partition: Option<i32>,
     pub rack_aware: bool,
-    /// Each with whether it has its own timestamp.
+    /// Each record, and whether the client has given it a timestamp.
     pub records: Vec<(Record, bool)>,
     pub compression: Option<Compression>,
     /// The time for which the client waits.
@@ -40,7 +40,7 @@ pub struct StoredRecords {
     pub locations: Vec<(u32, Offset)>,
     pub cursor: Bytes,
     pub batch_bytes_max: u32,
-    /// A broker in the client's rack, if this one is outside it.
+    /// The address of a broker in the client's rack, if this broker is in another rack.
     pub nearest_address: Option<String>,
 }
 
@@ -125,10 +125,11 @@ impl Broker {
         }
     }
 
-    /// A client of the external listener can reach no other broker.
+    /// Returns the address of a broker in the client's rack. A client of the external listener gets
+    /// none, because it cannot reach other brokers.
     fn nearest_address(&self, principal: &Principal) -> Option<String> {
         let rack = principal.rack().filter(|_| !principal.is_external())?;
-        // The time spreads the clients over the rack's brokers.
+        // Use the time to choose among the rack's brokers, which spreads the clients over them.
         let nearest = nearest_broker(&self.image(), self.id(), rack, self.now().monotonic_ms)?;
         Some(self.client_address(nearest))
     }
@@ -144,7 +145,8 @@ impl Broker {
         match cursor.map(|cursor| cursor.topic(image, name)) {
             None | Some(Ok(_)) => Ok(topic.clone()),
             Some(Err(CursorMismatch::Invalid(error))) => Err(error.into()),
-            // With a confirmed image, the cursor is from another cluster.
+            // The caller first retries with up-to-date metadata. If the cursor still does not
+            // match, it is from another cluster.
             Some(Err(CursorMismatch::StaleImage | CursorMismatch::TopicGone)) => {
                 Err(BrokerError::TopicReplaced {
                     topic: name.to_string(),
@@ -154,7 +156,8 @@ impl Broker {
         }
     }
 
-    /// Applies the leaders' limits on input to all batches, so that bad input stores none.
+    /// Encodes each partition's batch, and checks the limits that its leader would check. Invalid
+    /// input thus fails before any batch is stored.
     fn encode_parts(
         &self,
         topic: &Topic,
@@ -270,7 +273,8 @@ fn parts_without_cursor<'a>(
     partitioner.split(keys).into_iter().map(part).collect()
 }
 
-/// Returns the one error of a request. It is retriable only if a repeat can succeed and is safe.
+/// Combines the partitions' errors into one for the request. It is retriable only if a retry is
+/// safe and can succeed.
 fn request_error(
     errors: Vec<BrokerError>,
     stored_partitions: Vec<u32>,

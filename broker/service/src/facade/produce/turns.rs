@@ -6,14 +6,16 @@ use quick_cache::unsync::Cache;
 
 use crate::runtime::limits::KEYLESS_TURNS_MAX;
 
-/// One rotation for each topic and rack. With a common one, two callers that alternate would each
-/// get every second turn, and so reach only half of an even number of partitions.
+/// Round-robin counters for keyless records, one for each topic and rack. With a single counter,
+/// two callers that alternate would each get every second value, and so reach only half of an even
+/// number of partitions.
 #[derive(Default)]
 pub(in crate::facade) struct KeylessTurns(Mutex<Rotations>);
 
 struct Rotations {
     last_turns: Cache<(TopicId, Option<String>), u64>,
-    /// Varies the first turn, so that evicted rotations do not all restart at one partition.
+    /// The number of rotations started so far. It varies each one's first partition, so that
+    /// evicted rotations do not all restart at the same partition.
     started_count: u64,
 }
 

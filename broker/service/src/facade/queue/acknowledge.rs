@@ -13,7 +13,8 @@ use crate::facade::Broker;
 use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 
-/// A share session or a stream. Dropping it releases its locks.
+/// The owner of the record locks of a Kafka share session or a gRPC `Receive` stream. Dropping it
+/// releases the locks.
 pub struct QueueSession {
     broker: Arc<Broker>,
     /// `None` once the session is closed.
@@ -22,7 +23,7 @@ pub struct QueueSession {
 }
 
 impl QueueSession {
-    /// Never 0, because 0 stands for a fetch without a session.
+    /// Returns the session's id. It is never 0, which stands for a fetch without a session.
     pub fn id(&self) -> u64 {
         self.id
     }
@@ -124,7 +125,8 @@ impl Broker {
         }
     }
 
-    /// A failure is not retried: the locks expire, and a new coordinator starts without any.
+    /// Sends a request that releases record locks. A failure is not retried, because the locks
+    /// expire anyway, and a new coordinator starts without any.
     async fn release_locks(&self, group: &GroupKey, request: Request) {
         match self.call_queue(group, request).await {
             Ok(_) => self.forget_positions(group),

@@ -25,14 +25,14 @@ pub struct QueueView {
     pub group: GroupDescription,
     pub settings: QueueSettings,
     pub dead_letter_topic: Option<TopicName>,
-    /// Sorted.
+    /// The queue's topics, in sorted order.
     pub topics: Vec<TopicName>,
     /// Sorted by topic and partition.
     pub partitions: Vec<PartitionView>,
 }
 
 impl QueueView {
-    /// Returns `None` if a partition's leader has not responded.
+    /// Returns the total backlog, or `None` if a partition's leader has not responded.
     pub fn backlog(&self) -> Option<u64> {
         let add =
             |sum: u64, it: &PartitionView| Some(sum.saturating_add(it.lag.as_ref().ok()?.records?));

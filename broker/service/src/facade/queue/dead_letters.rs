@@ -40,8 +40,8 @@ struct Target {
     batch_bytes_max: usize,
 }
 
-/// The original records of one read. An offset below `end` that is not among them no longer has a
-/// record.
+/// One read of the original records, those that are to become dead letters. If an offset below
+/// `end` is missing from `records`, the log no longer has that record.
 struct Originals {
     records: Vec<StoredRecord>,
     end: Offset,
@@ -134,8 +134,9 @@ impl Broker {
             .partition(call.partition)
             .map(|it| it.leader_epoch);
         if let Some(epoch) = epoch.filter(|it| call.leader_epoch < Some(*it)) {
-            // The partition has a new leader, whose log may differ. Align the queue with it and
-            // write nothing: the next call then names only records that this leader has.
+            // The partition has a new leader, whose log may have been truncated. Update the queue's
+            // state to match that log, and write no dead letters now. The coordinator's next call
+            // then names only records that this leader has.
             let leader = Leader {
                 route: self.route_to_leader(call.partition)?,
                 epoch,
@@ -184,8 +185,8 @@ impl Broker {
         Ok(())
     }
 
-    /// Chooses the partition of the dead-letter topic by the original's partition index, as Kafka
-    /// does. If that one has no leader, it takes the next that has.
+    /// Chooses the partition of the dead-letter topic from the original's partition index, as Kafka
+    /// does. If that partition has no leader, takes the next one that has a leader.
     async fn route_dead_letters(
         &self,
         call: &DeadLetterCall,
@@ -338,7 +339,8 @@ fn invalid_target(problem: String) -> BrokerError {
     }
 }
 
-/// Returns batches of at most `bytes_max`, each with the offset after its last original.
+/// Packs dead letters into batches of at most `bytes_max`. Each batch comes with the offset after
+/// the original record of its last letter.
 fn encode(
     letters: Vec<Letter>,
     compression: Compression,

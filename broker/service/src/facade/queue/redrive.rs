@@ -32,10 +32,11 @@ use crate::runtime::memory::ResponseMemory;
 use crate::runtime::net::CloseHandle;
 use crate::storage::partition::read::{Isolation, Position};
 
-/// See `RedriveRequest` of the API.
+/// A call of `Redrive`. The API's `RedriveRequest` describes the fields.
 #[derive(Default)]
 pub struct RedriveRequest {
-    /// The broker's limit applies if this is higher, or 0.
+    /// Maximum number of records to append. If it is 0 or above the broker's limit, that limit
+    /// applies.
     pub records_max: usize,
     pub page_token: String,
     pub is_dry_run: bool,
@@ -108,7 +109,8 @@ struct RedriveCall<'a> {
     records_max: u64,
     is_dry_run: bool,
     skips_failed: bool,
-    /// Set after the first read, so that every call makes progress.
+    /// The time at which the call stops. It is set only after the first read, so that every call
+    /// makes progress.
     deadline: Option<Instant>,
     counts: Redriven,
 }
@@ -125,7 +127,8 @@ impl RedriveCall<'_> {
             || self.deadline.is_some_and(|it| Instant::now() >= it)
     }
 
-    /// Advances the start of each partition's range.
+    /// Redrives the dead letters in `ranges`, one range for each partition. Each range's start
+    /// advances past the letters that were handled.
     async fn run(
         &mut self,
         letters: &Topic,

@@ -1,4 +1,5 @@
-//! Runs the retention check of a topic's leaders with other limits, and deletes nothing.
+//! Previews retention: the topic's leaders work out what other limits would delete, without
+//! deleting it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

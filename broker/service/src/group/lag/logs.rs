@@ -18,15 +18,17 @@ use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_WINDOW};
 
 #[derive(Default)]
 pub(super) struct Logs {
-    /// From the log start to the last record. Omits the partitions that cannot be reached.
+    /// Each partition's offsets, from the log start to the last record. Omits unreachable
+    /// partitions.
     offsets: BTreeMap<PartitionKey, Range<Offset>>,
     /// The highest offset that a group can validly have committed in each partition.
     ends: BTreeMap<PartitionKey, Offset>,
     occupied_counts: BTreeMap<TopicId, u32>,
-    /// Kept between samples, so that an abandoned group does not keep reading the tier.
+    /// The append times of the groups' first unread records. They are cached between samples, so
+    /// that an abandoned group does not cause a read from the tier each time.
     append_times: BTreeMap<LogPosition, i64>,
-    /// `append_times` is cleared at this time, because compaction may have removed the records that
-    /// they date.
+    /// `append_times` is cleared at this time, because compaction may have removed some of its
+    /// records.
     times_expire_at_ms: u64,
 }
 

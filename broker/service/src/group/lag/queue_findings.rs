@@ -135,8 +135,9 @@ fn full(
     ])
 }
 
-/// Counts the unfinished records that were removed from the log. It adds those that the coordinator
-/// does not know of: it learns a new log start only from a fetch, and a queue may have no workers.
+/// Counts the records that were removed from the log before the queue finished them. This includes
+/// removals that the coordinator has not noticed: it learns a new log start only from a fetch, and
+/// a queue may have no workers.
 fn removed_count(statuses: &Statuses, logs: &Logs) -> u64 {
     let counts = statuses.iter().map(|(key, status)| {
         let undelivered = logs

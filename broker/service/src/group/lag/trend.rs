@@ -9,7 +9,7 @@ use crate::runtime::metrics::{GroupLag, GroupTopic};
 
 const SAMPLES_MAX: usize = 60 / GROUP_SAMPLE_INTERVAL.as_secs() as usize;
 
-/// The times and lags of the last minute.
+/// The last minute's lag samples, with their times, for each group and topic.
 #[derive(Default)]
 pub(super) struct Trends(BTreeMap<GroupTopic, VecDeque<(u64, LagTotal)>>);
 

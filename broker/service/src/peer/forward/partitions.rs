@@ -106,7 +106,8 @@ impl Forwarding {
         entries.iter().map(bounds).collect()
     }
 
-    /// Returns the end offset of `epoch` and the last epochs, if the leader responds and is in `leader_epoch`.
+    /// Asks the leader for the end offset of `epoch` and for its log's most recent leader epochs.
+    /// Returns `None` unless it responds and its current epoch is `leader_epoch`.
     pub(crate) async fn epoch_end(
         &self,
         partition: &RemotePartition,

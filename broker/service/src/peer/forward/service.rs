@@ -55,7 +55,8 @@ pub trait ForwardHandler: Send + Sync {
         memory: Reservation,
     );
 
-    /// Returns the end offset of `epoch` and the last epochs, if this broker leads in `leader_epoch`.
+    /// Returns the end offset of `epoch` and the log's most recent leader epochs, if this broker
+    /// leads in `leader_epoch`.
     async fn find_epoch_end(
         &self,
         key: PartitionKey,

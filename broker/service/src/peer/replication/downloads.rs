@@ -1,4 +1,5 @@
-//! Downloads the transfer objects that one leader offers.
+//! When replication goes through the bucket, a leader uploads batches as transfer objects and
+//! offers them to its followers. This module downloads the objects of one leader.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,7 +18,8 @@ pub(super) struct Downloads {
     runtime: Handle,
     pub(super) resolver: Arc<Mutex<Resolver>>,
     results: mpsc::Sender<Download>,
-    /// By sequence number, until the leader releases the object.
+    /// The download tasks, by the object's sequence number. Each is kept until the leader releases
+    /// its object.
     tasks: HashMap<u64, AbortOnDropHandle<()>>,
 }
 

@@ -54,10 +54,10 @@ pub struct Followers {
     pub clock: Clock,
     /// Limits the total memory held by responses from all leaders.
     pub memory: FollowerMemory,
-    /// `None` without a shared tier.
+    /// Replication through the bucket. `None` unless the brokers share a tier.
     pub transfers: Option<Arc<Transfers>>,
-    /// The runtime for downloads. They share connections with the tier, so running them on a
-    /// fetcher would make the tier wait for it.
+    /// The runtime for downloads. They share HTTP connections with the tier, so on a fetcher thread
+    /// they would make the tier's requests wait for that thread.
     pub network_runtime: Handle,
 }
 

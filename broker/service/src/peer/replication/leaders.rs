@@ -28,7 +28,7 @@ pub struct Leaders {
     /// Limits the total rate at which replica moves copy records from this broker.
     pub throttle: MoveThrottle,
     pub streams: CurrentStreams,
-    /// `None` without a shared tier.
+    /// Replication through the bucket. `None` unless the brokers share a tier.
     pub transfers: Option<Arc<Transfers>>,
     pub cross_zone: CrossZoneMetrics,
     /// Becomes `true` when this broker stops serving clients, which ends the streams.

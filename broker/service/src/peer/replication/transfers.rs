@@ -38,16 +38,19 @@ pub struct TransferParts {
     pub metrics: TransferMetrics,
 }
 
-/// Shared by the replication streams in both directions.
+/// A broker's state for replication through the bucket. The streams to its followers and from its
+/// leaders share it.
 pub struct Transfers {
     pub(super) parts: TransferParts,
     pub(crate) packer: Arc<Packer>,
-    /// Starts the ticks of an inactive packer.
+    /// Notified when a stream needs transfers. It wakes the task that ticks the packer, which
+    /// sleeps while the packer is inactive.
     pub(super) needed: Notify,
-    /// Sessions poll the packer after each change.
+    /// Signals a change in the packer, so that the replication sessions poll it again.
     pub(super) changed: watch::Sender<()>,
-    /// The last sweep's error, while a topic uses the bucket. It is kept here because the tier's
-    /// own state would forget it with the next successful upload.
+    /// The error of the last sweep for old transfer objects, while a topic replicates through the
+    /// bucket. It is kept here because the tier's own state would forget it with the next
+    /// successful upload.
     pub(crate) sweep_error: Mutex<Option<StoreError>>,
 }
 
@@ -143,8 +146,8 @@ impl Transfers {
         self.changed.send_replace(());
     }
 
-    /// Downloads an offered range. It needs no timeout: if it is late, the leader releases the
-    /// object, which cancels the download.
+    /// Downloads the byte range of an object that the leader has offered. It needs no timeout: if
+    /// the download is late, the leader releases the object, which cancels it.
     pub(super) async fn download(&self, offer: &Offer) -> Result<Bytes, String> {
         let size = offer.bytes.len();
         let memory = self.parts.memory.take_download(size).await;

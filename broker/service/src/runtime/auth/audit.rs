@@ -131,8 +131,8 @@ impl Audit {
         self.write(&event, 1);
     }
 
-    /// Counts a denial. Returns whether the principal has used up the audit lines that each one is
-    /// guaranteed.
+    /// Counts a denial. Returns whether its principal has exceeded the number of audit lines that
+    /// every principal is guaranteed.
     fn count_denial(&self, event: &AuditEvent) -> bool {
         let mut denials = self.denials.lock();
         let count = denials.entry(event.principal.clone()).or_default();

@@ -5,8 +5,9 @@ use headwater_core::security::PrincipalName;
 
 use super::pool::{Pool, Reservation, Tenant};
 
-/// All mirrors together count as one tenant of the producers' pool, and may use only half of that
-/// tenant's share. A first copy would otherwise hold the whole share for hours.
+/// The memory budget of all mirrors. Together they count as one tenant of the producers' pool, and
+/// may use only half of that tenant's share. Otherwise copying a topic's history would hold the
+/// whole share for hours.
 #[derive(Clone)]
 pub struct MirrorBudget {
     ingest: Pool,
@@ -28,8 +29,8 @@ impl MirrorBudget {
         &self.tenant
     }
 
-    /// Waits for `bytes`. A response that is larger than the mirrors' whole budget waits until they
-    /// hold no other.
+    /// Waits until `bytes` are reserved. A response that exceeds the mirrors' whole budget is
+    /// admitted once they hold no other response.
     pub(crate) async fn take(&self, bytes: usize) -> [Reservation; 3] {
         let admitted = self.half.take(&None, bytes).await;
         let reserved = self.ingest.take(&self.tenant, admitted.amount()).await;
@@ -37,8 +38,8 @@ impl MirrorBudget {
         [admitted, reserved, excess]
     }
 
-    /// Counts the bookkeeping of pending appends. For small batches, it takes more memory than
-    /// their bytes.
+    /// Charges the fixed overhead of `count` pending appends. For small batches, it exceeds the
+    /// size of the batches themselves.
     pub(crate) fn charge_appends(&self, count: usize) -> Reservation {
         self.ingest
             .charge(&self.tenant, count * request_memory_bytes(0, usize::MAX))

@@ -29,12 +29,12 @@ struct Shared {
 #[derive(Default)]
 struct State {
     used: usize,
-    /// The total by which tenants' charges exceed their capacity. This excess does not count
-    /// against other tenants.
+    /// The total memory that tenants use beyond their capacity, which [`Pool::charge`] allows. It
+    /// does not reduce what other tenants may take.
     overdraft: usize,
     accounts: BTreeMap<Tenant, Account>,
     waiter_count: usize,
-    /// The reservations that last until a client reads, oldest first.
+    /// The reservations of responses that a client has yet to read, oldest first.
     unread: BTreeMap<u64, (Instant, Tenant, CloseHandle)>,
     next_id: u64,
 }
@@ -42,7 +42,7 @@ struct State {
 #[derive(Default)]
 struct Account {
     used: usize,
-    /// Orders the tenant's waiters.
+    /// A lock that makes the tenant's waiting requests take turns in order of arrival.
     queue: Option<Arc<tokio::sync::Mutex<()>>>,
     waiter_count: usize,
 }
@@ -137,13 +137,15 @@ impl Pool {
         self.reserve(&mut self.0.state.lock(), tenant, amount)
     }
 
-    /// Fails if `amount` does not fit, or if the tenant has waiters.
+    /// Reserves `amount` without waiting. Fails if it does not fit, or if other requests of the
+    /// tenant are already waiting.
     pub fn try_take(&self, tenant: &Tenant, amount: usize) -> Option<Reservation> {
         self.try_take_between(tenant, amount, amount)
     }
 
-    /// Grants more than `min` only while the tenant uses less than half of its limit, so that a few
-    /// large reservations cannot exhaust it.
+    /// Reserves between `min` and `max` without waiting. It grants more than `min` only while the
+    /// tenant uses less than half of its limit, so that a few large reservations cannot exhaust
+    /// that limit.
     pub fn try_take_between(&self, tenant: &Tenant, min: usize, max: usize) -> Option<Reservation> {
         let mut state = self.0.state.lock();
         let spare = self
@@ -158,8 +160,8 @@ impl Pool {
             .then(|| self.reserve(&mut state, tenant, amount))
     }
 
-    /// Waits for `amount`, behind the earlier waiters of the same tenant. A request for more than the
-    /// tenant's capacity gets all of it.
+    /// Waits for `amount`, behind the earlier waiters of the same tenant. An amount above the
+    /// tenant's capacity is lowered to that capacity.
     pub async fn take(&self, tenant: &Tenant, amount: usize) -> Reservation {
         let amount = amount.min(self.capacity(tenant));
         match self.try_take(tenant, amount) {

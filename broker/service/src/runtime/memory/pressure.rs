@@ -14,13 +14,15 @@ use crate::runtime::limits::{
 use crate::runtime::net::OpenConnections;
 use crate::runtime::platform::ResidentMemory;
 
-/// Percentages of the limit at which immediate purging starts and ends.
+/// The resident memory, in percent of the limit, at which the allocator starts and stops returning
+/// freed pages to the kernel at once.
 const PURGE_START_PERCENT: u64 = 50;
 const PURGE_END_PERCENT: u64 = 40;
-/// The percentage of the limit from which connections are closed. Code and the kernel need the rest.
+/// Connections are closed once the resident memory reaches this percentage of the limit. The
+/// program's code and the kernel need the rest.
 const SHED_PERCENT: u64 = 80;
-/// Each check closes one connection for each this many bytes over the threshold. That frees about
-/// half of the excess.
+/// Each check divides the memory above [`SHED_PERCENT`] by this size, and closes that many
+/// connections. That frees about half of the excess.
 const SHED_STEP_BYTES: u64 = 256 << 10;
 
 /// Runs until the future is dropped. Does nothing without Linux's `/proc`.
@@ -28,7 +30,7 @@ pub async fn relieve_pressure(limit_bytes: u64, connections: OpenConnections) {
     let Ok(resident) = ResidentMemory::open() else {
         return;
     };
-    // Close connections only to avoid a limit at which the kernel would kill the process.
+    // Close connections only under a hard limit, at which the kernel would kill the process.
     let hard_limit_bytes = match MemoryLimit::detect(Path::new("/")) {
         Ok(MemoryLimit {
             bytes,

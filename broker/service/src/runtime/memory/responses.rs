@@ -31,8 +31,8 @@ pub struct ResponseMemory {
     tenant: Tenant,
     hot: Option<Reservation>,
     cold: Option<Reservation>,
-    /// The memory that the response has waited for. A response that has this is never dropped and
-    /// read again.
+    /// Set if the response has waited for its memory. Its records are then never dropped and read
+    /// again for lack of memory.
     awaited: Option<Reservation>,
     /// The memory that was added after the read.
     added: Vec<Reservation>,
@@ -83,13 +83,14 @@ impl ResponseBudget {
         held.bytes() > 0 && self.hot.is_half_free(&held.tenant)
     }
 
-    /// Returns an empty reservation for one part of a response. The caller reserves memory for the
-    /// response as a whole.
+    /// Returns an empty reservation, for reading one part of a larger response. The caller reserves
+    /// the memory for the whole response.
     pub fn for_part(&self, tenant: &Tenant) -> ResponseMemory {
         ResponseMemory::awaited(tenant, self.hot.charge(tenant, 0))
     }
 
-    /// Resizes a reservation to the size of its response. Returns `false` if that is not free.
+    /// Resizes a reservation to `bytes`, the actual size of its response. Returns `false` if the
+    /// additional memory is not available.
     pub fn cover(&self, held: &mut ResponseMemory, bytes: usize) -> bool {
         held.shrink_to(bytes);
         let tenant = &held.tenant;
@@ -144,9 +145,9 @@ impl ResponseBudget {
         held.0.is_some()
     }
 
-    /// Trades memory for local reads against memory for tier reads. Keeps `hot_bytes` of the
-    /// former, reserves up to `bytes` of the latter, and returns the allowed size. A fetch that
-    /// waits for the tier thus does not hold memory that local reads could use.
+    /// Swaps a fetch's reservation for local reads for one for tier reads, so that it does not hold
+    /// memory that local reads need while it waits for the tier. Keeps `hot_bytes` of the old
+    /// reservation, reserves up to `bytes` for the tier, and returns the size that may be read.
     pub fn exchange_for_cold(
         &self,
         held: &mut ResponseMemory,

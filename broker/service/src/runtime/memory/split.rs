@@ -25,15 +25,16 @@ pub const CONNECTION_BYTES: u64 = 32 * KIB;
 /// Further memory of an idle connection with TLS: keys and record buffers, measured at 8 KiB.
 const TLS_CONNECTION_BYTES: u64 = 12 * KIB;
 
-/// Memory that each configured upload adds to the minimum. Its peak is higher, and takes the
-/// difference from the page cache.
+/// Memory that each concurrent upload adds to the broker's minimum. An upload's peak is higher; the
+/// difference comes out of the memory left for the page cache.
 pub const UPLOAD_BYTES: u64 = 16 * MIB;
 
 /// Peak memory of one upload: two parts in flight, two that wait, and a piece that is being read.
 const UPLOAD_PEAK_BYTES: u64 = 21 * MIB;
 
-/// The automatic cache size and the automatic number of uploads, as percentages of the memory above
-/// the minimums. The cache's part is taken from fetch, and the uploads' part from produce.
+/// With `auto`, the tier's cache and its uploads get these percentages of the memory above the
+/// minimums. The cache's memory is taken from the share for fetches, and the uploads' from the
+/// share for produce requests.
 const TIER_CACHE_PERCENT: u64 = 12;
 const TIER_UPLOADS_PERCENT: u64 = 18;
 
@@ -45,7 +46,7 @@ pub const IN_FLIGHT_BYTES_MIN: u64 = 16 * MIB;
 /// Half of it is for replication, and half for forwarded requests.
 const PEERS_DIVISOR: u64 = 4;
 
-/// Percentages of the memory above the minimums.
+/// The shares of the memory that remains once all minimums are met, in percent.
 const PRODUCE_PERCENT: u64 = 26;
 const FETCH_PERCENT: u64 = 22;
 const PRODUCERS_PERCENT: u64 = 5;
@@ -121,7 +122,7 @@ pub struct MemoryNeeds {
     pub fetch_bytes_max: u64,
     /// The smallest size that the tier gets. All its fields are 0 if the broker has no tier.
     pub tier_min: TierSize,
-    /// The tier grows with the limit, up to this.
+    /// The largest size that the tier gets. Below it, the tier's size grows with the memory limit.
     pub tier_max: TierSize,
 }
 
@@ -134,7 +135,7 @@ pub struct TierSize {
 }
 
 impl TierSize {
-    /// The bounds of `auto`.
+    /// The smallest size that `auto` selects. `AUTO_MAX` is the largest.
     pub const AUTO_MIN: TierSize = TierSize {
         cache_bytes: 16 * MIB,
         uploads: 2,
@@ -153,15 +154,17 @@ pub struct MemorySplit {
     pub baseline_bytes: u64,
     /// Partition state: the partition limit times [`PARTITION_BYTES`].
     pub partitions_bytes: u64,
-    /// Producer state, which also gets the part of `partitions_bytes` that no partition needs.
+    /// Memory for producer state. That state may also use the part of `partitions_bytes` that no
+    /// partition needs.
     pub producers_bytes: u64,
-    /// Half for large HTTP/2 frames, a quarter for interleaved messages, and a quarter for open calls.
+    /// Memory for gRPC: half for large HTTP/2 frames, a quarter for interleaved messages, and a
+    /// quarter for open calls.
     pub grpc_bytes: u64,
     /// Idle connections: the connection limit times [`CONNECTION_BYTES`], and more with TLS.
     pub connections_bytes: u64,
     /// The tier's cache and uploads.
     pub tier_bytes: u64,
-    /// The settings for which `tier_bytes` suffices.
+    /// The cache size and the number of uploads that `tier_bytes` pays for.
     pub tier: TierSize,
     /// Batches received and not yet acknowledged, over all connections.
     pub produce_bytes: u64,
@@ -313,8 +316,8 @@ impl MemorySplit {
         self.followers_bytes / 2
     }
 
-    /// Returns the memory for open gRPC calls. It includes half of the connections' memory, because
-    /// an idle connection needs only the other half.
+    /// Returns the memory for open gRPC calls. It includes half of `connections_bytes`, because an
+    /// idle connection needs only half of the memory set aside for it.
     pub fn calls_bytes(&self) -> u64 {
         (self.connections_bytes / 2 + self.grpc_bytes / 4).max(CALLS_BYTES_MIN)
     }
@@ -324,8 +327,8 @@ impl MemorySplit {
         (self.grpc_bytes / 2 / u64::from(HTTP2_FRAME_BYTES)) as usize
     }
 
-    /// Divides the share of compaction. It holds each batch three times: decompressed, filtered,
-    /// and compressed again.
+    /// Divides compaction's memory between its key map and its buffers. Compaction holds each batch
+    /// three times: decompressed, filtered, and compressed again.
     pub fn compaction_limits(&self, bytes_per_second: u64) -> CompactionLimits {
         CompactionLimits {
             map_bytes: (self.compaction_bytes / 3) as usize,

@@ -5,9 +5,9 @@ use headwater_core::security::PrincipalName;
 
 use super::pool::{Pool, Reservation, Tenant};
 
-/// Uploads and downloads count as two tenants of the pool for fetch responses, so a broker without
-/// transfers sets no memory aside for them. Records that get no memory here are sent directly,
-/// which has its own budget.
+/// The memory budget of transfer objects. Uploads and downloads count as two tenants of the pool
+/// for fetch responses, so a broker without transfers sets no memory aside for them. If an upload
+/// gets no memory, its records are sent to the follower directly, under another budget.
 #[derive(Clone)]
 pub struct TransferBudget {
     pool: Pool,

@@ -37,7 +37,8 @@ struct CauseLabel {
     cause: &'static str,
 }
 
-/// The counters are resolved once, so that a request takes no lock.
+/// Counters of the bytes sent between zones. Each is looked up by its labels only once, so that a
+/// request takes no lock.
 #[derive(Clone, Debug)]
 pub struct CrossZoneMetrics {
     crossed: Arc<ByCause<Counter>>,

@@ -73,7 +73,7 @@ impl MirrorMetrics {
         }
     }
 
-    /// Removes each series that has no value.
+    /// Sets a mirror's series from its sample, and removes those for which the sample has no value.
     fn set(&self, name: &str, sample: Option<&Sample>, now_ms: i64) {
         let labels = &[("mirror", name.to_owned())];
         for (family, total) in [

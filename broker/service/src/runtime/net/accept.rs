@@ -173,8 +173,8 @@ impl futures::Stream for Incoming {
             let slot = ConnectionSlot::new(&self.limit.open_connections, permit, spare_of);
             let admission = self.admission();
             let mut tls = self.tls.clone();
-            // Logins need TLS. So wait longer for a slow handshake, even though that delays a
-            // plain-text client.
+            // Logins need TLS, so a slow TLS client must not be mistaken for a plain-text one. Wait
+            // longer for its first bytes, even though that delays a plain-text client.
             if let (Some(tls), Admission::Authentication(..)) = (&mut tls, &admission) {
                 let peer = stream.peer_addr();
                 let is_loopback = peer.is_ok_and(|it| it.ip().to_canonical().is_loopback());

@@ -48,14 +48,15 @@ pub struct ConnectionStatus {
     pub(super) busy_readers: AtomicUsize,
     /// `None` once the connection has closed.
     pub(super) slot: Mutex<Option<ConnectionSlot>>,
-    /// The holders of the quotas that count the connection. The last one is its tenant.
+    /// The principals and the namespace whose connection quotas this connection counts against. The
+    /// last one is its tenant.
     pub(super) subjects: Mutex<Vec<PrincipalName>>,
     is_external: AtomicBool,
     /// The gRPC calls that started before the admission and have ended.
     finished_calls: AtomicUsize,
     /// Set once the TLS handshake is complete.
     handshake: OnceLock<Option<ClientCertificate>>,
-    /// The reader that waits for admission, or for the end of a pause.
+    /// Wakes the task that reads the socket, when the connection is admitted or a pause ends.
     pub(super) reader: AtomicWaker,
 }
 

@@ -76,7 +76,7 @@ pub struct Connection {
     frames: FrameGate,
     /// Bytes that were read ahead, and that the next read returns.
     peeked: Vec<u8>,
-    /// The task yields after it has read this much.
+    /// The connection's task yields each time it has read this many bytes, which is called a turn.
     turn_bytes_max: usize,
     turn_bytes: usize,
     _frame_buffer: Option<OwnedSemaphorePermit>,
@@ -85,8 +85,8 @@ pub struct Connection {
 /// Holds one slot of the connection limit.
 pub(super) struct ConnectionSlot {
     open_connections: Gauge,
-    /// Set if this is a spare slot: one above the limit, which serves only to log in. It refers to
-    /// the regular slots.
+    /// Set if this is a spare slot: one above the connection limit, which serves only to log in. It
+    /// holds the semaphore of the regular slots, from which `try_upgrade` takes one.
     pub(super) spare_of: Option<Arc<Semaphore>>,
     _permit: OwnedSemaphorePermit,
 }

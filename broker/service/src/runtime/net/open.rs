@@ -65,11 +65,12 @@ impl OpenConnections {
         Some(is_spare)
     }
 
-    /// Counts a connection for `subjects`.
+    /// Counts a connection against the quotas of `subjects`.
     ///
-    /// A connection in a spare slot needs a regular one. It takes that of the newest connection of
-    /// the tenant with the most, if that makes their numbers more even, or if it is an
-    /// administrator's. Otherwise it fails with the number of its own tenant's connections.
+    /// A connection above the limit, in a spare slot, also needs a regular slot. If none is free,
+    /// it replaces the newest connection of the tenant that has the most. That is allowed if it
+    /// makes the two tenants' counts more even, or for an administrator. Otherwise the error holds
+    /// its own tenant's number of connections.
     pub(crate) fn assign(
         &self,
         status: &ConnectionStatus,
@@ -143,9 +144,10 @@ impl OpenConnections {
         }
     }
 
-    /// Frees memory by closing up to `count` connections of the tenant that has the most with large
-    /// buffers. It closes those first, then the tenant's others, each from the newest. It keeps
-    /// `kept_min` of each kind. Returns the tenant and the number closed, if any.
+    /// Frees memory by closing up to `count` connections of one tenant: the one with the most
+    /// connections that have large buffers. Those are closed first, then the tenant's others,
+    /// newest first in both cases. `kept_min` of each kind stay open. Returns the tenant and the
+    /// number closed, if any.
     pub(crate) fn shed(
         &self,
         count: usize,

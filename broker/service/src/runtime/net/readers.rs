@@ -11,8 +11,8 @@ use tokio::task::coop::unconstrained;
 
 use super::ConnectionStatus;
 
-/// Marks the reader of a stream as having work to do. Its connection reads no further turn until
-/// all its readers are idle.
+/// Marks the task that reads an HTTP/2 stream as having work to do. The connection does not start
+/// its next round of socket reads until all such tasks are idle.
 pub struct BusyReader(Arc<ConnectionStatus>);
 
 impl BusyReader {

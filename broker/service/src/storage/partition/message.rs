@@ -122,8 +122,9 @@ impl ShardMailbox {
         drop(self.sender.send(message));
     }
 
-    /// Steps an idle shard on the calling thread, which saves two thread switches. Otherwise sends
-    /// the messages. A step can wait for the disk, so a network thread must never call this.
+    /// If the shard is idle, handles the messages on the calling thread, which saves two thread
+    /// switches. Otherwise sends them to the shard's thread. Handling them can wait for the disk,
+    /// so a network thread must never call this.
     pub fn step_or_send(&self, mut messages: Vec<Message>) {
         if let Some(shard) = self.shard.upgrade() {
             messages = shard.try_step(messages);

@@ -79,7 +79,7 @@ pub fn notify_on_failure(storage: &Storage, shard: ShardMailbox) {
 struct SharedDriver(Mutex<Option<Driver>>);
 
 impl SharedDriver {
-    /// Runs the shard until it stops. Returns it if its partitions are to be closed.
+    /// Runs the shard until it stops. Returns the driver if the caller must close its partitions.
     fn run(&self, mailbox: &mpsc::Receiver<Message>) -> Option<Driver> {
         let mut wait_ms = SHARD_TICK_MS;
         loop {

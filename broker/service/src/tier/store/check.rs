@@ -20,7 +20,8 @@ use super::probe::{check_condition, check_contents, check_missing};
 use super::url::StoreUrl;
 use super::{StoreMetrics, StoreOptions, open, redacted, with_remedy};
 
-/// Error codes of S3 and Azure for requests that no permission would help.
+/// Error codes with which S3 and Azure reject the credentials themselves. Granting a permission
+/// would not help.
 const BAD_CREDENTIALS: [&str; 4] = [
     "SignatureDoesNotMatch",
     "InvalidAccessKeyId",
@@ -30,7 +31,8 @@ const BAD_CREDENTIALS: [&str; 4] = [
 
 /// The number of objects that the throughput is measured with.
 const STREAMS: usize = 8;
-/// A large object repeats a block, so that it has several parts.
+/// A large test object consists of `BLOCKS` copies of a block of this size, so that its upload has
+/// several parts.
 const BLOCK_BYTES: usize = 4 << 20;
 const BLOCKS: usize = 4;
 

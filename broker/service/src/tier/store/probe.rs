@@ -78,8 +78,9 @@ pub(super) async fn check_contents(
     ))
 }
 
-/// Checks that a missing object is reported as not found. Every commit relies on that, because it
-/// first reads the fence object, which usually does not exist.
+/// Checks that a missing object is reported as not found. Every commit to the tier relies on that:
+/// it first checks for a fence object, with which a restore stops this cluster, and usually there
+/// is none.
 pub(super) async fn check_missing(store: &dyn Store, key: &str) -> Result<(), StoreError> {
     match store.read(key, 0..1).await {
         Err(error) if error.kind == StoreErrorKind::NotFound => Ok(()),

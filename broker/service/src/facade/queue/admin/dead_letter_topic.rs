@@ -66,8 +66,8 @@ impl Broker {
         for topic in topics.iter().filter_map(|it| image.topic_by_id(*it)) {
             self.authorize(principal, Action::Read, Resource::Topic(&topic.name))?;
         }
-        // A dead letter names its queue without the namespace. If two queues of the same name
-        // shared this topic, a redrive could not tell their dead letters apart.
+        // A dead letter names its queue without the namespace. If queues of the same name in two
+        // namespaces shared this topic, a redrive could not tell their dead letters apart.
         let is_ambiguous = |other: &GroupKey| {
             other.name() == key.name()
                 && other != key

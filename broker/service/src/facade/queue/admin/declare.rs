@@ -35,7 +35,8 @@ const DEFAULTS: [(&str, &str); 4] = [
     (QueueSettings::ISOLATION, "read_committed"),
     (QueueSettings::RESET_POLICY, "earliest"),
 ];
-/// The settings that keep Kafka's defaults. A declaration that replaces the settings deletes them.
+/// The settings for which a declared queue uses Kafka's defaults. To reset one, a declaration
+/// deletes its stored value.
 const KAFKA_DEFAULTS: [&str; 4] = [
     QueueSettings::LOCK_DURATION,
     QueueSettings::DELIVERY_LIMIT,
@@ -43,12 +44,12 @@ const KAFKA_DEFAULTS: [&str; 4] = [
     QueueSettings::BACKOFF_MAX,
 ];
 
-/// See `DeclareQueueRequest`.
+/// The declaration of a queue. The API's `DeclareQueueRequest` describes the fields.
 #[derive(Default)]
 pub struct QueuePlan {
     /// The topics to add, each as `name` or `namespace/name`.
     pub topics: Vec<String>,
-    /// By the keys that [`QueueSettings`] defines.
+    /// The requested settings, by the keys that [`QueueSettings`] defines.
     pub settings: BTreeMap<&'static str, String>,
     /// Whether the settings that `settings` omits return to their defaults.
     pub replaces_settings: bool,
@@ -116,8 +117,9 @@ impl Broker {
         Ok(())
     }
 
-    /// Returns the change of settings that a plan means. A Kafka tool may have stored settings
-    /// under the name before the queue exists. A new queue keeps those instead of our defaults.
+    /// Returns the change of settings that `plan` requires. A Kafka tool may have stored settings
+    /// for this group before the queue exists. A new queue keeps those, instead of taking the
+    /// defaults for declared queues.
     fn declared_settings(
         &self,
         key: &GroupKey,
@@ -166,8 +168,8 @@ impl Broker {
         if name.namespace() != self.default_namespace() {
             return Ok(name);
         }
-        // Kafka clients write a tenant's names as `shop.jobs`. Resolve the name as they would, so
-        // that the dead-letter topic belongs to the same tenant as the queue.
+        // Kafka clients write a tenant's queue as `shop.jobs`. Resolve the dead-letter topic's name
+        // by the same convention, so that it belongs to the same tenant as the queue.
         self.dead_letter_topic_name(name.name())
     }
 

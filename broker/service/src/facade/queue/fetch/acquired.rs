@@ -54,10 +54,10 @@ impl Acquired {
         }
     }
 
-    /// Whether this fetch may acquire more from a partition, starting at `from`. It may only move
-    /// past the offsets that it has already offered to the coordinator. That keeps its ranges in
-    /// order, and stops it from taking a suspect record that the coordinator has held back to
-    /// deliver alone.
+    /// Whether this fetch may acquire more records from a partition, starting at `from`. It must
+    /// start after all offsets that it has already asked the coordinator for. That keeps its ranges
+    /// in order. It also stops the fetch from taking a repeatedly failed record, which the
+    /// coordinator has skipped in order to deliver it alone.
     pub(super) fn may_continue(
         &self,
         partition: PartitionKey,
@@ -96,7 +96,7 @@ impl Acquired {
             .sum::<u64>();
         part.offered_end = offered_end;
         part.ranges.extend(ranges);
-        // This charge may exceed the budget. The dispatcher then drops the buffer, and the next
+        // This may exceed the memory budget. If so, the dispatcher drops the buffer, and the next
         // read waits for memory.
         self.broker
             .memory

@@ -24,7 +24,7 @@ pub(super) struct Buffer {
     pub(super) memory: Arc<ResponseMemory>,
 }
 
-/// A payload with its index.
+/// The batches or records of a read, with an index of their offsets.
 pub(super) struct Contents {
     pub(super) offsets: Range<Offset>,
     payload: Payload,
@@ -105,9 +105,9 @@ impl Contents {
             .checked_div(last.offsets.end.since(first.offsets.start) as usize)
     }
 
-    /// Returns the offsets from `from` on that a fetch offers to the coordinator. It offers more
-    /// than its record limit, because some may be locked or done. Returns `None` if the first entry
-    /// does not fit.
+    /// Returns the range of offsets, starting at `from`, in which a fetch asks the coordinator to
+    /// lock records. The range exceeds the fetch's record limit, because some records may already
+    /// be locked or finished. Returns `None` if the first entry does not fit into the response.
     pub(super) fn offer(
         &self,
         leader_epoch: LeaderEpoch,

@@ -26,17 +26,17 @@ pub(super) type Cursors = BTreeMap<PartitionKey, Cursor>;
 pub(super) struct Cursor {
     pub(super) state: State,
     pub(super) position: Position,
-    /// Whether the position must be requested before the next read.
+    /// Whether the position must be requested from the coordinator before the next read.
     pub(super) is_stale: bool,
-    /// The last report of a remote leader.
+    /// The log's bounds as last reported by its leader, if that is another broker.
     pub(super) bounds: Option<Bounds>,
-    /// Reported to fetches until the partition recovers.
+    /// The partition's last error. Fetches report it until the partition recovers.
     pub(super) error: Option<BrokerError>,
     /// The time at which the last read or acquisition started. The partition that has waited
     /// longest is served first.
     pub(super) served_at: Instant,
     pub(super) used_at: Instant,
-    /// The highest position so far. Lower ones are redeliveries.
+    /// The highest offset at which a read has started. A read below it is for a redelivery.
     delivered_end: Offset,
     record_bytes: usize,
     /// The results of recent reads. Two are kept, so that a read for a redelivery does not displace
@@ -58,7 +58,8 @@ pub(super) enum State {
     Busy(Job, Instant),
     /// Waits for the log to grow beyond this offset, or for a redelivery.
     AtEnd(Leader, Offset),
-    /// Waits for the coordinator, usually because too many records are unfinished.
+    /// Waits until the coordinator has records to hand out. Usually the partition has reached its
+    /// limit of unfinished records.
     Blocked,
     /// Waits until this time, after an error.
     Backoff(Instant),
@@ -106,7 +107,8 @@ impl Cursor {
         self.recheck();
     }
 
-    /// Compares the position with the log. It changes the state, or returns a step to run first.
+    /// Compares the queue's position with the log's bounds, and updates the state. If a preparation
+    /// must run first, returns that instead.
     pub(super) fn check(
         &mut self,
         broker: &Broker,
@@ -173,7 +175,7 @@ impl Cursor {
             .clamp(QUEUE_READ_BYTES_MIN, QUEUE_READ_BYTES_MAX)
     }
 
-    /// Ends a job.
+    /// Applies the result of a finished job.
     pub(super) fn apply(&mut self, update: Update, now: Instant) {
         self.state = State::Unchecked;
         self.bounds = update.bounds.or(self.bounds);

@@ -44,12 +44,14 @@ pub(super) struct Dispatcher {
     image: Arc<Image>,
     settings: QueueSettings,
     topics: Vec<TopicId>,
-    /// The request for the topics, which also detects a deleted queue.
+    /// The running request for the queue's topics, if any. It also detects that the queue was
+    /// deleted.
     refresh: Option<BoxFuture<'static, Result<Vec<TopicId>, BrokerError>>>,
     refresh_at: Instant,
     status: Status,
     cursors: Cursors,
-    /// Whether all partitions were marked as used since the last refresh.
+    /// Whether a fetch of the whole queue has marked every cursor as used since the last refresh.
+    /// Later fetches can then skip that step.
     uses_all_partitions: bool,
     /// Oldest first. A fetch leaves the list during its acquisition.
     waiting: VecDeque<Box<PendingFetch>>,
@@ -174,8 +176,8 @@ impl Dispatcher {
             Message::Fetch(mut fetch) => {
                 self.used_at = self.now;
                 self.observe_image();
-                // The fetch names a topic that we do not know. The client's heartbeat may just have
-                // added it to the queue, so refresh now.
+                // The fetch names a topic that the queue does not have, as far as this dispatcher
+                // knows. The client's heartbeat may just have added it, so refresh the topics now.
                 if !self.admit(&mut fetch)
                     && self.refresh.is_none()
                     && matches!(self.status, Status::Serving)
@@ -193,7 +195,8 @@ impl Dispatcher {
         }
     }
 
-    /// Validates a fetch and creates its cursors. Returns whether the queue has all its topics.
+    /// Validates a fetch and creates its cursors. Returns whether all topics of the fetch belong to
+    /// the queue.
     fn admit(&mut self, fetch: &mut PendingFetch) -> bool {
         let is_serving = matches!(self.status, Status::Serving);
         fetch.validate(if is_serving { &self.topics } else { &[] }, self.now);

@@ -66,8 +66,9 @@ impl Leader {
                 Position::Earliest
             }
             Preparation::Start { .. } => reset_position(broker, group).await?,
-            // Aligning with a deposed leader would be wrong. Request the latest offset, which a
-            // leader reports only while it is sure that it still leads.
+            // The queue's state is about to be aligned with this leader's log, so the leader must
+            // be current. Request the latest offset, which a leader reports only while it is sure
+            // that it still leads.
             Preparation::Align { .. } => Position::Latest,
         };
         let (offset, bounds) = self.resolve(broker, position).await?;
@@ -192,7 +193,8 @@ impl Leader {
     }
 }
 
-/// Sends a request whose response has `count` positions.
+/// Sends a request to the queue's coordinator, and returns the positions in its response. Fails
+/// unless there are `count` of them.
 pub(super) async fn request_positions(
     broker: &Broker,
     group: &GroupKey,
@@ -206,8 +208,8 @@ pub(super) async fn request_positions(
 }
 
 async fn reset_position(broker: &Broker, group: &GroupKey) -> Result<Position, BrokerError> {
-    // Catch up with the metadata first. A start offset that an outdated policy chose could skip
-    // records for good.
+    // Catch up with the metadata first. With an outdated reset policy, the start offset could skip
+    // records permanently.
     broker.confirm_image().await?;
     Ok(match broker.queue_settings(group).reset_policy {
         ResetPolicy::Earliest => Position::Earliest,

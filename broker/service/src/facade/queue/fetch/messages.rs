@@ -15,27 +15,28 @@ use crate::storage::partition::fetch::{Payload, ReadFormat};
 pub struct QueueFetch {
     pub group: GroupKey,
     pub holder: Holder,
-    /// The partitions to read. The fetch does not wait if one of them is denied, is missing, or is
-    /// not led by this broker although the client expects that.
+    /// The partitions to read, or `None` for all topics of the queue, each of which the caller must
+    /// be allowed to read.
     ///
-    /// `None` selects all topics of the queue, and the caller must be allowed to read each.
+    /// The fetch returns without waiting if a listed partition is denied or missing, or if the
+    /// client wrongly expects this broker to lead it.
     pub partitions: Option<Vec<PartitionKey>>,
     pub format: ReadFormat,
-    /// With 0, the fetch only checks the queue and the permissions.
+    /// Maximum number of records. With 0, the fetch only checks the queue and the permissions.
     pub records_max: u32,
     /// Whether `records_max` may be exceeded up to the end of a stored batch.
     pub completes_batch: bool,
-    /// The first batch or record is returned even if it is larger.
+    /// Maximum size of the response. The first batch or record is returned even if it is larger.
     pub bytes_max: usize,
     pub wait: Duration,
-    /// The client's connection. It is closed if it leaves the response unread while other requests
-    /// wait for that memory.
+    /// The client's connection. The broker closes it if the client leaves the response unread while
+    /// other requests wait for memory.
     pub reader: CloseHandle,
 }
 
 #[derive(Default)]
 pub struct QueueFetched {
-    /// Each has records, and no partition occurs twice.
+    /// The partitions in which records were locked, each listed once.
     pub partitions: Vec<QueueRecords>,
     /// The other partitions that cannot be read now.
     pub errors: Vec<(PartitionKey, BrokerError)>,
@@ -51,7 +52,7 @@ pub struct QueueRecords {
     pub partition: PartitionKey,
     /// `namespace/name`.
     pub topic: Arc<str>,
-    /// In ascending order.
+    /// The locked offsets, in ascending order.
     pub ranges: Vec<AcquiredRange>,
     /// The stored batches that overlap the ranges, or the decoded records of exactly these ranges.
     pub payload: Payload,

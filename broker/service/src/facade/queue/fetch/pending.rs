@@ -21,7 +21,7 @@ use crate::runtime::limits::{QUEUE_FILL_TIME, QUEUE_READ_WAIT, QUEUE_SLOW_READ};
 type Reply = Result<Acquired, BrokerError>;
 
 pub(super) struct PendingFetch {
-    /// Its partitions are sorted.
+    /// The request, with its partitions sorted.
     pub(super) request: QueueFetch,
     pub(super) principal: Principal,
     pub(super) acquired: Acquired,
@@ -30,10 +30,11 @@ pub(super) struct PendingFetch {
     pub(super) deadline: Instant,
     /// After this time, the fetch responds with whatever it has.
     pub(super) final_deadline: Instant,
-    /// Whether idle partitions must be checked again before an empty response. It is set if the
-    /// wait is so short that the watches might not report existing records in time.
+    /// Whether idle partitions must be checked again before the fetch returns empty. It is set if
+    /// the wait is so short that the long polls on those partitions might not report existing
+    /// records in time.
     pub(super) needs_recheck: bool,
-    /// Set once it takes no further records.
+    /// Set once the fetch accepts no further records.
     is_complete: bool,
     error: Option<BrokerError>,
     reply: oneshot::Sender<Reply>,
@@ -127,7 +128,8 @@ impl PendingFetch {
         }
     }
 
-    /// Locks records of the buffer. Returns the next position, unless the fetch could take none.
+    /// Locks records of the buffer for this fetch. Returns the queue's next position in the
+    /// partition, or `None` if the fetch could take no record.
     pub(super) async fn acquire(
         &mut self,
         partition: PartitionKey,

@@ -42,7 +42,7 @@ pub(super) struct Watches {
     next_token: usize,
 }
 
-/// A call that ends once a partition differs from its known state.
+/// A long poll on some partitions. It ends once one of them differs from its state in `known`.
 struct Watch<Known, Output> {
     known: BTreeMap<PartitionKey, Known>,
     started_at: Instant,
@@ -56,8 +56,9 @@ fn is_watched<K: PartialEq, O>(watches: &[Watch<K, O>], key: &PartitionKey, know
     watches.iter().any(|it| it.known.get(key) == Some(known))
 }
 
-/// Makes room for another watch. With `count_max` watches running, it cancels them all, but only
-/// once the newest has run for `interval`. If that is still in the future, it returns that time.
+/// Makes room for another watch. If `count_max` watches are running, cancels them all, but not
+/// before the newest has run for `interval`. If it is too early for that, returns the time at which
+/// to try again.
 fn make_space<K, O>(
     watches: &mut Vec<Watch<K, O>>,
     count_max: usize,

@@ -7,14 +7,14 @@ use headwater_record::{Offset, Record, StoredRecord};
 use crate::facade::queue::dead_letters::batch_bytes_max;
 
 pub(super) struct DeadLetter {
-    /// In the dead-letter topic.
+    /// The dead letter's own offset, in the dead-letter topic.
     pub(super) offset: Offset,
     pub(super) timestamp_ms: i64,
     /// The original's topic, as Kafka clients name it.
     pub(super) topic: String,
     pub(super) partition: u32,
     pub(super) original_offset: Offset,
-    /// The original's key, value and headers.
+    /// The original record's key, value and headers, if the dead letter includes them.
     pub(super) copy: Option<Record>,
 }
 
@@ -47,8 +47,9 @@ impl DeadLetter {
     }
 }
 
-/// Returns the copied records of the first letters, as long as they come from the same partition
-/// and fit into `bytes_max`. The first is returned even if it is larger.
+/// Returns the record copies of the leading letters, for one batch. It stops at a letter from
+/// another partition, or when the batch is full. The first record is returned even if it exceeds
+/// `bytes_max`.
 pub(super) fn batch(letters: &[DeadLetter], records_max: usize, bytes_max: usize) -> Vec<Record> {
     let mut partitions =
         letters.chunk_by(|a, b| (&a.topic, a.partition) == (&b.topic, b.partition));

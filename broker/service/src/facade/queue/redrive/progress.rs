@@ -38,8 +38,8 @@ impl RedriveLocks {
 }
 
 impl Broker {
-    /// Returns the offsets that remain in each partition. They start at the stored progress. Only a
-    /// dry run, which stores none, takes its start from the page token.
+    /// Returns the offsets that remain to be redriven in each partition. They start at the stored
+    /// progress. A dry run stores no progress, so it continues from the page token instead.
     pub(super) async fn redrive_ranges(
         &self,
         key: &GroupKey,

@@ -129,7 +129,7 @@ impl Fixture {
 
     /// Waits until the shard has stepped after all earlier messages. Returns whether it is syncing.
     fn await_step(&self) -> bool {
-        // One step cannot take all of these.
+        // Send enough messages that one step cannot handle them all.
         for _ in 0..SHARD_MESSAGES_PER_STEP_MAX {
             self.shard
                 .send(Message::Inspect(self.handle.key, Box::new(|_| {})));

@@ -18,7 +18,8 @@ pub(super) enum Operation {
 }
 
 impl Operation {
-    /// In the order of a check. The first also opens the connection and fetches credentials.
+    /// All operations, in the order in which a check runs them. The first also opens the connection
+    /// and fetches credentials.
     pub(super) const ALL: [Operation; 11] = [
         Self::List,
         Self::Write,
@@ -49,8 +50,8 @@ impl Operation {
         }
     }
 
-    /// Returns the operations that must have passed. Large objects are written only if they can be
-    /// deleted.
+    /// Returns the operations that must have succeeded before this one is tried. For example, large
+    /// objects are written only if deletion works.
     pub(super) fn prerequisites(self) -> &'static [Operation] {
         match self {
             Self::List | Self::Write | Self::ReadMissing | Self::Delete => &[],

@@ -24,7 +24,8 @@ struct ChecksumTransport {
     checksum: Arc<OnceLock<u32>>,
 }
 
-/// The body of Google's response to an insert, or of S3's to a completion.
+/// The body of the response that ends an upload: Google's to an insert, or S3's to
+/// `CompleteMultipartUpload`.
 #[derive(Deserialize)]
 struct StoredObject {
     #[serde(alias = "ChecksumCRC32C")]

@@ -178,7 +178,7 @@ impl ErrorBody {
                 message: error.message,
             },
             Err(_) if body.contains(&b'<') => quick_xml::de::from_reader(body).unwrap_or_default(),
-            // Google's downloads fail with plain text.
+            // Google reports a failed download in plain text, so use the whole body as the message.
             Err(_) => ErrorBody {
                 code: String::new(),
                 message: String::from_utf8_lossy(body).replace("&#39;", "'"),

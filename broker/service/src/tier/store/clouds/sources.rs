@@ -106,8 +106,8 @@ pub(super) fn aws(files: Option<&Credentials>) -> anyhow::Result<Sources<aws::Cr
     Ok(Sources(vec![Box::new(provider)]))
 }
 
-/// Exchanges the key of a service account for a token, which the signer keeps until it expires. If
-/// the signer got the key itself, it would exchange it for every request.
+/// Exchanges a service account's key for an access token, which the request signer caches until it
+/// expires. Given the key itself, the signer would repeat the exchange for every request.
 #[derive(Debug)]
 struct GoogleTokens(Sources<google::Credential>);
 

@@ -125,8 +125,8 @@ impl Dispatcher {
         }
     }
 
-    /// Lets the oldest suitable fetch acquire from the partition's buffer. Returns `None` if there
-    /// is no such buffer or fetch.
+    /// Lets the oldest suitable fetch lock records from the partition's buffer. Returns `None` if
+    /// there is no buffer or no such fetch.
     fn start_acquisition(&mut self, key: PartitionKey) -> Option<()> {
         let cursor = self.cursors.get_mut(&key)?;
         let (buffer, from) = cursor.buffer()?;

@@ -46,8 +46,8 @@ oneof!(Outcome => AppendSuccess in append_success {
     Appended { appended: batch, duplicate, has_append_time }
         => Appended(Appended { batch, duplicate, has_append_time }),
     StartMoved(offset) => LogStartOffset(offset),
-    // `skipped_in` is not sent. The leader's own broker confirms a skipped marker before it
-    // responds to `WriteMarker`.
+    // `skipped_in` is not sent. If the leader skips a marker, its own broker confirms the leader
+    // epoch with the quorum before it responds to `WriteMarker`.
     Marked { offset, receipt; skipped_in } => Marked(Marked { offset, receipt }),
 });
 

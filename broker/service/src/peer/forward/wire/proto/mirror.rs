@@ -1,4 +1,4 @@
-//! The table for `mirror_report_service.proto`.
+//! Conversions to and from the messages of `mirror_report_service.proto`.
 
 use headwater_conversions::message;
 use headwater_mirror::{BrokerReport, LeaderState, PartitionReport, Progress};

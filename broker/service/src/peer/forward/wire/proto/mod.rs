@@ -41,7 +41,8 @@ values! {
     NonZeroU64 => u64: |it| it.get(), |it| checked("serial", it.try_into());
     Box<str> => String: ToString::to_string, |it| Ok(it.into());
     Cow<'static, str> => String: ToString::to_string, |it| Ok(it.into());
-    // Decoding copies: a group keeps these bytes, and a slice would keep the whole request in memory.
+    // Copy the bytes when decoding. A group stores them, and a slice would keep the whole request
+    // in memory.
     Bytes => Bytes: Clone::clone, |it| Ok(Bytes::copy_from_slice(&it));
     Uuid => Bytes: |it| Bytes::copy_from_slice(it.as_bytes()), |it| checked("topic id", Uuid::from_slice(&it));
     TopicId => Bytes: |it| it.0.to_proto(), |it| Uuid::from_proto(it).map(TopicId);

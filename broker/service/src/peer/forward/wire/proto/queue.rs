@@ -1,4 +1,4 @@
-//! The table for `forward_queue.proto`.
+//! Conversions to and from the messages of `forward_queue.proto`.
 
 use std::ops::Range;
 
