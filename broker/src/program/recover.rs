@@ -42,7 +42,7 @@ pub struct Plan {
     pub brokers_given_up: Vec<u32>,
     /// Term of the last metadata entry on this disk.
     pub term: u64,
-    /// Index of that entry. Later changes are lost unless the tier has them.
+    /// The index of that metadata entry. Later changes are lost unless the tier has them.
     pub index: u64,
     /// False if this broker is already the only one.
     pub is_needed: bool,
@@ -58,12 +58,13 @@ pub struct Plan {
     pub unread_objects: Vec<UnreadableObject>,
     /// Missing or damaged objects.
     pub problems: Vec<ProblemReport>,
-    /// Offsets from the tier that were past the recovered end and were lowered to it.
+    /// Group offsets from the tier that lay beyond the end of the recovered log, and were lowered
+    /// to that end.
     pub lowered_offsets: Vec<LoweredOffset>,
     #[serde(flatten)]
     pub repeats: GroupsReport,
-    /// Whether offsets that only the survivor has, without a backup, are moved back to the log
-    /// start.
+    /// Whether group offsets that are on the surviving broker's disk, but in no backup, are moved
+    /// back to the log start.
     pub rewinds_other_offsets: bool,
     #[serde(flatten)]
     pub settings: SettingsReport,

@@ -87,8 +87,9 @@ pub struct RestoreOptions {
 /// The locked, empty data directory of a running broker, which the operator has asked to restore.
 pub struct ManagedTarget {
     pub(super) disk: Arc<dyn Disk>,
-    /// The search for the cluster to restore. The operator stores the new cluster's id, so each
-    /// attempt recognises the fence or the holds of earlier ones.
+    /// The criteria for choosing the cluster to restore. The operator keeps the new cluster's id
+    /// between attempts, so a retry recognises the fence or the holds that an earlier attempt
+    /// wrote.
     pub(super) search: Search,
 }
 

@@ -241,7 +241,8 @@ async fn an_authenticated_broker_of_level_11_opens_and_continues_to_compact() {
                 let listed = harness.topics.list_partitions(request).await.unwrap();
                 let progress = listed.into_inner().partitions[0].compaction.unwrap();
                 observe(progress, |it| {
-                    // The last record is older than `segment_ms`, so a pass may already cover it.
+                    // The last record is older than `segment_ms`, so its segment may already have
+                    // been rolled and compacted.
                     (9..=10).contains(&it.compacted_end_offset) && it.in_tier == (topic == "stock")
                 })
             })

@@ -1,4 +1,5 @@
-//! Reports the holds that a restored cluster has on the objects of others.
+//! Reports a restored cluster's holds. A hold keeps an older cluster from deleting objects that the
+//! restored one still references.
 
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -1,5 +1,6 @@
-//! Records the name of a running cluster in its bucket. The cluster may have none there yet, if it
-//! was created before lineages existed, or before it had a tier.
+//! Records a running cluster's name in its lineage, the object in the bucket that holds its name
+//! and ancestry. That object may be missing if the cluster was created before lineages existed, or
+//! before it had a tier.
 
 use anyhow::Context as _;
 use headwater_tier::lineage::Lineage;
@@ -9,8 +10,8 @@ use uuid::Uuid;
 use super::{CACHE, open_store};
 use crate::config::Settings;
 
-/// Gives the cluster the name in `declared`, and returns its lineage. The rest of `declared` counts
-/// only if the bucket has no readable lineage.
+/// Stores the name from `declared` in the cluster's lineage, and returns the result. The other
+/// fields of `declared` are used only if the bucket has no readable lineage.
 pub(crate) async fn name_cluster(
     settings: &Settings,
     cluster: Uuid,

@@ -65,7 +65,8 @@ pub struct RestoreReport {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct GroupsReport {
     pub repeated_records: Vec<RepeatedRecords>,
-    /// Groups that may skip input whose output is lost.
+    /// Groups that may skip input records, although the output that they produced from them was
+    /// lost.
     pub unchecked_groups: Vec<String>,
 }
 
@@ -83,8 +84,8 @@ impl GroupsReport {
 pub struct SettingsReport {
     /// The defaults that differ from the built-in ones, each as `key=value`.
     pub topic_defaults: Vec<String>,
-    /// Topics with tiering off. Their records are lost, and no group is rewound to write them
-    /// again.
+    /// Topics with tiering off. Their records are lost, and the groups that produced them are not
+    /// rewound to produce them again.
     pub untiered_topics: Vec<String>,
     /// Retention, compaction and garbage collection wait for this long after the first start.
     pub cleanup_pause_ms: u64,

@@ -20,7 +20,8 @@ const CLUSTERS_LISTED_MAX: usize = 64;
 #[error("the bucket has no cluster of this name")]
 pub(crate) struct FirstStart;
 
-/// Returns the source for the cluster of `new_tier`. `requested_cluster` is the user's choice.
+/// Selects the cluster from which the new cluster, that of `new_tier`, is restored.
+/// `requested_cluster` is the user's choice, if any.
 pub(super) async fn select_cluster(
     new_tier: &Tier,
     url: &str,

@@ -20,7 +20,7 @@ use crate::storage::partition::registry::Registry;
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Longest wait for a partition to load, so that a survivor's damaged partition does not keep the
+/// Maximum wait for a partition to load. After a recovery, one damaged partition must not keep the
 /// broker from serving the others.
 const LOAD_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -83,7 +83,8 @@ pub(super) async fn commit_restored_offsets(
     RestoredOffsets::remove(disk).with_context(|| format!("removing {file}"))
 }
 
-/// Returns the offsets of each partition that opens, on the disk or in the tier.
+/// Waits for the logs to open, and returns each one's range of offsets, including those that are
+/// only in the tier.
 async fn wait_for_logs(
     image: &Image,
     registry: &Registry,

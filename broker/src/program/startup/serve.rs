@@ -120,7 +120,8 @@ impl LogsOpen {
         Ok(self.start_listeners(broker))
     }
 
-    /// Starts replication through the bucket, if there can be other brokers that reach the tier.
+    /// Starts replication through the bucket, provided that the cluster can have other brokers and
+    /// that they can reach the tier too.
     fn start_transfers(&mut self, memory: &Memory) -> Option<Arc<Transfers>> {
         let LogsOpen {
             base, data, tier, ..

@@ -130,7 +130,8 @@ async fn a_connection_without_a_login_is_closed_at_the_deadline() {
             .iter()
             .zip(streams)
             .map(async |((address, is_tls, (name, _)), mut stream)| {
-                // Shorter than any other timeout that closes a connection.
+                // This wait is shorter than the broker's other timeouts, so only the admission
+                // timeout can have closed the connection.
                 let closed = timeout(2 * ADMISSION_TIMEOUT, closed(&mut stream)).await;
                 assert!(closed.is_ok(), "{name} on {address}, TLS {is_tls}");
             }),

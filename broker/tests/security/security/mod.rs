@@ -39,6 +39,6 @@ use self::clients::*;
 use self::fixture::*;
 use super::*;
 
-/// Ends a test whose event never happens.
+/// A test fails after waiting this long for an event.
 const HANG_TIMEOUT: Duration = Duration::from_secs(60);
 const WAIT: Wait = Wait::up_to(HANG_TIMEOUT).every_ms(10);

@@ -25,7 +25,8 @@ async fn start(settings: v1::QueueSettings) -> (TestCluster, QueueServiceClient<
     (cluster, queues, bob)
 }
 
-/// Checks that a call is denied for each permission in turn, and then grants that one.
+/// For each permission in `needs`, checks that the call is denied for lack of it, and then grants
+/// it.
 async fn grant_as_needed(
     cluster: &TestCluster,
     needs: &[(Action, &str)],

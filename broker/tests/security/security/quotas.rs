@@ -251,7 +251,8 @@ async fn a_connection_over_the_quota_is_rejected_until_another_closes() {
     assert_eq!(login.principal(&first).await, BOB);
     assert_eq!(login.principal(&third).await, "TOO_MANY_CONNECTIONS");
     let mut rejected = connect_kafka(cluster.brokers[0].broker.kafka_address().unwrap()).await;
-    // A client would give up after an error, but reconnects after a disconnect.
+    // The broker disconnects a client that is over its quota, and sends no error. Clients reconnect
+    // after a disconnect, but give up after a failed login.
     assert_eq!(rejected.log_in(&login).await.unwrap_err().0, DISCONNECTED);
     let renewed = Login::Token(cluster.key.sign(&{
         let mut claims = claims("bob");

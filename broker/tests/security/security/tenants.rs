@@ -19,7 +19,7 @@ const PASSWORD: &str = "password";
 const ADMIN: Login = Login::Plain("admin", PASSWORD);
 const SHOP: Login = Login::Plain("shop/app", PASSWORD);
 const BANK: Login = Login::Plain("bank/app", PASSWORD);
-/// Has no rules.
+/// A user without any rules.
 const GUEST: Login = Login::Plain("guest", PASSWORD);
 
 /// A broker with TLS, whose users `shop/app` and `bank/app` administer their namespaces.
@@ -31,7 +31,7 @@ struct Site {
     web: SocketAddr,
 }
 
-/// `pattern` is `[NAMESPACE/]NAME[*]`.
+/// Returns a rule for all actions. `pattern` has the form `[NAMESPACE/]NAME[*]`.
 fn all_actions(kind: ResourceKind, pattern: &str, deny: bool) -> v1::Rule {
     let (namespace, name) = pattern.split_once('/').unwrap_or(("", pattern));
     message!(Rule {

@@ -1,6 +1,6 @@
-//! The fixture of feature level 13: a `bucket`, a `broker` that was restored from it to a point in
-//! time, a `drill` that was restored from that broker's objects and has never started, and an
-//! unrelated broker that is `untiered`.
+//! The stored data of feature level 13. The fixture has four parts. `bucket` is the tier. `broker`
+//! was restored from it to a point in time. `drill` is a test restore from that broker's objects,
+//! and has never started. `untiered` is an unrelated broker without a tier.
 
 mod untiered;
 mod write;
@@ -50,7 +50,7 @@ fn bucket_url(root: &Path) -> String {
     format!("fs://{}", root.join("bucket").display())
 }
 
-/// Nothing expires with these, however old the fixture is.
+/// Returns settings under which nothing expires, however old the fixture is.
 fn settings(url: &str) -> [(&str, &str); 7] {
     [
         ("node_name", "broker-1"),
@@ -162,7 +162,8 @@ async fn verify_broker(root: &Path, name: &str, committed: &[&str], group_offset
     harness.broker.stop().await.unwrap();
 }
 
-/// `has_states` is false for the drill, which has only the queue's start offsets.
+/// Checks the fixture's queue. `has_states` is false for the `drill` restore, which has the queue's
+/// start offsets but not the states of its records.
 async fn verify_queue(harness: &mut Harness, has_states: bool) {
     let (offsets, count, letters) = if has_states {
         (17..18, 2, 39..40)
@@ -179,8 +180,8 @@ async fn verify_queue(harness: &mut Harness, has_states: bool) {
     assert_eq!(harness.values("q.dlq", 0).await, flights(40)[letters]);
 }
 
-/// `has_data` is false for the drill. It has the mirror, but not its record, which never reached
-/// the tier.
+/// Checks the fixture's mirror. `has_data` is false for the `drill` restore, which has the mirror
+/// but not the copied record, because that never reached the tier.
 async fn verify_mirror(harness: &mut Harness, has_data: bool) {
     assert_eq!(
         harness.read_only("copied").await,

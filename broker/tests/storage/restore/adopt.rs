@@ -124,8 +124,8 @@ async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_g
         process_id: Uuid::new_v4(),
     };
     watch.take_over(&tier, owner).await.unwrap();
-    // The store dates objects by the file system's clock, which may be coarse. So read that same
-    // clock.
+    // The store takes its objects' times from the file system, whose clock may be coarse. So read
+    // the current time from the file system too.
     let file_time = || {
         tempfile::tempfile()
             .unwrap()

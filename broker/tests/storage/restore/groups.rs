@@ -23,8 +23,8 @@ async fn a_group_resumes_at_its_offsets_clamped_to_the_restored_records() {
 
     let dir = tempfile::tempdir().unwrap();
     let options = || RestoreOptions::new(&bucket.url(), dir.path().to_owned());
-    // The lost records may be the group's output, and it has no earlier backup. So it must read its
-    // input again.
+    // The lost records may be this group's output, and there is no earlier backup of its offsets.
+    // So the group must read its input again.
     let preview = RestoreOptions {
         dry_run: true,
         ..options()

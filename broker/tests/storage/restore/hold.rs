@@ -46,7 +46,8 @@ fn end_of(report: &RestoreReport, topic: usize) -> usize {
 
 const WAIT: Wait = Wait::seconds(60).every_ms(100);
 
-/// Deletes records and a topic in another cluster, and waits until it has collected the garbage.
+/// Serves as a timer: waits until a separate cluster, whose objects no restore holds, has deleted
+/// records and a topic from its bucket.
 async fn await_deletions_without_a_hold() {
     let bucket = Bucket::new();
     let mut control = start_filled_cluster(&bucket).await;

@@ -48,7 +48,8 @@ async fn a_queue_delivers_everything_from_its_start_offset_again() {
         .unwrap();
     let settings = old.queue("q").await.settings;
 
-    // Add a topic as a signal: a backup that has it was taken after the acknowledgements.
+    // Add a topic to the queue as a marker. A backup that includes this topic was taken after the
+    // acknowledgements.
     let later: Uuid = old.create("later", 1).await.topic_id.parse().unwrap();
     old.declare("q", &["later"], Default::default())
         .await
@@ -76,8 +77,8 @@ async fn a_queue_delivers_everything_from_its_start_offset_again() {
     again.retain(|it| it.record.as_ref().unwrap().partition == 0);
     assert_eq!(delivered_offsets(&again), Vec::from_iter(30..end));
 
-    // The old cluster had accepted another record at this offset. The new one must still be
-    // delivered.
+    // In the old cluster, the queue had already accepted a different record at this offset. The new
+    // record must still be delivered.
     assert_eq!(new.produce("t", 0, &["new"]).await, end);
     assert_eq!(delivered_values(&new.pull("q", 1).await), ["new"]);
 }

@@ -157,7 +157,8 @@ async fn exhaustive_cold_readers_stay_within_their_share_of_the_memory() {
         .fetch(fetch_from_earliest("hot", 0..1, 1))
         .await
         .unwrap();
-    // Each reader first tries the local disk, which briefly uses the shared response budget.
+    // Wait for the usage to settle. Each reader first tries the local disk, which briefly takes
+    // memory outside the share for tier reads.
     WAIT.until("the readers hold only their share", async || {
         observe(harness.fetch_in_flight_bytes(), |held| {
             (1..=FETCH_BYTES / COLD_BUDGET_DIVISOR).contains(held)

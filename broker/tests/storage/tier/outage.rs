@@ -42,7 +42,8 @@ async fn check_outage(fault_kind: FaultKind) {
     assert_eq!(error.code, tonic::Code::Unavailable as i32, "{error:?}");
     assert!(error.retriable, "{error:?}");
     if matches!(fault_kind, FaultKind::Hang) {
-        // The read's own timeout ended it, not the much longer retries of the store.
+        // The message shows that the read's own timeout ended it, and not the store client's
+        // retries, which take much longer.
         assert!(
             error.message.contains("no response within 15 s"),
             "{error:?}"
@@ -119,7 +120,8 @@ async fn check_serves_from_startup(fault_kind: FaultKind) {
     bucket.server.inject(Fault::every(fault_kind));
     let mut harness = bucket.broker().await;
     if matches!(fault_kind, FaultKind::Hang) {
-        // The probe's own timeout ended it, not the much longer retries of the store.
+        // No retry has happened, so the probe's own timeout ended it. The store client's retries
+        // would take much longer.
         assert_eq!(harness.metric("headwater_tier_retries_total").await, 0.0);
     }
     harness.create_with("t", 1, small_segments()).await.unwrap();

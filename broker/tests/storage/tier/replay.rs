@@ -1,4 +1,5 @@
-//! Replays of more partitions than the cache holds, and of one beside a live partition.
+//! Replays from the tier: of more partitions than the cache holds, and of one partition while
+//! another receives new records.
 
 use headwater_proto::v1::subscribe_response::Message;
 use headwater_test_support::s3_server::{Fault, FaultKind};
@@ -6,7 +7,7 @@ use headwater_test_support::s3_server::{Fault, FaultKind};
 use super::*;
 
 const PARTITIONS: i32 = 36;
-/// Records of 200 KB in each partition's object.
+/// The number of records, of 200 KB each, in each partition's object.
 const COLD_RECORDS: i64 = 6;
 
 fn subscription(topics: &[&str], max_bytes: i32) -> v1::SubscribeRequest {
@@ -36,7 +37,8 @@ async fn replay_by_stream(harness: &mut Harness) {
     while stream.message().await.unwrap().is_some() {}
 }
 
-/// Like librdkafka, starts each fetch one partition later.
+/// Reads all partitions with fetches. Like librdkafka, it rotates their order by one for each
+/// fetch.
 async fn replay_by_fetches(harness: &mut Harness) {
     let mut positions: Vec<(i32, i64)> = (0..PARTITIONS).map(|it| (it, 0)).collect();
     while !positions.is_empty() {
@@ -119,7 +121,8 @@ async fn a_stream_delivers_new_records_during_a_replay() {
     let mut harness = Harness::start_with(&FS).await;
     harness.create("live", 1).await;
     harness.create("t", 1).await;
-    // The connection's buffers hold only a part of this, so the replay waits for its reader.
+    // Write more than the connection's buffers can hold, so that the replay has to wait for its
+    // reader.
     let value = "x".repeat(500_000);
     for _ in 0..40 {
         harness.produce("t", 0, &[&value]).await;

@@ -60,7 +60,8 @@ async fn assert_superseded(bucket: &Bucket, harness: &mut Harness) {
     let segments = bucket.segments();
     let before = harness.tier_status("t").await[0].tier_end_offset;
     harness.fill("t", 0, 300..500).await;
-    // A control case: in this time, a broker that owns its tier starts, uploads and commits.
+    // Give the broker time to upload, which it must not do: wait until a second broker, which owns
+    // its tier, has started, uploaded and committed.
     let mut control = Harness::start_with(&FS).await;
     control.tier_control_topic().await;
     control.broker.stop().await.unwrap();

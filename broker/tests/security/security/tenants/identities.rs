@@ -179,7 +179,7 @@ async fn a_token_with_200_groups_logs_in_to_the_console() {
     site.change(&format!("group:corp/{}", group(199)), [grant(Topic, "t")])
         .await;
     let mut sessions = Vec::new();
-    // As Entra ID and as Keycloak write them.
+    // Entra ID writes group names without a prefix, and Keycloak with a leading slash.
     for prefix in ["", "/"] {
         let mut claims = claims("bob");
         claims["groups"] = (0..200).map(|it| prefix.to_owned() + &group(it)).collect();

@@ -44,7 +44,8 @@ pub(super) fn first_batch(id: i64, epoch: i16) -> Batch {
     builder.build().unwrap()
 }
 
-/// Topics have their Kafka names. The calls return their errors.
+/// The operations of the loads. They take topics by their Kafka names, and return errors instead of
+/// panicking.
 impl Client {
     pub(super) async fn commit(&mut self, group: &str, topic: &str, partitions: i32) -> String {
         match self {
@@ -114,7 +115,7 @@ impl Client {
         Ok((producer.id, producer.epoch as i16))
     }
 
-    /// Writes a batch to each partition, and returns its offset in the last.
+    /// Writes the batch to each partition, and returns its offset in the last partition.
     pub(super) async fn produce(
         &mut self,
         topic: &str,
@@ -204,7 +205,7 @@ impl Client {
         errors.is_empty().then_some(()).ok_or(errors)
     }
 
-    /// Returns the size of a response from offset 0.
+    /// Fetches from offset 0, and returns the size of the response.
     pub(super) async fn fetch(&mut self, topic: &str) -> usize {
         match self {
             Client::Grpc(channel, login) => {
@@ -255,7 +256,8 @@ impl Site {
             .await
     }
 
-    /// `shop/large` gets large batches, and `bank/ledger` as much in small ones.
+    /// Creates the loads' topics. `shop/large` is filled with large batches, and `bank/ledger` with
+    /// small ones that add up to one large batch.
     pub(super) async fn create_topics(&self, partitions: i32) {
         let mut admin = self.client(Protocol::Kafka, &ADMIN).await;
         self.create("shop/wide", partitions).await;
@@ -329,7 +331,8 @@ impl Site {
         .await
     }
 
-    /// Each producer writes to all partitions, unless the first rejects it.
+    /// Creates `count` producers, and returns the number that are accepted. Each writes to
+    /// partition 0 and, if that succeeds, to all others.
     pub(super) async fn add_producers(
         &self,
         protocol: Protocol,

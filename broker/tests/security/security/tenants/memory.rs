@@ -124,8 +124,9 @@ impl Site {
         peak_mib
     }
 
-    /// Applies one load. At scale 1, each would lock out `bank` or exceed 512 MiB if the broker did
-    /// not limit it. Returns the number of accepted groups, ids, producers or connections.
+    /// Applies one load. Even at scale 1, every load would lock out `bank` or use more than 512 MiB
+    /// if the broker did not limit it. Returns the number of groups, ids, producers or connections
+    /// that the broker accepted.
     async fn apply(&self, load: Load, protocol: Protocol, scale: usize) -> usize {
         let connections = match (load, protocol) {
             (Load::Groups, _) => return self.add_groups(protocol, 6_000 * scale).await,

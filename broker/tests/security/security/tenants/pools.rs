@@ -6,7 +6,7 @@ use v1::queue_service_client::QueueServiceClient;
 use super::loads::{Client, Protocol, first_batch};
 use super::*;
 
-/// Leaves little memory above the minimum.
+/// Settings that leave the broker little memory above its minimum.
 const SMALL: [(&str, &str); 3] = [
     ("memory.limit_bytes", "88MiB"),
     ("limits.partitions_max", "200"),

@@ -20,7 +20,7 @@ use headwater_core::security::{
 use super::{copy, copy_of};
 use crate::{Harness, mirror};
 
-/// Nothing expires with these, however old the fixture is.
+/// Settings under which nothing expires, however old the fixture is.
 const SETTINGS: [(&str, &str); 5] = [
     ("node_name", "broker-1"),
     ("listen.kafka", "127.0.0.1:0"),
@@ -55,7 +55,7 @@ pub(super) async fn write(target: &Path) {
     assert_eq!(code, 0, "{error}");
     groups::write(&mut harness).await;
 
-    // A new coordinator looks for abandoned topics at once.
+    // Restart, because a new coordinator checks at once for topics that a group no longer reads.
     let harness = harness.restart(&SETTINGS).await;
     groups::await_abandonment(&harness).await;
     harness.broker.stop().await.unwrap();

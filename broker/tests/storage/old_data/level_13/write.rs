@@ -91,7 +91,8 @@ async fn write_lost_cluster(root: &Path) -> i64 {
         })
     })
     .await;
-    // Wait for the last snapshot. One that arrived during the restore would look like a fork.
+    // Wait until the last metadata snapshot is uploaded. If one arrived during the restore, the
+    // cluster's history would seem to have forked.
     wait_for_bucket(root, "the last snapshot is uploaded", |report| {
         report.snapshot_revision == Some(harness.broker.image().revision().0)
     })
@@ -100,7 +101,8 @@ async fn write_lost_cluster(root: &Path) -> i64 {
     until_ms
 }
 
-/// Also leaves a transfer object, as a lost cluster of several brokers would.
+/// Makes a topic replicate through the bucket. Also leaves a transfer object there, as a lost
+/// cluster of several brokers would.
 async fn use_bucket_transport(harness: &mut Harness, root: &Path) {
     let request = message!(UpdateTopicRequest {
         topic: message!(Topic { name: "kept" }),

@@ -33,7 +33,7 @@ impl Cap {
 
     async fn start(&self, settings: &[(&str, &str)]) -> Site {
         headwater_broker::runtime::platform::raise_descriptor_limit();
-        // The allocator keeps its default, as in a pod.
+        // Unset the allocator's option for huge pages, so that it has its default, as in a pod.
         let script = r#"unset MIMALLOC_ALLOW_THP; echo $$ > "$0/cgroup.procs" && exec "$@""#;
         let wrapper = ["/bin/sh", "-c", script, self.0.to_str().unwrap()];
         let options = BrokerOptions {
@@ -96,7 +96,8 @@ async fn capped_connections_alone() {
     }
 }
 
-/// The loads that store state run first, so that it is at its limit when the other loads peak.
+/// The loads that store state run first, so that the stored state is at its limit when the other
+/// loads peak.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs root and a release build"]
 async fn capped_together() {
@@ -116,7 +117,7 @@ async fn capped_together() {
     survive(&[&stored, &others]).await;
 }
 
-/// This limit has almost no memory beyond the minimum for idle connections.
+/// The memory limit is barely above the minimum, which covers connections only while they are idle.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs root and a release build"]
 async fn capped_small_broker_sheds_active_connections() {
@@ -127,8 +128,8 @@ async fn capped_small_broker_sheds_active_connections() {
     ];
     let site = cap.start(&settings).await;
     site.prepare_loads().await;
-    // Measure the producers alone first. Beside stalled readers, which use up the tenant's calls,
-    // most of them cannot connect.
+    // Measure the producers alone first. Stalled readers use up the tenant's limit of open calls,
+    // so most producers cannot connect while both loads run.
     site.measure(&[(Load::ThrottledProducers, Protocol::Grpc)], 18);
     let loads = [Load::ThrottledProducers, Load::StalledReaders];
     site.measure(&loads.map(|it| (it, Protocol::Grpc)), 18);

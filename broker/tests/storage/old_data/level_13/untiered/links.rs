@@ -1,11 +1,12 @@
-//! A paused mirror with filters and a limit, and a topic in each state that does not copy.
+//! A paused mirror with filters and a rate limit. It has one failed, one paused and one promoted
+//! topic.
 
 use headwater_api_tests::mirror::{NAME, everything};
 use headwater_proto::v1::{self, MirrorState};
 
 use crate::Harness;
 
-/// In the order of the topics' names.
+/// The mirrored topics and their states, sorted by name.
 const LINKS: [(&str, MirrorState); 3] = [
     ("failed", MirrorState::Failed),
     ("paused", MirrorState::Paused),

@@ -7,7 +7,8 @@ use headwater_proto::v1::DeliveryOutcome::{Reject, Release};
 use crate::Harness;
 
 const REASON: &str = "unknown airport";
-/// The longest allowed delay. If the fixture was written on an earlier day, it has passed.
+/// The longest allowed redelivery delay, one day. It has already passed if the fixture is older
+/// than that.
 const DELAY_MS: i32 = 86_400_000;
 
 pub(super) async fn write(harness: &mut Harness) {
