@@ -6,8 +6,9 @@ use std::ops::Range;
 use headwater_log::{Epochs, LogView};
 use headwater_record::{LeaderEpoch, Offset};
 
-/// The epochs of a leader's partition. A replica that was copied from a tiered log has only those of
-/// its own records. The earlier ones are in the tier's manifest.
+/// The leader epochs of a partition, as its leader knows them. A replica that was copied from a
+/// tiered log knows only the epochs of its local records. The earlier epochs are in the tier's
+/// manifest.
 pub struct EpochHistory {
     epochs: Epochs,
     leader_epoch: LeaderEpoch,
@@ -27,11 +28,10 @@ impl EpochHistory {
         self.leader_epoch
     }
 
-    /// Whether the tier's epochs are needed to answer for `requested`. That is so if a reader's log
-    /// may depart from this one before the first epoch that this replica knows.
-    ///
-    /// `loss_epoch` alone cannot rule that out: neither a restore nor the power failure of a sole
-    /// replica is recorded in it.
+    /// Whether the epochs in the tier's manifest are needed to find where `requested` ends. They
+    /// are needed if a reader's log may diverge from this one before the first epoch that this
+    /// replica knows. `loss_epoch` alone cannot rule that out, because it records neither a restore
+    /// nor the power failure of a sole replica.
     pub fn needs_tier(&self, requested: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
         let first = self.epochs.entries().first();
         let first_epoch = first.map_or(self.leader_epoch, |(epoch, _)| *epoch);

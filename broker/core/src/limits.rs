@@ -160,8 +160,7 @@ pub const RECOVERY_LEADER_EPOCH_GAP: u32 = 100_000;
 /// The recovery gap for broker ids.
 pub const RECOVERY_BROKER_ID_GAP: u32 = 100;
 /// Time for which cleanup stays paused after a restore or a recovery, counted from the first start.
-/// Whenever the disaster happened, this includes working hours in which to check the topics'
-/// settings.
+/// A full day always includes working hours, in which an operator can check the topics' settings.
 pub const CLEANUP_PAUSE_MS: u64 = 24 * 60 * 60 * 1_000;
 /// Maximum number of unconfirmed incarnation ids in a data directory's identity file. One is added
 /// at each start and once a minute. Without a quorum the list fills in 17 hours, after which
@@ -312,33 +311,38 @@ pub const REDIRECTS_MAX: usize = 1_000;
 /// Delay before a follower refetches a response that it could not append because its disk was full.
 pub const REPLICATION_REFETCH_DELAY_MS: u64 = 1_000;
 
-/// Interval at which a leader packs new batches into transfer objects. Each flush costs a PUT, and a
-/// commit waits for half of the interval on average.
+/// Interval at which a leader packs new batches into transfer objects, which carry them to
+/// followers through the bucket. Each such flush costs a PUT, and a commit waits for half of the
+/// interval on average.
 pub const TRANSFER_INTERVAL_MS: u64 = 100;
-/// A flush starts another object at this size, because one request has a limited bandwidth.
+/// A flush starts another transfer object once the current one has this size, because one request
+/// has a limited bandwidth.
 pub const TRANSFER_OBJECT_BYTES: usize = 4 << 20;
 /// The amount of traffic between zones that costs as much as one PUT. On AWS, a million PUTs cost
 /// $5, and a GiB of traffic costs $0.02.
 pub const TRANSFER_PUT_COST_BYTES: usize = 262 << 10;
-/// The same for a GET, at $0.40 per million.
+/// The amount of traffic between zones that costs as much as one GET, at $0.40 per million GETs.
 pub const TRANSFER_GET_COST_BYTES: usize = 21 << 10;
-/// The window in which traffic is measured. If one window has enough traffic, the next two use the
-/// bucket. It spans several commits, so that producers that wait for acknowledgements do not count
-/// as idle.
+/// The window in which replication traffic is measured. If one window has enough traffic to make
+/// the bucket cheaper, the next two use the bucket. A window spans several commits, so that
+/// producers that wait for acknowledgements do not count as idle.
 pub const TRANSFER_RATE_WINDOW_MS: u64 = 1_000;
-/// Time from a flush until a follower must have its object. Below [`PROBE_LAG_MS`], so that a slow
-/// store is not mistaken for a faulty network.
+/// Time within which a follower must have downloaded a transfer object, counted from its flush. It
+/// is below [`PROBE_LAG_MS`], so that a slow store is not mistaken for a faulty network.
 pub const TRANSFER_TIMEOUT_MS: u64 = 1_000;
-/// Time from a flush until the leader forgets its objects. A follower that has not fetched them by
-/// then, as with a slow disk, gets the records directly.
+/// Time for which a leader remembers a transfer object, counted from its flush. A follower that has
+/// not fetched the records by then, for example because its disk is slow, gets them directly.
 pub const TRANSFER_LIFETIME_MS: u64 = 3 * TRANSFER_TIMEOUT_MS;
-/// The bucket is avoided for this long after a failure. All transfers in flight end within it.
+/// After a failed transfer, replication avoids the bucket for at least this long. That is enough
+/// for all transfers in flight to end.
 pub const TRANSFER_BACKOFF_MS_MIN: u64 = 2 * TRANSFER_TIMEOUT_MS;
-/// The backoff doubles up to this. Each attempt may delay commits by [`TRANSFER_TIMEOUT_MS`].
+/// The backoff after failed transfers doubles up to this limit. Each new attempt to use the bucket
+/// may delay commits by [`TRANSFER_TIMEOUT_MS`].
 pub const TRANSFER_BACKOFF_MS_MAX: u64 = 64_000;
-/// Failures are forgotten this long after the end of their backoff.
+/// Failed transfers are forgotten this long after the end of their backoff.
 pub const TRANSFER_RECOVERY_MS: u64 = 5_000;
-/// Interval at which used transfer objects are deleted. The listing adds 1% to the cost of the PUTs.
+/// Interval at which used transfer objects are listed and deleted. At this interval, the listings
+/// cost 1% as much as the PUTs.
 pub const TRANSFER_SWEEP_INTERVAL_MS: u64 = 10_000;
 
 /// Maximum size of the records after which a follower syncs before it fetches again. A leader that
@@ -384,7 +388,8 @@ pub const COMPACTION_INSTALL_POLL_MS: u64 = 1;
 /// Maximum size of a client's cursor. A member needs at most 9 bytes for each of its partitions, and
 /// 18 for each topic.
 pub const CURSOR_BYTES_MAX: usize = 1 << 20;
-/// Maximum partitions of a polling member, as for a stream. Each call visits all of them.
+/// Maximum partitions of a member that uses `Poll`, the same as for one that uses a stream. Each
+/// call visits all of them.
 pub const POLL_PARTITIONS_MAX: usize = 20_000;
 
 /// Maximum mirrors per cluster. Each has its own connections from every broker to its source.
@@ -392,6 +397,6 @@ pub const MIRRORS_MAX: usize = 32;
 /// Maximum entries in each list of a mirror's configuration. Every name at the source is matched
 /// against every entry.
 pub const MIRROR_PATTERNS_MAX: usize = 1_000;
-/// Maximum size of a pattern, a principal or a cause in a mirror. It keeps a configuration below
-/// [`COMMAND_BYTES_MAX`].
+/// Maximum size of a pattern, a principal or the cause of a failure in a mirror's metadata. It
+/// keeps a mirror's configuration below [`COMMAND_BYTES_MAX`].
 pub const MIRROR_TEXT_BYTES_MAX: usize = 512;

@@ -1,7 +1,9 @@
-//! Partitions plain records, and gives them the sequences that make a repeated request safe.
+//! Assigns records to partitions, and gives them the sequence numbers that make a repeated request
+//! safe.
 //!
-//! The client keeps the state in a [`ProduceCursor`]. A request with the same cursor and keys has the
-//! same batches on any broker, so the leaders recognise those that they have stored (ADR 49).
+//! The client keeps the state in a [`ProduceCursor`]. A request with the same cursor and keys
+//! yields the same batches on any broker, so the leaders recognise the batches that they have
+//! already stored (ADR 49).
 
 mod rack;
 #[cfg(test)]
@@ -28,7 +30,8 @@ const SEQUENCE_MASK: u32 = i32::MAX as u32;
 #[derive(Clone, Copy, Debug)]
 pub enum Partitioner {
     Fixed(u32),
-    /// Hashes keys as Kafka's Java client does. `turn` selects the partition of all other records.
+    /// Hashes keys as Kafka's Java client does. `turn` selects the partition of the records without
+    /// a key.
     ByKey {
         partition_count: u32,
         turn: u64,
@@ -66,10 +69,12 @@ pub struct ProduceCursor {
     producer_id: i64,
     #[prost(bytes = "vec", tag = "2")]
     topic_id: Vec<u8>,
-    /// The topic's revision, which distinguishes a broker with stale metadata from a deleted topic.
+    /// The topic's revision. If a broker does not know the topic, this tells whether the broker's
+    /// metadata is stale or the topic was deleted.
     #[prost(uint64, tag = "3")]
     revision: u64,
-    /// Keys are hashed with this count, so that new partitions do not move a repeated record.
+    /// Keys are hashed with this count, so that a repeated request sends each record to the same
+    /// partition even if partitions were added.
     #[prost(uint32, tag = "4")]
     partition_count: u32,
     #[prost(uint64, tag = "5")]
@@ -77,8 +82,8 @@ pub struct ProduceCursor {
     /// The next sequence in each partition. It is 0 in the partitions after the last entry.
     #[prost(uint32, repeated, tag = "6")]
     sequences: Vec<u32>,
-    /// The partition of the request's keyless records. It is chosen before the request, so that a new
-    /// leader does not move a repeated record.
+    /// The partition of the request's keyless records. It is chosen in advance, so that a repeated
+    /// request uses the same partition even if the leaders have changed.
     #[prost(uint32, optional, tag = "7")]
     keyless_partition: Option<u32>,
 }
@@ -134,7 +139,8 @@ impl ProduceCursor {
         is_valid.then_some(cursor).ok_or(InvalidCursor::Malformed)
     }
 
-    /// Returns the topic of this name, if it is the cursor's and has all its partitions.
+    /// Looks up the topic by name. Fails unless it is the cursor's topic and has all the partitions
+    /// that the cursor knows.
     pub fn topic<'a>(
         &self,
         image: &'a Image,
@@ -151,8 +157,8 @@ impl ProduceCursor {
         }
     }
 
-    /// Returns the batches of a request, and the cursor for the response once all are acknowledged.
-    /// `partition` must exist in `topic`.
+    /// Splits a request into batches. Also returns the next cursor, which the client gets once all
+    /// batches are acknowledged. `partition` must exist in `topic`.
     pub fn plan<'a>(
         &self,
         topic: &Topic,

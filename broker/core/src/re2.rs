@@ -1,7 +1,8 @@
 //! Regular expressions in the syntax of RE2/J, which Kafka uses, translated for the `regex` crate.
 //!
 //! The two syntaxes differ in quoting, escapes, braces and almost every rule of character classes.
-//! The translation therefore passes no text through: it writes each atom as an explicit set.
+//! The translation therefore never copies the pattern's text. It writes each literal, escape and
+//! class as an explicit set of characters.
 
 mod class;
 #[cfg(test)]
@@ -17,13 +18,14 @@ use self::class::range;
 
 /// RE2's limit for the bounds in `x{n,m}`.
 const REPEAT_MAX: u32 = 1_000;
-/// Bounds the time of a translation, which runs on a coordinator. `\pL` has about 700 ranges.
+/// Maximum number of character ranges that a translation may visit. This bounds its time, because
+/// it runs on a coordinator. `\pL` has about 700 ranges.
 const VISITED_RANGES_MAX: usize = 65_536;
 
 /// The characters that the matched texts can contain.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Alphabet {
-    /// Keeps a class such as `\pL` as small as `[A-Za-z]`.
+    /// Only ASCII, which keeps a class such as `\pL` as small as `[A-Za-z]`.
     Ascii,
     Unicode,
 }
@@ -81,7 +83,7 @@ pub fn compile(pattern: &str, alphabet: Alphabet, bytes_max: usize) -> Result<Re
         .map_err(|_| too_large)
 }
 
-/// The error names the problem.
+/// The result of parsing. The error is a description of the problem.
 type Parsed<T> = Result<T, &'static str>;
 
 #[derive(Clone, Copy, Default)]
@@ -95,7 +97,7 @@ struct Translator<'p> {
     rest: &'p str,
     alphabet: Alphabet,
     flags: Flags,
-    /// For each open group, the flags that its end restores.
+    /// For each open group, the flags to restore when it closes.
     outer_flags: Vec<Flags>,
     group_names: BTreeSet<&'p str>,
     /// Whether the output ends with an expression that can be repeated.
@@ -108,13 +110,15 @@ struct Translator<'p> {
 impl<'p> Translator<'p> {
     fn token(&mut self) -> Parsed<()> {
         let followed_repetition = self.follows_repetition;
-        // RE2/J treats any brace as a repetition for this purpose, even a literal one.
+        // A repetition may not follow another one. For that rule, RE2/J counts any opening brace as
+        // a repetition, even a literal one.
         self.follows_repetition = self.rest.starts_with(['*', '+', '?', '{']);
         if let Some(operator) = self.repetition()? {
             if followed_repetition || !self.has_operand {
                 return Err("nothing to repeat");
             }
-            // Laziness does not change whether a whole text matches.
+            // Skip the `?` of a lazy repetition. Laziness does not change whether a whole text
+            // matches.
             self.eat("?");
             self.output.push_str(&operator);
         } else if self.eat("(") {
@@ -246,7 +250,8 @@ impl<'p> Translator<'p> {
         found.map(|(_, value)| *value)
     }
 
-    /// Also consumes the delimiter. Consumes nothing if it is missing.
+    /// Consumes and returns the text before `delimiter`, and consumes the delimiter too. Consumes
+    /// nothing if the delimiter is missing.
     fn take_until(&mut self, delimiter: &str) -> Option<&'p str> {
         let (taken, rest) = self.rest.split_once(delimiter)?;
         self.rest = rest;

@@ -1,5 +1,5 @@
 //! Counts memory by the prefixes of names, instead of by tenant. A tenant's usage is derived from
-//! these, so nothing is counted again when the tenants change.
+//! the counts of its prefixes, so nothing is recounted when the set of tenants changes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -10,8 +10,8 @@ use crate::security::Tenants;
 #[derive(Debug, Default)]
 pub(crate) struct Ledger {
     total: usize,
-    /// A name counts under `namespace/`. If it starts with a DNS label and a dot, it also counts
-    /// under `namespace/label.`, because that label may be a tenant.
+    /// Bytes by name prefix. Every name counts under `namespace/`. A name that starts with a DNS
+    /// label and a dot also counts under `namespace/label.`, because that label may be a tenant.
     by_prefix: BTreeMap<Box<str>, usize>,
     /// The broker's total, which includes this ledger until it is dropped.
     parent: Option<SharedLedger>,

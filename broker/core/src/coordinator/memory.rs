@@ -56,7 +56,7 @@ impl Account {
         self.memory.used_bytes.fetch_add(change, Ordering::Relaxed);
     }
 
-    /// Records the current usage of all coordinators as the size of the stored state.
+    /// Records the current usage of all coordinators as [`MemoryContext::stored_bytes`].
     pub(crate) fn count_as_stored(&self) {
         let memory = &self.memory;
         memory

@@ -8,8 +8,8 @@ use headwater_record::{Batch, BatchBuilder, Compression, Offset, Record};
 
 use super::limits::BATCH_BYTES;
 
-/// The outbox, as one state machine sees it. `O` is that state machine's own output type, so it
-/// need not know the outputs of the others.
+/// The outbox, as one state machine (groups or transactions) sees it. `O` is the output type of
+/// that state machine, which therefore need not know the output types of the others.
 pub(crate) trait Writer<O> {
     /// Appends a record and returns the offset after it.
     fn write(&mut self, value: Vec<u8>, wall_ms: i64) -> Offset;
@@ -143,7 +143,8 @@ impl<O: From<LogOutput>> Outbox<O> {
         std::mem::take(&mut self.ready)
     }
 
-    /// Consumes the outbox of a coordinator that will commit nothing more.
+    /// Returns the outputs that still wait for a commit. Call it when the coordinator will commit
+    /// nothing more.
     pub(crate) fn into_held(self) -> impl Iterator<Item = O> {
         self.held.into_values().flatten()
     }

@@ -48,8 +48,8 @@ pub enum LoadError {
 pub struct ReplayContext {
     /// Records may be missing before the first batch of this leader epoch.
     pub loss_epoch: LeaderEpoch,
-    /// Whether no other replica is complete and intact. Only then does the replay skip damaged
-    /// records.
+    /// Whether no other replica is both complete and undamaged. The replay skips damaged records
+    /// only in that case.
     pub is_last_copy: bool,
 }
 
@@ -71,13 +71,14 @@ impl ReplayContext {
 /// outdated.
 #[derive(Debug, Default)]
 pub(crate) struct Loss {
-    /// The end of the records that precede the last gap.
+    /// The end offset of the records that precede the last place where records are missing.
     pub(crate) end: Offset,
-    /// From the first to the last skipped record.
+    /// The offsets from the first to the last damaged record that the replay has skipped.
     pub(crate) damage: Option<Range<Offset>>,
 }
 
-/// A position in the log. Its methods pass each record's value to `apply`, with the offset after it.
+/// Reads the log in order. Its methods call `apply` with each record's value and the offset that
+/// follows the record.
 #[derive(Debug)]
 pub(crate) struct Replayer {
     /// The offset at which the next batch must start.
@@ -108,7 +109,8 @@ impl Replayer {
         }
     }
 
-    /// Returns `true` at the next gap, and `false` at the log end. Blocking.
+    /// Replays batches until it reaches a place where records are missing (returns `true`) or the
+    /// log end (returns `false`). Blocking.
     pub(crate) fn read_to_gap(
         &mut self,
         view: &LogView,
@@ -142,7 +144,7 @@ impl Replayer {
         Ok(is_gap)
     }
 
-    /// Continues at `end`.
+    /// Records the offsets up to `end` as damaged, and continues the replay at `end`.
     fn skip_damage(&mut self, end: Offset) {
         self.loss.end = self.end;
         self.loss.damage.get_or_insert(self.end..end).end = end;

@@ -85,7 +85,8 @@ impl Rewrite {
         self.running.is_some()
     }
 
-    /// `end` is the log end.
+    /// Asserts that the last rewrite's start, the running rewrite's start and the log end (`end`)
+    /// are in that order.
     pub(crate) fn check_invariants(&self, end: Offset) {
         let rewritten_from = self.rewritten_from;
         let rewrite_start = self.running.as_ref().map_or(end, |it| it.start);

@@ -39,8 +39,9 @@ impl Group {
 }
 
 impl GroupCoordinator<'_> {
-    /// Records the topics that have become unused, and removes those that have been for the retention
-    /// period. Does nothing until the group's check is due.
+    /// Notes which of the group's topics no member uses any more, and removes the offsets of those
+    /// that have been unused for the retention period. Does nothing until the group's next check is
+    /// due.
     pub(super) fn check_abandoned_topics(&mut self, key: &GroupKey) {
         let now = self.context.now;
         let retention_ms = self.config.abandoned_retention_ms;
@@ -84,8 +85,9 @@ impl GroupCoordinator<'_> {
         }
     }
 
-    /// Returns the topics that are subscribed to or assigned, or have a pending offset. `None` if
-    /// they are unknown, or if the group is empty and so expires as a whole.
+    /// Returns the topics that are subscribed to or assigned, or have a pending offset. Returns
+    /// `None` if the subscriptions are unknown, or if the group is empty, because an empty group
+    /// expires as a whole.
     fn used_topics(&self, key: &GroupKey) -> Option<BTreeSet<TopicId>> {
         let group = self.state.groups.get(key)?;
         let topology = &self.state.topology;

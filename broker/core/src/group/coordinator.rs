@@ -35,17 +35,19 @@ pub(crate) struct Config {
     pub(crate) first_rebalance_delay_ms: u64,
 }
 
-/// The memory outside this coordinator's groups.
+/// The memory that is used outside this coordinator's groups. It determines how much they may grow.
 pub(crate) struct Admission<'a> {
-    /// `context.other_bytes` also counts the other state machines of this partition.
+    /// The broker's memory usage. Here `context.other_bytes` also includes this partition's
+    /// transaction coordinator.
     pub(crate) context: MemoryContext,
     pub(crate) tenants: &'a TenantCache,
-    /// The groups of all coordinators.
+    /// The memory used by the groups of all coordinators on this broker.
     pub(crate) groups: &'a SharedLedger,
     pub(crate) transactional_ids: &'a SharedLedger,
 }
 
-/// `groups` and `pending` are stored. A restart loses the other fields.
+/// The in-memory state of a group coordinator. `groups` and `pending` are stored in the log. A
+/// restart loses the other fields.
 #[derive(Debug, Default)]
 pub(crate) struct State {
     pub(super) groups: Groups,
@@ -124,7 +126,7 @@ impl State {
 }
 
 impl GroupCoordinator<'_> {
-    /// Continues the groups of a replayed log.
+    /// Resumes the groups' activity after the log has been replayed.
     pub(crate) fn resume(&mut self) {
         self.restore_classic();
         self.resume_queues();

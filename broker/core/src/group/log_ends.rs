@@ -16,7 +16,7 @@ use crate::pb::group as pb;
 /// The end of a leader's log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct PartitionEnd {
-    /// 0 if the log has no records.
+    /// The log end offset, or 0 if the log has no records.
     pub offset: Offset,
     /// The epoch of the leader that reported `offset`. A later leader may have other records below
     /// that offset.
@@ -27,7 +27,7 @@ pub struct PartitionEnd {
 pub struct LogEnds {
     /// The highest metadata revision of the brokers that reported.
     pub revision: Revision,
-    /// `None` if no leader reported.
+    /// The log end of each tiered partition, or `None` if no leader reported it.
     pub partitions: BTreeMap<PartitionKey, Option<PartitionEnd>>,
 }
 

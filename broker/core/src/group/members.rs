@@ -59,7 +59,8 @@ impl GroupCoordinator<'_> {
         })
     }
 
-    /// Reduces a Kafka client's description to what a record may hold.
+    /// Reduces a Kafka client's description to what may be stored in the log: truncates the
+    /// strings, and drops the rack if the feature level is too low for it.
     pub(super) fn storable_client(&self, mut client: Client) -> Client {
         if self.state.topology.is_below_recovery_level {
             client.rack = None;

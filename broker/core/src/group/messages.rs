@@ -35,7 +35,8 @@ pub enum Request {
     },
     /// The response is [`Response::Partitions`].
     CommitInTransaction(Box<CommitInTransaction>),
-    /// [`CommitMirrored::accepted`] reads the response.
+    /// Commits the offsets that a mirror has copied. Pass the response to
+    /// [`CommitMirrored::accepted`].
     CommitMirrored(CommitMirrored),
     /// Fetches committed offsets. The response is [`Response::Offsets`].
     FetchOffsets {
@@ -64,9 +65,9 @@ pub enum Request {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CommitCondition {
     Always,
-    /// The group has no higher offset in the partition.
+    /// Commit only if the group has no higher offset in the partition.
     NotBehind,
-    /// The group has no offset in the partition.
+    /// Commit only if the group has no offset in the partition.
     First,
 }
 

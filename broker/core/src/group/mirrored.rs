@@ -13,15 +13,17 @@ use super::state::CommittedOffset;
 use crate::ids::Revision;
 use crate::names::GroupKey;
 
-/// The serial of a mirrored offset after a restore. It is the lowest, so that every checkpoint
-/// replaces the offset, even though the restore may have set the revision back.
+/// The [`CommitMirrored::serial`] that a restore gives to mirrored offsets. Serials are metadata
+/// revisions, and a restore may set the revision back. With the lowest serial, every later
+/// checkpoint still replaces these offsets.
 pub(super) const LOWEST_SERIAL: NonZeroU64 = NonZeroU64::MIN;
 
-/// One group's part of a checkpoint. The group must be empty, and is created if missing.
+/// One group's part of a mirror's checkpoint, which copies the source's committed offsets. The
+/// group must be empty, and is created if missing.
 #[derive(Clone, Debug)]
 pub struct CommitMirrored {
-    /// The metadata revision at which the checkpoint started. A former controller has a lower one,
-    /// and so cannot overwrite newer offsets.
+    /// Orders the checkpoints: it is the metadata revision at which this one started. A former
+    /// controller has a lower revision, and so cannot overwrite newer offsets.
     pub serial: Revision,
     pub offsets: Vec<MirroredOffset>,
 }
@@ -32,7 +34,7 @@ pub struct MirroredOffset {
     pub offset: Offset,
     pub metadata: String,
     /// Whether this offset replaces a lower one that a local client has committed. Set for an
-    /// adopted topic.
+    /// adopted topic, which already had records when the mirror linked it.
     pub replaces_own: bool,
 }
 
@@ -85,7 +87,7 @@ impl GroupCoordinator<'_> {
         Ok(Response::Partitions(results.collect()))
     }
 
-    /// Returns `None` if the offset is to be stored.
+    /// Returns the result for an offset that must not be stored, or `None` if it is to be stored.
     fn result_without_write(
         &self,
         key: &GroupKey,

@@ -76,8 +76,8 @@ impl GroupCoordinator<'_> {
                 self.renew_session(key, caller)?;
                 Committer::Consumer(&caller.member, caller.epoch, condition)
             }
-            // During a restore, do not require an empty group. A survivor's log still lists the
-            // members from before the recovery.
+            // During a restore, do not require an empty group. After a quorum recovery, the log on
+            // the surviving broker still lists the members from before the recovery.
             None if self.memory.context.is_restoring => Committer::NonMember,
             None => {
                 self.check_empty(key)?;
@@ -181,9 +181,9 @@ impl GroupCoordinator<'_> {
     /// Returns the topic's partition count when the group first used it, or the current count if
     /// the topic is new to the group.
     fn initial_partitions(&self, key: &GroupKey, topic: TopicId) -> u32 {
-        // A backup does not have this count. Treat all partitions of a restored queue as new, so
-        // that they start at the log start. Otherwise `latest` would skip the jobs in a partition
-        // that was added later.
+        // A backup does not store the initial partition count. Treat all partitions of a restored
+        // queue as added later, so that they start at the log start. Otherwise the reset policy
+        // `latest` would skip the records in a partition that really was added later.
         if self.memory.context.is_restoring && self.is_queue(key) {
             return 0;
         }

@@ -72,7 +72,7 @@ pub(super) struct PendingOffsets {
     /// Each producer's last ended serial, with the wall-clock time of its marker.
     ended: BTreeMap<i64, (Serial, i64)>,
     ended_by_time: BTreeSet<(i64, i64)>,
-    /// By transactional id.
+    /// The memory of the pending offsets, counted by transactional id.
     pub(super) ledger: Ledger,
 }
 

@@ -29,9 +29,9 @@ const JOINS_MAX: u32 = 2;
 /// The position at which a group starts in a partition without a committed offset.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Start {
-    /// The position in the request.
+    /// The start position that the `Poll` request specifies.
     Requested,
-    /// The partition was added after the group subscribed.
+    /// The log start, because the partition was added after the group subscribed.
     Earliest,
 }
 
@@ -56,7 +56,8 @@ enum Phase {
     Leave,
     FetchOffsets,
     Resolve(Vec<(PartitionKey, Start)>),
-    /// Without this commit, a repeated call could start at a later log end.
+    /// Commits the start positions that were just looked up. Without this commit, a repeated call
+    /// would look them up again, and could start at a later log end.
     CommitStart(Vec<(PartitionKey, Offset)>),
     Read,
     Respond,
@@ -67,7 +68,8 @@ pub struct PollCall {
     pub cursor: PollCursor,
     join: Join,
     is_leaving: bool,
-    /// The epoch in the client's cursor. Heartbeats release the partitions revoked up to it.
+    /// The assignment epoch in the cursor that the client sent. The client has seen all revocations
+    /// up to this epoch, so heartbeats may release those partitions.
     confirmed_epoch: GroupEpoch,
     phase: Phase,
     join_count: u32,
@@ -117,7 +119,8 @@ impl PollCall {
         self.cursor.epoch != self.confirmed_epoch
     }
 
-    /// Returns the same step until its result is passed in, so a failed request can be retried.
+    /// Returns the next action. It stays the same until its result is passed in, so a failed
+    /// request can be retried.
     pub fn step(&self) -> PollStep {
         let commit = |offsets: &[(PartitionKey, Offset)], condition| Request::Commit {
             caller: Some(self.caller(self.cursor.epoch)),
@@ -147,7 +150,8 @@ impl PollCall {
         })
     }
 
-    /// Returns the rejections that the call cannot handle, and then stays at its step.
+    /// Advances the call with the result of a request. If the call cannot handle a rejection, it
+    /// returns the rejection and stays at the same step.
     pub fn on_result(&mut self, result: Result<Response, Rejection>) -> Result<(), Rejection> {
         self.phase = match (self.phase.clone(), result) {
             (_, Err(rejection)) => self.on_rejection(rejection)?,
@@ -171,7 +175,8 @@ impl PollCall {
                 }
                 Phase::Read
             }
-            // The response came from another broker, and does not match the request.
+            // The response does not match the request. That is possible because it came from
+            // another broker.
             (_, Ok(_)) => return Err(Rejection::NotCoordinator),
         };
         Ok(())
@@ -212,7 +217,8 @@ impl PollCall {
     fn on_rejection(&mut self, rejection: Rejection) -> Result<Phase, Rejection> {
         let has_expired = match rejection {
             Rejection::UnknownMember { .. } | Rejection::GroupNotFound { .. } => true,
-            // Another call has joined, and its response was lost or is obsolete.
+            // Another call has joined with this member id. The client has either lost that call's
+            // response or no longer uses it.
             Rejection::StaleConnection { .. } => false,
             _ => return Err(rejection),
         };
@@ -221,7 +227,8 @@ impl PollCall {
         if has_expired && self.is_leaving {
             Ok(Phase::Respond)
         } else if self.has_heartbeat {
-            // A later call has left or joined, and a join would undo that.
+            // This call's heartbeat succeeded earlier, so a later call has since left or joined.
+            // Joining again would undo that.
             self.cursor.forget(|_| true);
             Ok(Phase::Respond)
         } else if self.join_count < JOINS_MAX {
@@ -233,7 +240,8 @@ impl PollCall {
 
     fn on_joined(&mut self, join_epoch: GroupEpoch) -> Phase {
         self.join_count += 1;
-        // Epochs repeat after the coordinator's log has lost records.
+        // A join normally gets a higher epoch than the cursor has. If not, the coordinator's log
+        // has lost records and epochs repeat, so discard the cursor's assignment.
         if self.cursor.epoch >= join_epoch {
             (self.cursor.epoch, self.confirmed_epoch) = Default::default();
             self.cursor.positions.clear();
@@ -246,8 +254,8 @@ impl PollCall {
         self.has_heartbeat = true;
         // A deposed coordinator may respond with an older assignment.
         if let Some(assignment) = assignment.filter(|it| it.epoch > self.cursor.epoch) {
-            // All positions are committed, and only the coordinator knows which partitions another
-            // member has read in between.
+            // Look up all positions again: another member may have read a partition between the two
+            // assignments. Nothing is lost, because the cursor's positions are all committed.
             let unknown = |key: PartitionKey| (key, Position::Unknown);
             let positions: BTreeMap<_, _> =
                 assignment.partitions.into_iter().map(unknown).collect();
@@ -272,7 +280,8 @@ impl PollCall {
         let mut starts = Vec::new();
         for (key, progress) in offsets {
             match progress.without_sentinel() {
-                // The next call commits it again, as the first commit of its new owner.
+                // Mark the offset as uncommitted, so that the next call commits it again, as this
+                // member's first commit in the partition.
                 Progress::Committed(it) => self.cursor.set(key, Position::Advanced(it.offset)),
                 Progress::NoOffset => starts.push((key, Start::Requested)),
                 Progress::NewPartition => starts.push((key, Start::Earliest)),

@@ -19,13 +19,13 @@ use crate::pb::group as pb;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RestoredOffsets {
-    /// They replace the stored offsets.
+    /// The offsets to commit. They replace the stored ones.
     pub groups: Vec<GroupOffsets>,
     /// The revision of the recovered metadata. If the broker starts with older metadata, the
     /// recovery was abandoned, and these offsets do not apply.
     pub revision: Revision,
     /// Whether stored offsets that are not in `groups` are moved back to the log start, because the
-    /// output of their records may be lost.
+    /// output that their groups produced may be lost.
     pub rewinds_others: bool,
 }
 
@@ -44,7 +44,8 @@ impl RestoredOffsets {
         disk.sync_dir(Path::new(""))
     }
 
-    /// Returns `None` if there is no file for this metadata.
+    /// Reads the file. Returns `None` if it is missing, or does not apply to the metadata in
+    /// `image`.
     pub fn read(disk: &dyn Disk, image: &Image) -> io::Result<Option<RestoredOffsets>> {
         let file = match disk.open(Path::new(Self::FILE), false) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
@@ -61,12 +62,13 @@ impl RestoredOffsets {
         disk.sync_dir(Path::new(""))
     }
 
-    /// Returns the commits to make before any client connects. `stored` has the groups in the
-    /// survivor's log, and `logs` the offsets of each open partition.
+    /// Returns the commits to make before any client connects. `stored` has the groups in the log
+    /// on the surviving disk, and `logs` has the range of offsets of each open partition.
     ///
-    /// Each offset is kept within its log. Beyond the end, it would skip new records that reuse
-    /// lost offsets. Below the start, a client would follow its reset policy, often to the end.
-    /// Mirrored offsets get the lowest serial. A queue keeps only its start offsets.
+    /// Each offset is clamped to its log. An offset beyond the end would skip new records that
+    /// reuse lost offsets. With one below the start, a client would follow its reset policy, often
+    /// to the end. Mirrored offsets get the lowest serial, so that any checkpoint replaces them. A
+    /// queue keeps only its start offsets.
     pub fn into_commits(
         self,
         stored: Vec<GroupOffsets>,
@@ -138,8 +140,9 @@ impl RestoredOffsets {
 }
 
 impl CommittedOffset {
-    /// Drops the leader epoch and the metadata if the offset changes. Both describe the old
-    /// position: Kafka Streams keeps its stream time there, and would drop repeated records as late.
+    /// Returns this commit, moved to `offset`. If the offset changes, the leader epoch and the
+    /// metadata are dropped, because they describe the old position. For example, Kafka Streams
+    /// keeps its stream time in the metadata, and would discard the repeated records as late.
     pub fn moved_to(self, offset: Offset) -> CommittedOffset {
         if offset == self.offset {
             return self;

@@ -10,9 +10,9 @@ use super::state::Change;
 use crate::coordinator::limits::REWRITE_STEPS_MAX;
 
 impl State {
-    /// Passes the records of the next groups to `write`, until it has written more than
-    /// `bytes_min`. Returns whether it has reached the last group. The next call then starts at the
-    /// first.
+    /// Passes the records of the next groups to `write`, until more than `bytes_min` bytes are
+    /// written. Returns whether it has reached the last group, in which case the next call starts
+    /// again at the first.
     pub(crate) fn rewrite_groups(
         &mut self,
         bytes_min: u64,

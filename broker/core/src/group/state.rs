@@ -75,7 +75,8 @@ impl Client {
         self.id.len() + self.address.len() + self.rack.as_ref().map_or(0, String::len)
     }
 
-    /// Truncates the strings to the limit. They are only displayed.
+    /// Truncates the strings to their size limit. That is harmless, because they are only
+    /// displayed.
     pub(super) fn truncated(mut self) -> Client {
         for text in [&mut self.id, &mut self.address]
             .into_iter()
@@ -297,7 +298,7 @@ pub(crate) enum Change {
         since_ms: i64,
     },
     TopicRemoved(TopicId),
-    /// Also sets the partition's offset.
+    /// Stores the state of a queue's partition, and also sets the partition's offset.
     QueuePartition(PartitionKey, StoredPartition),
 }
 
@@ -379,8 +380,9 @@ impl Group {
     pub(super) fn changes(&self) -> Vec<Change> {
         let mut changes = vec![Change::group(self.kind, self.epoch, self.empty_since_ms)];
         for (&topic, state) in &self.topics {
-            // Omit the plain offsets of partitions that have queue state. Replaying such an offset
-            // drops that state, and the log could end before the record that restores it.
+            // Omit the plain offsets of partitions that have queue state, because that state
+            // includes the offset. Replaying a plain offset drops the queue state, and the log
+            // could end before the record that restores it.
             let offsets: Vec<_> = state
                 .offsets
                 .iter()

@@ -94,8 +94,9 @@ impl TopicPattern {
         Ok(pattern)
     }
 
-    /// Accepts the syntax of RE2, and that of the `regex` crate, which was the only one in version
-    /// 0.1. A few patterns have a different meaning in each. Kafka clients then get that of RE2.
+    /// Compiles the pattern. Two syntaxes are accepted: that of RE2, and that of the `regex` crate,
+    /// which was the only one in version 0.1. A few patterns are valid in both with different
+    /// meanings. Kafka clients then get RE2's meaning, and other clients that of `regex`.
     fn compile(&self) -> Result<Regex, SubscriptionError> {
         let (scope, pattern) = self.split();
         let as_re2 = || re2::compile(pattern, Alphabet::Ascii, PATTERN_COMPILED_BYTES_MAX);
@@ -107,8 +108,8 @@ impl TopicPattern {
         compiled.map_err(|reason| SubscriptionError::InvalidPattern { reason })
     }
 
-    /// Rejects a pattern that would match nothing on a coordinator of version 0.1, while the
-    /// cluster may have one.
+    /// Rejects a pattern that a coordinator of version 0.1 could not compile, as long as the
+    /// feature level allows such brokers. On them, the pattern would match nothing.
     pub fn check_feature_level(self, level: u32) -> Result<TopicPattern, SubscriptionError> {
         if level < RECOVERY_LEVEL && compile_native(self.expression()).is_err() {
             return Err(SubscriptionError::NeedsFeatureLevel { level });

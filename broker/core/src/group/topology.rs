@@ -21,8 +21,8 @@ pub struct Topology {
     names: SharedMap<TopicId, TopicName>,
     /// While set, no offsets expire.
     pub(super) is_cleanup_paused: bool,
-    /// Whether the feature level is below 13. Records must then omit racks and times of
-    /// abandonment.
+    /// Whether the feature level is below 13. Records must then omit the members' racks, and the
+    /// times at which topics became unused.
     pub(super) is_below_recovery_level: bool,
     pub(super) group_settings: SharedMap<GroupKey, GroupSettings>,
 }

@@ -37,7 +37,7 @@ use crate::ids::PartitionIdx;
 use crate::replica;
 use crate::step::Ticket;
 
-/// Users' log filters name this target, so it stays the same although the module has moved.
+/// The log target is this module's former path, because users' log filters name it.
 const LOG_TARGET: &str = "headwater_core::group::driver";
 
 /// Starts, steps and abandons the coordinators of one partition. A broker has one driver for each

@@ -14,7 +14,7 @@ pub struct GroupMemory {
     pub(super) pool: MemoryPool,
     pub(super) groups: SharedLedger,
     pub(super) transactional_ids: SharedLedger,
-    /// The broker keeps it current.
+    /// The current tenants. The broker updates them.
     pub tenants: TenantCache,
 }
 
@@ -43,7 +43,8 @@ impl GroupMemory {
         groups.owners(&tenants).into_iter().map(usage).collect()
     }
 
-    /// Like [`GroupMemory::group_usage`], for the transactional ids of this many coordinators.
+    /// Like [`GroupMemory::group_usage`], but for transactional ids. `coordinators` is the number
+    /// of coordinators whose limits are added up.
     pub fn transaction_usage(&self, coordinators: usize) -> Vec<TenantUsage> {
         let tenants = self.tenants.get();
         let ids = self.transactional_ids.lock();

@@ -28,7 +28,7 @@ pub enum Input {
         /// Only groups whose key sorts after this one.
         after: Option<GroupKey>,
         max: usize,
-        /// Omits members and offsets.
+        /// Whether the descriptions omit members and offsets.
         is_brief: bool,
     },
     /// The response is [`Response::Transaction`].

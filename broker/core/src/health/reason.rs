@@ -29,8 +29,8 @@ macro_rules! findings {
                 match self { $(FindingReason::$reason => $description,)* }
             }
 
-            /// The default remedy. It names each command that a finding of this kind may print, in
-            /// backticks. The finding adds the arguments.
+            /// Returns the default remedy. It names, in backticks, each command that a finding of
+            /// this kind may print. The finding adds the commands' arguments.
             pub fn remedy(self) -> &'static str {
                 match self { $(FindingReason::$reason => $remedy,)* }
             }

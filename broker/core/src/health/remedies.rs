@@ -40,7 +40,8 @@ pub(super) fn for_fenced_broker(image: &Image, broker: BrokerId) -> String {
     format!("{start}; only if its disk is lost, {replace}. On Kubernetes the operator does that")
 }
 
-/// Returns a remedy for the first awaited broker only, because each one needs its own replacement.
+/// Returns the remedy for a leader that waits for the `awaited` brokers. Each of them needs its own
+/// replacement, so the commands are shown for the first one only.
 pub(super) fn for_unverified_leader(image: &Image, awaited: &BTreeSet<BrokerId>) -> Option<String> {
     let old = *awaited.first()?;
     Some(format!(
@@ -72,8 +73,8 @@ pub(super) fn for_leaderless_partitions(image: &Image) -> String {
              lack with {elections}"
         );
     }
-    // Name a broker that is not being replaced yet first. As long as it has a copy, the others do
-    // not hold the last one.
+    // Prefer to name a broker whose replacement has not started yet. As long as that broker has a
+    // copy, those that are being replaced do not hold the last one.
     let holders = leaderless().flat_map(|(_, _, partition)| &partition.replicas);
     let down = holders
         .filter_map(|id| image.broker(*id))

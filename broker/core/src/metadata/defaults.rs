@@ -11,19 +11,19 @@ const PARTITIONS_KEY: &str = "topics.partitions";
 /// The topic defaults in a broker's configuration.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ConfiguredDefaults {
-    /// With built-in values for the omitted settings.
+    /// The configured defaults, with built-in values for the settings that the configuration omits.
     pub values: TopicDefaults,
     /// The keys that the configuration states, such as `topics.retention_time`.
     pub explicit_keys: Vec<&'static str>,
 }
 
 impl ConfiguredDefaults {
-    /// Returns the defaults that this broker proposes.
+    /// Returns the topic defaults that this broker proposes for the cluster.
     ///
     /// A setting that the configuration omits never shortens retention. After a restore or a
-    /// recovery it changes nothing at all, because the old configuration may have been lost with
-    /// the cluster. While cleanup is paused, not even an explicit setting shortens retention,
-    /// because a survivor's configuration may be stale.
+    /// recovery, an omitted setting changes nothing at all, because the old configuration may have
+    /// been lost with the cluster. While cleanup is paused, not even an explicit setting shortens
+    /// retention, because the surviving broker's configuration may be stale.
     pub fn proposal(&self, image: &Image) -> TopicDefaults {
         let mut proposal = self.values.clone();
         let Some(stored) = image.topic_defaults() else {
@@ -58,7 +58,7 @@ impl ConfiguredDefaults {
 
 impl TopicDefaults {
     /// Returns the defaults to assume if a cluster's bucket does not have them. Retention is
-    /// unlimited, because the real one may have been.
+    /// unlimited, because it may have been unlimited in the lost cluster.
     pub fn unknown() -> TopicDefaults {
         let config = TopicConfig {
             retention_ms: Some(Retention::Unbounded),

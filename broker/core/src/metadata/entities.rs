@@ -124,7 +124,8 @@ pub struct Topic {
     pub revision: Revision,
     /// Revision at which the durability last changed from `replicated` to `fsync`, or 0.
     pub fsync_revision: Revision,
-    /// Whether clients' writes are rejected. Always set while a link is not promoted.
+    /// Whether clients' writes are rejected. Always set while a mirror copies into the topic, until
+    /// the topic is promoted.
     pub is_read_only: bool,
     pub link: Option<Arc<MirrorLink>>,
 }
@@ -258,8 +259,8 @@ impl Partition {
 }
 
 /// The end of a replica's log. Of two logs, the one with the greater `LogEnd` has the other's
-/// committed records. The exception is records that a still later leader has committed without
-/// appending any of its own.
+/// committed records. The exception is records that a leader of an even later epoch has committed
+/// without appending any record of its own.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LogEnd {
     /// The last leader epoch in the log, or `None` if nothing was ever written.

@@ -427,7 +427,8 @@ impl Image {
         match command {
             // Raising the level does not require the new level.
             Command::RaiseFeatureLevel { .. } => Ok(()),
-            // See `required_feature_level`.
+            // A restore pauses cleanup without raising the feature level, so these commands must
+            // work at any level. See `required_feature_level`.
             Command::ScheduleCleanup { .. } | Command::ResumeCleanup => Ok(()),
             _ if required > current => Err(Rejected::FeatureLevelTooLow {
                 needed: required,

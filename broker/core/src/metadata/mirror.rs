@@ -13,14 +13,16 @@ use crate::ids::{Revision, TopicId};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Mirror {
     pub name: String,
-    /// The revision of its creation, which distinguishes it from a deleted mirror of the same name.
+    /// The metadata revision at which the mirror was created. It distinguishes the mirror from a
+    /// deleted one of the same name.
     pub id: Revision,
     pub config: MirrorConfig,
     /// The source's cluster id, stored at the first contact. Later connections must report the
     /// same.
     pub source_cluster: Option<String>,
     pub is_paused: bool,
-    /// Unix time at which a completed checkpoint read the source. Later ones may not be recorded yet.
+    /// Unix time at which a completed checkpoint read the source's group offsets. Later checkpoints
+    /// may have completed without being recorded here yet.
     pub checkpoint_time_ms: Option<i64>,
 }
 
@@ -42,9 +44,9 @@ pub struct MirrorConfig {
     pub topics: NameFilter,
     pub groups: NameFilter,
     pub copies_acls: bool,
-    /// From the source's principals to this cluster's.
+    /// Maps the source's principals to this cluster's.
     pub principals: BTreeMap<String, String>,
-    /// Per broker.
+    /// Limits the rate at which each broker copies.
     pub bytes_per_second_max: Option<u64>,
 }
 
@@ -104,13 +106,14 @@ pub enum LinkState {
     Paused,
     /// The source was recreated, truncated or has diverged. Only a promotion can follow.
     Failed(String),
-    /// The final state. It has the log end of each partition at the promotion.
+    /// The final state: the topic no longer follows its source. `ends` has the log end of each
+    /// partition at the promotion.
     Promoted {
         ends: Vec<Offset>,
     },
 }
 
-/// The progress of a topic towards its first checkpoint.
+/// The progress of a mirrored topic towards its first checkpoint, which copies the groups' offsets.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CopyPhase {
     FirstCopy,
@@ -160,9 +163,11 @@ pub enum MirrorChange {
         topic: CreateTopic,
         link: MirrorLink,
     },
-    /// Copies partitions and settings, which [`Command::UpdateTopic`] may not change.
+    /// Applies the source's partition count and settings to a mirrored topic.
+    /// [`Command::UpdateTopic`] may not change those.
     UpdateTopic(UpdateTopic),
-    /// Adopts read-only topics, or changes their states. Applies to all or to none.
+    /// Links existing read-only topics to the mirror, or changes the states of their links. Either
+    /// all updates apply or none does.
     SetLinks {
         updates: Vec<LinkUpdate>,
     },
@@ -178,7 +183,8 @@ pub struct LinkUpdate {
 }
 
 impl Topic {
-    /// Returns the link while a mirror owns the records, the partition count and the copied settings.
+    /// Returns the topic's link to a mirror, unless the topic has been promoted. Until then, the
+    /// mirror owns the records, the partition count and the copied settings.
     pub fn unpromoted_link(&self) -> Option<&MirrorLink> {
         self.link.as_deref().filter(|link| !link.is_promoted())
     }

@@ -41,7 +41,7 @@ pub enum RepairAction {
     /// Report the replica's health to the quorum. It records whether the replica is damaged, and
     /// changes nothing else.
     Record,
-    /// Report the replica's health to the quorum. The report shows that this broker runs, so a move
-    /// to it may go on to remove other in-sync replicas.
+    /// Report the replica's health to the quorum. The report proves that this broker is running, so
+    /// a move to this broker may go on to remove other in-sync replicas.
     ConfirmMove,
 }

@@ -179,7 +179,8 @@ pub(crate) fn update(image: &Image, topic: &str, change: impl FnOnce(&mut Update
     Command::UpdateTopic(update)
 }
 
-/// Replaces the timing of a group in the default namespace, or in the one that `group` names.
+/// Returns a command that sets a group's `values`, and otherwise resets its heartbeat interval and
+/// session timeout. `group` is `namespace/name`, or a name in the default namespace.
 pub(crate) fn group_settings(group: &str, values: &[(&str, &str)]) -> Command {
     let (namespace, name) = group.split_once('/').unwrap_or(("default", group));
     Command::AlterGroupSettings(super::AlterGroupSettings {

@@ -47,7 +47,7 @@ pub enum TimestampType {
 pub enum ReplicationTransport {
     #[default]
     Direct,
-    /// The tier's bucket, while it works and is cheaper.
+    /// Through the tier's bucket, as long as that works and is cheaper than the direct path.
     Bucket,
 }
 
@@ -388,9 +388,9 @@ impl TopicConfig {
             && !self.kafka.has_empty_policy()
     }
 
-    /// Returns the settings that a cluster stores as its topic defaults. It omits those that need
-    /// [`COMPACTION_LEVEL`] or higher: they have no configurable default, and storing them would
-    /// raise the feature level.
+    /// Returns the settings that a cluster stores as its topic defaults. Omits the settings that
+    /// need [`COMPACTION_LEVEL`] or higher: they have no configurable default, and storing them
+    /// would raise the feature level.
     pub fn from_defaults(defaults: EffectiveConfig) -> TopicConfig {
         let mut config = TopicConfig::from(defaults);
         let recent = TOPIC_SETTINGS

@@ -148,7 +148,7 @@ message!(Peer => BrokerRegistration { broker => broker, epoch => epoch }, absent
 
 message!(LogEnd => LogEnd { leader_epoch => leader_epoch, offset => offset }, absent: Ok(Default::default()));
 
-// Not validated here, because a command may propose an invalid head.
+// Decoding does not validate a tier head, because a command may propose an invalid one.
 message!(TierHead => TierHead {
     number => number,
     leader_epoch => leader_epoch,

@@ -291,8 +291,8 @@ impl Storage {
     }
 
     /// Returns whether the disk has space for the small files that a truncation writes, and
-    /// releases the reserve if they need it. This is checked first, because a truncation cannot be
-    /// retried after a failed write. Blocks.
+    /// releases the disk's reserve if they need it. Call it before truncating, because a truncation
+    /// cannot be retried after a failed write. Blocking.
     pub(super) fn make_space_for_truncation(&self) -> bool {
         let bytes = (self.limits.reserve_bytes / 2)
             .clamp(TRUNCATION_SPACE_BYTES_MIN, TRUNCATION_SPACE_BYTES_MAX);

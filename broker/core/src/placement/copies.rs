@@ -20,7 +20,7 @@ pub struct LogCopy {
     pub end: LogEnd,
     /// The first offset of that epoch.
     pub epoch_start: Offset,
-    /// The end of the last record below the commit mark.
+    /// The end of the last record that this replica knows to be committed (see its commit mark).
     pub committed: Option<LogEnd>,
     pub is_intact: bool,
 }
@@ -59,8 +59,8 @@ impl LogCopy {
 pub struct Copies(BTreeMap<PartitionKey, BTreeMap<BrokerId, LogCopy>>);
 
 impl Copies {
-    /// Returns the live brokers, which must all report their copies. Returns none if one of them is
-    /// too old to report, because its copy could not be compared.
+    /// Returns the live brokers, which must all report their copies. Returns an empty list if one
+    /// of them runs a version that cannot report, because its copy could not be compared.
     pub fn brokers_to_query(image: &Image) -> Vec<BrokerId> {
         let live = || image.brokers().filter(|broker| !broker.fenced);
         if live().any(|broker| broker.feature_level_max < RECOVERY_LEVEL) {
@@ -79,12 +79,12 @@ impl Copies {
             .is_some_and(|copies| copies.contains_key(&broker))
     }
 
-    /// Returns the broker with the best copy: `preferred`, unless another one's is better.
+    /// Returns the broker with the best copy: `preferred`, unless another broker's copy is better.
     ///
-    /// Commit marks are compared first. A higher epoch does not imply more committed records,
-    /// because a leader commits records of earlier epochs without writing any of its own. Log ends
-    /// are compared next, before damage: a shorter leader would truncate the other copy, whereas a
-    /// damaged leader is repaired from its followers.
+    /// The records that each copy knows to be committed are compared first. A higher epoch does not
+    /// imply more of them, because a leader can commit records of earlier epochs without writing
+    /// any of its own. Log ends are compared next, and damage last: a leader with a shorter log
+    /// would truncate the other copy, whereas a damaged leader is repaired from its followers.
     pub fn best(&self, key: PartitionKey, preferred: Option<BrokerId>) -> Option<BrokerId> {
         let copies = planted::substitute(Bug::LiveCopiesIgnored, self.0.get(&key), None);
         let copies = copies.into_iter().flatten();

@@ -41,7 +41,8 @@ fn rack_partition(image: &Image, topic: &Topic, rack: &str, turn: u64) -> Option
     rotate(&local, turn).or_else(|| rotate(&remote, turn))
 }
 
-/// Returns a broker in `rack` for a client that calls `current`, unless `current` is in that rack.
+/// Returns a broker in `rack` that a client should use instead of `current`. Returns `None` if
+/// `current` is already in that rack.
 pub fn nearest_broker(image: &Image, current: BrokerId, rack: &str, turn: u64) -> Option<BrokerId> {
     if image.broker(current)?.rack == rack {
         return None;

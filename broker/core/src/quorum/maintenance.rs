@@ -49,10 +49,13 @@ impl Quorum {
 
     /// Renews the lease that lets this broker act as a partition leader.
     ///
-    /// A confirmed message extends a valid lease, but on a follower only as far as its metadata was
-    /// current, because a successor waits for one lease after a planned handover. After the lease
-    /// has expired, other brokers may have taken over this broker's partitions, so renewal also
-    /// requires metadata that is up to date and shows this broker as unfenced.
+    /// A message that the quorum has confirmed extends a valid lease. On a quorum follower, it
+    /// extends the lease only from the last time at which the follower's metadata was current. The
+    /// reason is that the follower may have missed a planned handover, after which the new leader
+    /// waits for only one lease period.
+    ///
+    /// After the lease has expired, other brokers may have taken over this broker's partitions.
+    /// Renewal then also requires metadata that is up to date and shows this broker as unfenced.
     pub(super) fn renew_lease(&mut self, context: &Context) {
         let is_valid = |ms: u64| !lease::is_expired(ms, context.now_ms);
         let (is_current, limit_ms) = match &self.role {

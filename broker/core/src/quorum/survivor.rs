@@ -19,8 +19,8 @@ pub struct Survivor {
     /// The result of applying every entry in the log, including any uncommitted ones, because the
     /// commit index is not persisted.
     pub image: Image,
-    /// The image's digest after each entry that has changed it. If a committed image has one of
-    /// these revisions but another digest, that entry was never committed.
+    /// The image's digest after each log entry that changed it, by revision. If a committed image
+    /// has one of these revisions but a different digest, the survivor's entry was never committed.
     pub digests: BTreeMap<Revision, Digest>,
     /// The first entry that does not match the image. It and all later entries are not applied.
     pub diverged_at: Option<u64>,

@@ -135,7 +135,7 @@ impl Translator<'_> {
         Some(escaped.into())
     }
 
-    /// Takes the text in braces, or else `bytes` bytes.
+    /// Consumes an escape's argument: the text in braces, or without braces the next `bytes` bytes.
     fn argument(&mut self, bytes: usize) -> Option<&str> {
         if self.eat("{") {
             self.take_until("}")

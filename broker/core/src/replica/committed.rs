@@ -64,7 +64,8 @@ impl CommitTracker {
         self.reset_from.or(unchanged)
     }
 
-    /// Whether a recorded loss has reset the mark, and no leader has confirmed the log since.
+    /// Whether a recorded loss of committed records has reset the commit mark, and no leader has
+    /// confirmed this log since.
     pub(super) fn is_reset(&self) -> bool {
         self.reset_from.is_some()
     }

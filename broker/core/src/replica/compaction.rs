@@ -80,9 +80,9 @@ impl LocalLog {
 
     /// Applies the leader's tombstone removal offset on a follower.
     ///
-    /// Returns `false` if this log may hold values whose tombstones the leader removed before this
-    /// log copied them. That happens only to a log that the leader did not wait for, such as an old
-    /// disk.
+    /// Returns `false` if this log may hold deleted values, because the leader removed their
+    /// tombstones before this follower copied them. That happens only to a replica that the leader
+    /// did not wait for, such as one on an old disk.
     pub(super) fn follow_tombstone_removal_offset(
         &mut self,
         tombstone_removal_offset: Offset,
@@ -107,8 +107,8 @@ impl LocalLog {
     /// Drops the local copies of the records that the tier has compacted. Otherwise a reader could
     /// get a value from the disk, and then miss its tombstone in the tier.
     ///
-    /// Also drops the copies of records whose transaction marker is lost. An abort here must not
-    /// hide records that the tier has as committed.
+    /// Also drops the copies of tiered records whose transaction marker is lost. The marker that
+    /// replaces it may be an abort, which must not hide records that the tier has as committed.
     pub(super) fn drop_superseded_copies(&mut self, outputs: &mut Vec<Output>) {
         let to = self.tier_first_dirty_offset.max(self.tier_outcomes.end);
         if self.failed

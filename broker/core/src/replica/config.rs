@@ -27,10 +27,10 @@ pub struct ReplicaConfig {
     /// Whether appends are accepted even while the disk counts as full. Set if the writer does its
     /// own check for free disk space.
     pub uses_reserve: bool,
-    /// Whether the log starts at a snapshot: its start advances only once later records repeat the
-    /// state of the earlier ones.
+    /// Whether the log starts with a snapshot of some state, as a coordinator's log does. Its start
+    /// advances only once later records repeat the state of the earlier ones.
     pub starts_at_snapshot: bool,
-    /// Whether records must reach the tier within a set time.
+    /// Whether a recovery point is configured: records must reach the tier within a set time.
     pub has_recovery_point: bool,
     /// Whether sealed segments are uploaded to the tier, whose planner then enforces total
     /// retention.
@@ -51,8 +51,8 @@ pub struct ReplicaConfig {
 pub struct ReadOnly {
     /// The mirror that owns the topic, or empty.
     pub mirror: String,
-    /// Set to the topic's revision if not even a mirror may append. A log end that is reported with
-    /// this revision is final, once no transaction is open.
+    /// Set to the topic's revision if not even a mirror may append. A leader that reports this
+    /// revision has stopped appending, so its log end is final once no transaction is open.
     pub stopped_revision: Option<Revision>,
 }
 

@@ -27,8 +27,9 @@ pub struct Fetch {
     /// Set if the follower refused to truncate to this offset, because it holds committed records
     /// at or after the offset.
     pub rejected_truncation: Option<Offset>,
-    /// The follower fetches only to confirm that the leader holds its records. It is no longer a
-    /// replica, or may have to discard records after a recorded loss.
+    /// Whether the follower fetches only to confirm that the leader holds its records. Such a
+    /// follower is no longer a replica, or may have to discard records because the partition has
+    /// lost committed ones.
     pub is_leaving: bool,
     /// The follower lets tombstones below this offset be removed.
     pub local_tombstone_removal_offset: Offset,
@@ -116,8 +117,8 @@ pub struct FetchedRecords {
     pub batches: VecDeque<Batch>,
     /// Upper bound on the batches' append times, by the leader's wall clock.
     pub append_time_ms: i64,
-    /// The leader's append time markers for the batches. They are sent only if the upper bound of
-    /// the append time would be too coarse.
+    /// The leader's append time markers for the batches. They are sent only if a single upper bound
+    /// on the batches' append times would be too imprecise.
     pub append_markers: Vec<(Offset, i64)>,
     /// The leader's high watermark.
     pub high_watermark: Offset,
@@ -130,7 +131,8 @@ pub struct FetchedRecords {
 }
 
 impl FetchedRecords {
-    /// Returns the referenced end that a copy of this batch needs, if compaction may have changed it.
+    /// If compaction may have changed this batch, returns the value to which the follower must
+    /// raise its [`Log::referenced_end`] before it appends the batch.
     pub(super) fn referenced_end_for(&self, header: &BatchHeader) -> Option<Offset> {
         let has_gaps = header.is_filler() || header.has_gaps();
         self.referenced_end

@@ -25,12 +25,14 @@ pub(super) struct Follower {
     loss_epoch: LeaderEpoch,
     /// The broker was removed from the partition's replicas and appends nothing more.
     is_leaving: bool,
-    /// Whether the log start and the open transactions are known to be valid after a recorded loss.
+    /// Whether the log start and the open transactions are known to be valid, although the
+    /// partition has lost committed records.
     is_checked_since_loss: bool,
-    /// The log was reset with this leader's producer state, which includes the open transactions.
+    /// Whether the log was reset with this leader's producer state, which includes the open
+    /// transactions.
     has_leader_producers: bool,
     pub(super) log_match: LogMatch,
-    /// The follower neither fetches nor appends until it is done.
+    /// A truncation that has yet to run. Until it has, the follower neither fetches nor appends.
     pending_truncation: Option<Truncation>,
     /// Records that wait until their epoch is durable in the epochs file.
     records_awaiting_epoch: Option<FetchedRecords>,
@@ -84,9 +86,9 @@ impl Follower {
             leader_epoch: self.epoch,
             fetch_offset: local.log.end(),
             last_epoch: local.log.last_epoch(),
-            // Report nothing as stored if the replica is leaving or its log is in doubt. Its
-            // records are about to be deleted or truncated, so the leader must not count them
-            // towards a commit.
+            // Report nothing as stored if the replica is leaving, or if its log is in doubt after a
+            // loss of committed records. Its records are about to be deleted or truncated, so the
+            // leader must not count them towards a commit.
             stored_end: if self.is_leaving || is_in_doubt {
                 Offset::ZERO
             } else {
@@ -94,23 +96,25 @@ impl Follower {
             },
             log_start: Some(local.durable_log_start),
             rejected_truncation,
-            // A log in doubt fetches as if it were leaving. A leader of any version then responds,
-            // but does not resign in its favour.
+            // A follower whose log is in doubt also sets `is_leaving`. A leader of any version then
+            // responds to the fetch, but does not resign in favour of this follower.
             is_leaving: self.is_leaving || (is_in_doubt && rejected_truncation.is_none()),
             local_tombstone_removal_offset: local.local_tombstone_removal_offset,
         })
     }
 
-    /// Whether the log has been neither checked nor appended to since a recorded loss.
+    /// Whether the log has been neither checked nor appended to since the partition last lost
+    /// committed records.
     fn predates_loss(&self, local: &LocalLog) -> bool {
         !self.is_checked_since_loss && local.log.last_epoch().unwrap_or_default() < self.loss_epoch
     }
 
-    /// Returns the first offset of the transactions that were open in this log at a recorded loss.
+    /// Returns the first offset of the transactions that were open in this log when the partition
+    /// lost committed records.
     ///
-    /// The leader may have compacted them with markers that are now lost. It would then write no
-    /// marker for them, and their aborted records would count as committed here. An empty log can
-    /// have such transactions too, in its producer snapshot.
+    /// The leader may have compacted those transactions, using markers that are now lost. It would
+    /// then write no new marker for them, and their aborted records would count as committed on
+    /// this follower. Even an empty log can have such transactions, in its producer snapshot.
     fn first_in_doubt(&self, local: &LocalLog) -> Option<Offset> {
         let log = &local.log;
         if !self.predates_loss(local) || self.has_leader_producers {
@@ -124,17 +128,18 @@ impl Follower {
         (local.committed.is_reset() || may_be_compacted).then_some(oldest.first_offset)
     }
 
-    /// Whether the log may start at a snapshot that a recorded loss has cut short. The log would
-    /// then lack state that the leader still has in earlier records.
+    /// Whether the log may start at a snapshot whose last records were lost (see
+    /// `starts_at_snapshot`). The log would then lack state that the leader still has in earlier
+    /// records.
     fn is_start_in_doubt(&self, local: &LocalLog) -> bool {
         local.config.starts_at_snapshot
             && self.predates_loss(local)
             && local.log.log_start() > Offset::ZERO
     }
 
-    /// Whether the log is empty, and may have been reset before a recorded loss. Its start and its
-    /// producers may then come from lost records, and it has no epoch that would reveal the
-    /// divergence.
+    /// Whether the log is empty, and may have been reset before the partition lost committed
+    /// records. Its start offset and its producer state may then come from lost records, and it has
+    /// no epoch that would reveal the divergence.
     fn is_reset_in_doubt(&self, local: &LocalLog) -> bool {
         self.predates_loss(local)
             && !self.has_leader_producers
@@ -289,8 +294,8 @@ impl Follower {
             self.log_match = LogMatch::HoldsLostRecords;
             return;
         }
-        // Our log start may come from a deletion of records that are now lost. A reset cannot fix
-        // that, because it never lowers the start.
+        // Our log start may come from a deletion of records that the partition has since lost.
+        // Resetting the log cannot fix that, because a reset never lowers the log start.
         let keeps_lost_start = diverged.epoch.is_none()
             && self.predates_loss(local)
             && diverged.log_start < local.log.log_start();
@@ -344,7 +349,8 @@ impl Follower {
     }
 }
 
-/// Whether an empty log starts inside a batch of the leader, as after a loss that was not recorded.
+/// Whether this log is empty and its end lies inside one of the leader's batches. That can happen
+/// after a loss of records that the metadata has not recorded.
 fn starts_inside_batch(local: &LocalLog, records: &FetchedRecords) -> bool {
     let end = local.log.end();
     local.log.last_epoch().is_none()

@@ -7,14 +7,15 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use super::Replica;
 
-/// The values that a step does not lower. Truncations run between steps.
+/// The values that must not decrease during a step. A truncation may lower them, but runs between
+/// steps.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Watermarks {
     epoch: Option<LeaderEpoch>,
     local_start: Offset,
     synced_end: Offset,
     end: Offset,
-    /// After a recorded loss, a new epoch resets this and `commit_mark`.
+    /// After a loss of committed records, a new leader epoch resets this field and `commit_mark`.
     high_watermark: Offset,
     commit_mark: Offset,
 }

@@ -103,8 +103,9 @@ impl Leader {
         successors: Option<Vec<BrokerId>>,
     ) {
         assert!(self.epoch <= epoch, "leader epochs never go back");
-        // While the log conflicts with the tier, do not enter the epoch. If the role ends before
-        // the log is reset, the next election must find the conflict again.
+        // While the log conflicts with the tier, do not record the new epoch in the commit mark. If
+        // this leadership ends before the log is reset, the next election must still detect the
+        // conflict.
         if !local.conflicts_with_tier {
             local.committed.enter_epoch(epoch, LeaderEpoch::default());
         }

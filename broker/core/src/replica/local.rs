@@ -100,8 +100,9 @@ impl LocalLog {
 
     pub(super) fn last_stable_offset(&self) -> Offset {
         let offset = self.log.last_stable_offset(self.high_watermark);
-        // The local copies of `tier_outcomes` are dropped only once they are synced. Keep readers
-        // away from them until then.
+        // The local copies of the records in `tier_outcomes` may show the wrong transaction
+        // outcome, but can be dropped only once they are synced. Keep readers away from them until
+        // then.
         if self.log.local_start() < self.tier_outcomes.end {
             offset.min(self.tier_outcomes.start.max(self.log.log_start()))
         } else {

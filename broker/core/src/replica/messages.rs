@@ -60,7 +60,8 @@ pub enum DuplicateMatch {
 pub enum TransactionRole {
     /// The batch has records of this transaction.
     Records(TransactionRef),
-    /// The batch is a coordinator's marker. The receipt is that of the producer's previous marker.
+    /// The batch is a transaction marker from a coordinator, with the receipt for the producer's
+    /// previous marker.
     Marker(Option<Receipt>),
     /// The batch is a marker for a transaction that no coordinator owns. It is rejected if the
     /// transaction has meanwhile grown beyond this offset.
@@ -81,7 +82,7 @@ pub enum Origin {
 #[derive(Debug)]
 pub struct Append {
     pub ticket: Ticket,
-    /// A producer's batch is checked by `Batch::verify_produced`.
+    /// The batch to append. If it is from a producer, `Batch::verify_produced` checks it.
     pub batch: Batch,
     pub origin: Origin,
     pub acks: Acks,
@@ -295,10 +296,10 @@ pub enum Outcome {
     Marked {
         offset: Offset,
         receipt: Option<Receipt>,
-        /// Set to the leader's epoch if a read-only leader has skipped the marker. Nothing was
-        /// replicated, so no follower has confirmed that it still leads, and a newer leader may
-        /// have batches of the transaction. The result therefore counts only once the quorum has
-        /// confirmed this epoch.
+        /// Set to the leader's epoch if the partition is read-only and the leader did not write the
+        /// marker. Nothing was replicated, so no follower has confirmed that this broker still
+        /// leads, and a newer leader may have batches of the transaction. The result therefore
+        /// counts only once the quorum has confirmed this epoch.
         skipped_in: Option<LeaderEpoch>,
     },
 }

@@ -78,7 +78,8 @@ struct PublishedState {
     /// Followers that end with this epoch diverge. They must be told even if no append follows.
     replaced_epoch: Option<LeaderEpoch>,
     compaction: CompactionStatus,
-    /// Tracked because a roll can make an upload or a compaction pass due, even without an append.
+    /// The end of the sealed segments. It is tracked because a roll can make an upload or a
+    /// compaction pass due, even without an append.
     sealed_end: Offset,
     /// The log's `swap_count`.
     swap_count: u64,
@@ -124,8 +125,9 @@ impl Replica {
         }
     }
 
-    /// Finds the local copies that an abort may hide although the tier has them as committed. Call
-    /// it before the first step. Blocking.
+    /// Finds the local records that an abort marker may hide although the tier has them as
+    /// committed. That can happen if the abort replaced a lost marker. Call it before the first
+    /// step. Blocking.
     pub(crate) fn recover_tier_outcomes(
         &mut self,
         tier_end: Offset,
@@ -324,8 +326,9 @@ impl Replica {
             self.assert_newer_epoch(epochs.0);
             self.local.leave_open_transactions_to_tier();
             self.local.log.backdate_active_segment(context.now);
-            // A former follower knows only upper bounds of its records' append times, so they may
-            // be older than they seem. Roll now, to meet the recovery point.
+            // A former follower knows only upper bounds of its records' append times, so the
+            // records may be older than they seem. Roll the segment now, so that they reach the
+            // tier within the recovery point.
             if self.local.config.has_recovery_point {
                 self.local.log.expire_active_segment();
             }
@@ -347,7 +350,8 @@ impl Replica {
         is_electable: bool,
         outputs: &mut Vec<Output>,
     ) {
-        // The driver drops the fetch of the previous role, so even an equal one is sent again.
+        // The driver drops the fetch of the previous role. Forget it here too, so that the next
+        // fetch is sent even if it is identical.
         self.fetch = None;
         match &mut self.role {
             Role::Follower(follower) if follower.epoch == epoch => {
@@ -476,7 +480,8 @@ impl Replica {
         self.local.high_watermark
     }
 
-    /// Returns the highest high watermark since the last recorded loss, also across restarts.
+    /// Returns the highest high watermark since the partition last lost committed records. It
+    /// survives restarts.
     pub fn commit_mark(&self) -> Offset {
         self.local.committed.end()
     }

@@ -113,9 +113,11 @@ impl LocalLog {
     ///
     /// A former leader that this replica never fetched from may have committed and uploaded
     /// different records at the same offsets. The tier's records are committed, so they take
-    /// precedence over the local ones. The epoch of the tier's last record decides. The commit mark
-    /// is only a fallback: it may lag, and an earlier loss may have discarded records below it.
-    /// An empty tier conflicts with no log.
+    /// precedence over the local ones.
+    ///
+    /// A conflict is detected by the leader epoch of the tier's last record. The commit mark is
+    /// only a fallback: it may lag, and an earlier loss may have discarded records below it. An
+    /// empty tier conflicts with no log.
     pub(super) fn compare_with_tier(&mut self, election: UncleanElection) {
         let tier_end = self.tier_range.end;
         let holds_last_record = |epoch| {
@@ -147,9 +149,9 @@ impl LocalLog {
         }
     }
 
-    /// Handles a replicated batch that may be the replacement of a lost marker. The tier may have
-    /// the original outcome, which can differ. So the follower drops its copies of the tiered
-    /// batches, as its leader has.
+    /// Handles a replicated batch that may be a marker written to replace a lost one. The tier may
+    /// have the outcome of the lost marker, which can differ. So the follower drops its local
+    /// copies of the transaction's tiered batches, as its leader has done.
     pub(super) fn prefer_tiered_outcome(&mut self, batch: &Batch, loss_epoch: LeaderEpoch) {
         let header = batch.header();
         let tier_end = self.tier_range.end;
@@ -161,8 +163,9 @@ impl LocalLog {
         }
     }
 
-    /// Repeats [`LocalLog::prefer_tiered_outcome`] for the stored aborts, because a process may have
-    /// stopped between appending one and dropping its copies. Blocking.
+    /// Repeats [`LocalLog::prefer_tiered_outcome`] for the abort markers in the log. A process may
+    /// have stopped after appending such a marker, but before dropping the local copies of its
+    /// batches. Blocking.
     pub(super) fn recover_tier_outcomes(
         &mut self,
         tier_end: Offset,

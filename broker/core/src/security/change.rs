@@ -20,7 +20,7 @@ use crate::limits::{
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChangeSecurity {
     pub owner: Owner,
-    /// Removes the owner's entries that `changes` omits.
+    /// Whether to remove the existing entries of `owner` that `changes` does not mention.
     pub replace: bool,
     /// The proposer's wall clock, in Unix milliseconds.
     pub time_ms: i64,
@@ -63,8 +63,9 @@ pub enum PrincipalChange {
 type Drafts = BTreeMap<PrincipalName, Account>;
 
 impl Security {
-    /// A rule, and the principal of a certificate, can each be spelled in several ways. This
-    /// extends each removal of a rule to the stored rules that differ only in spelling.
+    /// A rule, and the principal of a certificate, can each be spelled in several ways. Extends
+    /// each removal of a rule, so that it also removes the stored rules that differ only in
+    /// spelling.
     pub fn in_each_spelling(
         &self,
         changes: Vec<SecurityChange>,
@@ -143,7 +144,7 @@ impl Security {
         after.with_drafts(drafts, &command.owner)
     }
 
-    /// Returns the state in which the administrator has the rules of `owner`.
+    /// Returns the state after the rules of `owner` have been handed over to the administrator.
     pub(crate) fn with_rules_released(&self, owner: &Owner) -> Result<Security, SecurityError> {
         let mut drafts = Drafts::new();
         for account in self.drafts_of(&mut drafts, owner).values_mut() {
@@ -156,7 +157,8 @@ impl Security {
         self.clone().with_drafts(drafts, &Owner::Administrator)
     }
 
-    /// Stores the drafts, within the limits that apply to `author`.
+    /// Stores the changed accounts (`drafts`). Fails if they exceed the limits that apply to
+    /// `author`.
     fn with_drafts(mut self, drafts: Drafts, author: &Owner) -> Result<Security, SecurityError> {
         // The rules of resources count separately, so that tenants cannot keep an administrator
         // from denying them.
@@ -366,8 +368,8 @@ fn change_account(
                 account.rules.insert(position, entry);
             }
         }
-        // A mirror removes its rules one by one. It cannot use `replace`, because they may not fit
-        // into one command.
+        // A mirror removes its rules one by one. It cannot use `replace`, because its complete list
+        // of rules may not fit into one command.
         PrincipalChange::RemoveRule(rule) if author.mirror_name().is_some() => {
             account.rules.retain(|it| (&it.0, &it.1) != (rule, author));
         }

@@ -40,14 +40,15 @@ pub struct Issuer {
     pub owner: Owner,
 }
 
-/// The settings for tokens that differ from the usual `sub` and single `aud`.
+/// The settings for an issuer whose tokens do not have the usual claims: the name in `sub`, and one
+/// expected audience in `aud`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClaimMapping {
     /// Accepted besides [`Issuer::audience`].
     pub extra_audiences: Vec<String>,
-    /// Empty means `aud`.
+    /// The claim that holds the audience. Empty means `aud`.
     pub audience_claim: String,
-    /// Empty means `sub`.
+    /// The claim that holds the caller's name. Empty means `sub`.
     pub name_claim: String,
 }
 

@@ -21,7 +21,8 @@ pub const CLUSTER_NAME: &str = "kafka-cluster";
 pub const WILDCARD: &str = "*";
 
 impl KafkaAcl<'_> {
-    /// Leaves the name's length and characters to [`Rule::validate`].
+    /// Converts the ACL to a rule. The name's length and characters are not checked;
+    /// [`Rule::validate`] does that.
     pub fn to_rule(self) -> Result<Rule, &'static str> {
         let kind = ResourceKind::from_number(self.resource_type.into())
             .ok_or("the resource must be a topic, a group, a transactional id or the cluster")?;

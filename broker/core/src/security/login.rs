@@ -31,7 +31,8 @@ pub enum Proof {
         key: PublicKey,
     },
     Certificate {
-        /// Identifies the CA. Each broker has its own list of CAs, so the broker checks it.
+        /// Identifies the CA. The list of trusted CAs is not in the metadata, so each broker checks
+        /// this against its own list.
         authority: String,
         /// The names that Kafka's ACLs give the certificate, such as `CN=billing,O=Shop`.
         subjects: Vec<PrincipalName>,
@@ -39,7 +40,8 @@ pub enum Proof {
 }
 
 impl Proof {
-    /// Omits the subjects that no rule can name.
+    /// Builds the proof for a client certificate. Omits the subjects that are not valid principal
+    /// names, because no rule can name them.
     pub fn certificate(authority: &str, subjects: &[String]) -> Proof {
         Proof::Certificate {
             authority: authority.to_owned(),

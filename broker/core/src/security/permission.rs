@@ -41,8 +41,9 @@ impl fmt::Display for Permission<'_> {
 }
 
 impl Security {
-    /// A deny rule wins. Without a matching rule, only an anonymous caller is allowed, and only if
-    /// authentication is optional. `default_namespace` determines the names that Kafka clients see.
+    /// Decides whether an identity may perform an action. A deny rule wins. Without a matching
+    /// rule, only an anonymous caller is allowed, and only if authentication is optional.
+    /// `default_namespace` determines the names that Kafka clients see.
     pub fn decide<'a>(
         &'a self,
         identity: &'a Identity,
@@ -94,10 +95,11 @@ impl Security {
         is_open || idempotent.is_allowed() || writes().any(|it| !it.is_deny && !is_overruled(it))
     }
 
-    /// Returns the owner of the changes that an identity makes. They count as anonymous if an
-    /// anonymous client has set its password or granted its permission. Otherwise such a client
-    /// could create an administrator, and through it another one that survives when logins become
-    /// required.
+    /// Returns the owner to record for the changes that an identity makes.
+    ///
+    /// The owner is anonymous if an anonymous client set the identity's password or granted its
+    /// permission. Otherwise such a client could create an administrator, and use it to create a
+    /// second one, which would survive when logins become required.
     pub fn owner_of_changes(&self, identity: &Identity, action: Action) -> Owner {
         let password = self
             .account(&identity.name)
@@ -191,7 +193,7 @@ impl<'a> Target<'a> {
     }
 
     /// A Kafka name such as `shop.orders` can mean `shop/orders`, or `shop.orders` in the default
-    /// namespace. Returns the namespace and name of the other meaning.
+    /// namespace. Given one of these meanings, returns the namespace and name of the other.
     fn other_spelling(&self) -> Option<(&str, &str)> {
         if self.namespace == self.default_namespace {
             self.name
@@ -228,8 +230,8 @@ impl<'a> Target<'a> {
             .into_iter()
             .flat_map(move |(namespace, name)| {
                 let by_name = starting_at(false, name).take_while(move |(it, _)| it.name == name);
-                // A prefix in the default namespace can reach into another namespace only if it
-                // contains a dot.
+                // A prefix rule of the default namespace applies to another namespace's topic only
+                // if the prefix contains a dot, as `shop.` does.
                 let by_prefix = starting_at(true, "").filter(move |(it, _)| {
                     name.starts_with(&it.name)
                         && (namespace != self.default_namespace || it.name.contains('.'))

@@ -74,7 +74,8 @@ impl PrincipalName {
         self.0.starts_with("namespace:")
     }
 
-    /// Returns the namespace of a user, of a ServiceAccount, or of the holder of its quotas.
+    /// Returns the namespace of a user or a ServiceAccount. For `namespace:shop`, the principal
+    /// that holds a namespace's quotas, it is `shop`.
     pub fn namespace_name(&self) -> Option<&str> {
         let of_member = || Some(self.0.trim_start_matches("sa:").split_once('/')?.0);
         let namespace = self.0.strip_prefix("namespace:").or_else(of_member);

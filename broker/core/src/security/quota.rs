@@ -44,7 +44,8 @@ impl Security {
             .filter_map(move |(name, it)| Some((name.namespace_name()?, it.quotas.get(&kind)?.0)))
     }
 
-    /// Returns the principal's names and, if it has one, the namespace whose quotas apply to an identity.
+    /// Returns the principals whose quotas apply to an identity: its own names, and its namespace
+    /// if it has one.
     pub fn quota_subjects(&self, identity: &Identity) -> Vec<PrincipalName> {
         let namespace = identity.name.namespace_name();
         let namespace = namespace.or_else(|| self.granted_namespace(identity));
@@ -55,8 +56,9 @@ impl Security {
             .collect()
     }
 
-    /// Returns the namespace of an identity from a token or a certificate. Such a name has no
-    /// namespace of its own. It belongs to one if all topics that it may use are there.
+    /// Returns the namespace of an identity from a token or a certificate. The name of such an
+    /// identity includes no namespace. It counts as part of a namespace if all topics that it may
+    /// use are in that namespace.
     fn granted_namespace<'a>(&'a self, identity: &'a Identity) -> Option<&'a str> {
         let accounts = self
             .accounts_of(identity)

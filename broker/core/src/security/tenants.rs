@@ -12,7 +12,7 @@ use crate::ids::Revision;
 pub struct Tenants {
     revision: Revision,
     default_namespace: String,
-    /// Without the default namespace.
+    /// The tenants other than the default namespace.
     namespaces: BTreeSet<String>,
 }
 

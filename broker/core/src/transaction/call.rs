@@ -10,8 +10,8 @@ pub enum CallTarget {
     /// The coordinator of a partition of the groups topic.
     Coordinator(PartitionIdx, Request),
     /// The leader of a partition, which appends the marker. It responds with [`Response::Marked`]
-    /// once the marker is committed, or if the topic was deleted. The receipt is that of the
-    /// previous marker.
+    /// once the marker is committed, or if the topic was deleted. The receipt describes the
+    /// producer's previous marker in that partition.
     Marker(PartitionKey, Decision, Option<Receipt>),
 }
 

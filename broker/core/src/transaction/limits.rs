@@ -13,8 +13,9 @@ pub const CALL_TIMEOUT_MS: u64 = 8_000;
 pub const MARKER_RETRY_MS: u64 = 100;
 /// Interval at which a participant verifies that a coordinator still owns its open transactions.
 pub const OWNER_CHECK_MS: u64 = 60_000;
-/// The first interval between owner checks for a transaction from an earlier leader epoch, whose
-/// marker may be lost. It doubles up to [`OWNER_CHECK_MS`].
+/// A partition's leader periodically asks whether a coordinator still owns an open transaction.
+/// This is the first interval for a transaction from an earlier leader epoch, whose marker may be
+/// lost. It doubles up to [`OWNER_CHECK_MS`].
 pub const INHERITED_CHECK_MS: u64 = 3_000;
 /// Maximum number of a partition's transactions that are verified at a time.
 pub const OWNER_CHECKS_MAX: usize = 16;

@@ -66,7 +66,9 @@ impl Decision {
 pub enum EndProtocol {
     /// The producer keeps its epoch.
     V1 {
-        /// The transaction of the last [`Request::AddPartitions`] on the request's connection.
+        /// The serial of the transaction that the last [`Request::AddPartitions`] on the same
+        /// connection added to. If another transaction is open by now, the request is rejected as
+        /// stale.
         serial: Option<Serial>,
     },
     /// The producer gets the next epoch.
@@ -128,11 +130,12 @@ pub enum Request {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Response {
     Producer(Producer),
-    /// The transaction's serial, and the producer's receipt from the request's first participant.
+    /// The transaction's serial, and the receipt for the producer's last marker in the request's
+    /// first participant.
     PartitionsAdded(Serial, Option<Receipt>),
     Done,
-    /// Whether the coordinator owns the transaction, and the producer's receipt from the
-    /// participant.
+    /// Whether the coordinator owns the transaction, and the receipt for the producer's last marker
+    /// in the participant.
     Owned(bool, Option<Receipt>),
     /// The marker is committed. There is no receipt if the leader runs a version before 0.2.0.
     Marked(Option<Receipt>),

@@ -3,9 +3,10 @@
 
 use headwater_record::{LeaderEpoch, Offset, TransactionOutcome};
 
-/// Identifies a transaction: the offset of the record that opened it in its coordinator's log. It
-/// increases with each transaction of a producer id, also across coordinators. A loss in that log
-/// retires its producer ids.
+/// Identifies a transaction: it is the offset of the record that opened the transaction in its
+/// coordinator's log. It increases with each transaction of a producer id, even if the coordinator
+/// changes. If that log loses records, offsets could repeat, so the affected producer ids are
+/// retired.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Serial(pub u64);
 

@@ -25,8 +25,8 @@ use crate::names::GroupKey;
 pub const PLACEHOLDER_LEADER: &str = "(coordinator)";
 
 impl GroupCoordinator<'_> {
-    /// Turns a classic group into a mixed one, whose classic members keep their partitions.
-    /// `checked_epoch` must be the group's epoch.
+    /// Turns a classic group into a mixed one, whose classic members keep their partitions. Fails
+    /// unless `checked_epoch` is the group's current epoch.
     pub(in crate::group) fn convert_classic(
         &mut self,
         key: &GroupKey,
@@ -73,8 +73,8 @@ impl GroupCoordinator<'_> {
         Ok(())
     }
 
-    /// Whether classic requests to this group come from members of a mixed group. An empty group
-    /// becomes classic again.
+    /// Whether classic requests to this group are handled as those of a mixed group's members. That
+    /// requires members, because an empty mixed group becomes classic again.
     pub(in crate::group) fn hosts_classic_members(&self, key: &GroupKey) -> bool {
         let group = self.state.groups.get(key);
         group.is_some_and(|group| group.kind == GroupKind::Mixed && !group.members.is_empty())

@@ -45,7 +45,7 @@ pub struct Heartbeat {
     pub instance: Option<InstanceId>,
     /// Used only to describe the group.
     pub client: Client,
-    /// Applies unless the group's settings override it.
+    /// The session timeout, unless the group's settings override it.
     pub session_timeout_ms: u32,
     pub rebalance_timeout_ms: Option<u32>,
     pub topics: Option<Vec<TopicName>>,

@@ -20,7 +20,7 @@ use crate::transaction::{
     TransactionOutcome,
 };
 
-/// Users' log filters name this target, so it stays the same although the module has moved.
+/// The log target is this module's former path, because users' log filters name it.
 const LOG_TARGET: &str = "headwater_core::group::transaction::offsets";
 
 impl GroupCoordinator<'_> {

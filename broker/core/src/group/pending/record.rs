@@ -1,5 +1,5 @@
-//! The persisted form of pending offsets, which are records of transactions.
-//! `docs/internals/format/groups.md` describes it.
+//! The persisted form of pending offsets. They are stored as a kind of transaction record, which
+//! `docs/internals/format/groups.md` describes.
 
 use std::num::NonZeroI64;
 

@@ -16,11 +16,12 @@ use crate::names::GroupKey;
 /// The next offset to read in an assigned partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Position {
-    /// The committed offset or the start must be looked up.
+    /// The position must be looked up: it is the committed offset, or else the start position.
     Unknown,
     Committed(Offset),
     Advanced(Offset),
-    /// The log ended below the position, so the next commit may move the group back.
+    /// The position was beyond the log end and has been moved back, so the next commit may lower
+    /// the group's offset.
     Rewound(Offset),
 }
 
@@ -46,7 +47,7 @@ impl Position {
 pub struct PollCursor {
     group_checksum: u32,
     pub(super) member: MemberId,
-    /// Identifies the topics and timeouts of the last join. `None` before the first.
+    /// A checksum of the topics and timeouts of the last join. `None` before the first join.
     join_checksum: Option<u32>,
     pub(super) join_epoch: GroupEpoch,
     /// The epoch of the assignment in `positions`.
@@ -96,7 +97,8 @@ impl PollCursor {
         reads
     }
 
-    /// Returns the bytes that probably hold `count` records. A larger read would be discarded.
+    /// Returns the number of bytes that probably hold `count` records. Reading more would be
+    /// wasted.
     pub fn bytes_for(&self, count: usize) -> usize {
         match self.record_bytes as usize {
             0 => usize::MAX,
@@ -110,7 +112,8 @@ impl PollCursor {
         self.record_bytes = u32::try_from(record_bytes).unwrap_or(u32::MAX);
     }
 
-    /// Moves a position after a read, or into the log's range.
+    /// Moves a partition's position to `next`: after a read, or because the position was outside
+    /// the log.
     pub fn move_to(&mut self, key: PartitionKey, next: Offset) {
         let Some(position) = self.positions.get_mut(&key) else {
             return;
@@ -123,7 +126,8 @@ impl PollCursor {
         };
     }
 
-    /// Drops the selected positions, so that none is committed or revealed.
+    /// Forgets the positions of the selected partitions, so that they are neither committed nor
+    /// returned to the client.
     pub fn forget(&mut self, is_selected: impl Fn(PartitionKey) -> bool) {
         for (_, position) in self.positions.iter_mut().filter(|it| is_selected(*it.0)) {
             *position = Position::Unknown;
@@ -241,7 +245,8 @@ fn join_checksum(join: &Join) -> u32 {
     cursor::checksum(text.as_bytes())
 }
 
-/// The positions are in packed arrays, so that a forged cursor cannot expand into many messages.
+/// The wire form of a cursor. It holds the positions in packed arrays, and not in a message each,
+/// so that decoding a forged cursor cannot allocate many messages.
 #[derive(Message)]
 struct Encoded {
     #[prost(fixed32, tag = "1")]
@@ -260,7 +265,7 @@ struct Encoded {
     /// For each topic, the number of its entries in `partitions` and `offsets`.
     #[prost(uint32, repeated, tag = "7")]
     partition_counts: Vec<u32>,
-    /// The index times four, plus the variant of [`Position`].
+    /// For each partition, its index times four, plus a number for the variant of its [`Position`].
     #[prost(uint32, repeated, tag = "8")]
     partitions: Vec<u32>,
     #[prost(int64, repeated, tag = "9")]

@@ -16,7 +16,8 @@ fn start(member: &str, cursor: &[u8], is_leaving: bool) -> PollCall {
     PollCall::new(cursor, join, is_leaving)
 }
 
-/// Runs a call up to its response, or without `log_end` up to the lookup of its start.
+/// Runs a call until it is ready to read or respond. Start positions resolve to `log_end`. If that
+/// is `None`, the call stops where it would look them up.
 fn run(harness: &mut Harness, mut call: PollCall, log_end: Option<u64>) -> PollCall {
     loop {
         match (call.step(), log_end) {
@@ -35,7 +36,7 @@ fn poll(harness: &mut Harness, member: &str, cursor: &[u8]) -> PollCall {
     run(harness, start(member, cursor, false), Some(0))
 }
 
-/// Returns the cursor of a response with the records up to `next` of each partition.
+/// Returns the cursor that the client gets after the call has read each partition up to `next`.
 fn read_to(mut call: PollCall, next: u64) -> Bytes {
     for (key, _) in call.cursor.reads() {
         call.cursor.move_to(key, Offset::new(next));

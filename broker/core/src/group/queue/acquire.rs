@@ -1,4 +1,4 @@
-//! Chooses the records of a read that a worker gets.
+//! Chooses which records a worker gets, among those that a broker has read for it.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -15,7 +15,8 @@ struct Grant {
     ranges: Vec<AcquiredRange>,
     count: u64,
     count_max: u64,
-    /// The number of undelivered records that may still become unfinished.
+    /// The number of records that may still be delivered for the first time, before the partition
+    /// reaches its limit of unfinished records.
     capacity: u64,
 }
 
@@ -78,7 +79,8 @@ impl Partition {
         grant.ranges
     }
 
-    /// Locks the available records of a batch. Returns whether the grant may take more.
+    /// Locks the records of a batch that were delivered before and are available again. Returns
+    /// whether the grant may take more.
     fn acquire_again(
         &mut self,
         grant: &mut Grant,
@@ -145,8 +147,12 @@ fn suspect_failures(delivery_limit: u32) -> u32 {
     delivery_limit.div_ceil(2)
 }
 
-/// A record that crashes its worker fails its neighbours too. From half the delivery limit on, a run
-/// is therefore delivered alone and in shrinking parts, and finally record by record, as in Kafka.
+/// Returns how many records of a run that keeps failing may be delivered together, or `None` for no
+/// limit.
+///
+/// A record that crashes its worker also fails the records delivered with it. As in Kafka, a run
+/// that has reached half the delivery limit is therefore delivered alone, in shrinking parts, and
+/// finally record by record.
 fn suspect_records_max(run: &Run, delivery_limit: u32) -> Option<u64> {
     let halvings = run.failures.checked_sub(suspect_failures(delivery_limit))? + 1;
     let is_last = run.failures + 1 >= delivery_limit;

@@ -15,7 +15,8 @@ use crate::names::GroupKey;
 pub const HEADER_PREFIX: &str = "__dlq.errors.";
 
 /// A request to the coordinator's own broker: append these dead letters in order, with `acks=all`,
-/// to the queue's dead-letter topic. A partition has one call at a time.
+/// to the queue's dead-letter topic. Each partition of a queue has one such call in flight at a
+/// time.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DeadLetterCall {
     pub group: GroupKey,
@@ -23,9 +24,9 @@ pub struct DeadLetterCall {
     /// The offsets refer to the log of this epoch's leader. A later leader may have other records
     /// at the same offsets.
     pub leader_epoch: Option<LeaderEpoch>,
-    /// Unique among the calls of one process for this partition and queue.
+    /// Identifies the call among those that this process has made for the same partition and queue.
     pub attempt: u64,
-    /// In ascending order, and never empty.
+    /// The records that need a dead letter, in ascending order. Never empty.
     pub ranges: Vec<DeadLetterRange>,
 }
 
@@ -41,8 +42,8 @@ pub struct DeadLetterResult {
     pub call: DeadLetterCall,
     /// The call's offsets below this one have a committed dead letter.
     pub written_end: Offset,
-    /// The cause of a failed append, which delays the next call. After a success, the next call
-    /// follows at once.
+    /// The error, if an append failed. The next call is then delayed; after a success, it follows
+    /// at once.
     pub error: Option<String>,
 }
 
@@ -61,8 +62,9 @@ impl DeadLetterCall {
             timestamp_ms: wall_ms,
             ..original.unwrap_or_default()
         };
-        // A redrive writes to the topic that these headers name. Drop any that the original record
-        // has, so that its producer cannot choose that topic.
+        // A redrive, which sends dead letters back, writes to the topic that these headers name.
+        // Drop any such headers of the original record, so that its producer cannot choose that
+        // topic.
         record
             .headers
             .retain(|header| !header.name.starts_with(HEADER_PREFIX));
@@ -96,8 +98,8 @@ impl Partition {
         self.is_dirty = true;
     }
 
-    /// Starts a call, and returns the ranges that it must write. If an earlier call is still in
-    /// flight, it counts as timed out.
+    /// Starts a [`DeadLetterCall`], and returns the ranges that it must write. If an earlier call
+    /// is still in flight, that one counts as timed out.
     pub(super) fn start_dead_letters(&mut self, attempt: u64, now_ms: u64) -> Vec<DeadLetterRange> {
         if self.attempt.replace(attempt).is_some() {
             self.status.dead_letter_error = Some("the append has timed out".to_owned());

@@ -44,7 +44,8 @@ pub enum FetchStep {
 }
 
 impl Position {
-    /// `epoch` and `log_start` are those of the partition's leader.
+    /// Returns the broker's next action at this position. `epoch` and `log_start` are those of the
+    /// partition's leader.
     pub fn next_step(self, epoch: LeaderEpoch, log_start: Offset) -> FetchStep {
         match self {
             Position::Unknown | Position::Full => FetchStep::Wait,
@@ -65,8 +66,8 @@ impl Position {
         }
     }
 
-    /// Whether the change from `known` to this position must wake a waiting reader. A higher offset
-    /// need not, because the reader watches the log for later records anyway.
+    /// Whether a reader that waits at the position `known` must be woken for this new position. A
+    /// higher offset is no reason to wake it, because it watches the log for later records anyway.
     pub(super) fn wakes(self, known: Position) -> bool {
         match (self, known) {
             (Position::Full, _) => false,

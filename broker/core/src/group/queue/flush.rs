@@ -1,4 +1,4 @@
-//! The end of a step, which writes each changed partition once.
+//! The work on queues at the end of a coordinator's step, which writes each changed partition once.
 
 use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;
@@ -28,8 +28,8 @@ impl GroupCoordinator<'_> {
     pub(crate) fn flush_queues(&mut self) {
         let now_ms = self.context.now.monotonic_ms;
         // Nothing can be written while the disk is full or the lease has expired, so timers and
-        // changes wait. No deferred response is released too early by this, because requests that
-        // change a partition are rejected in that time.
+        // changes wait. The deferred responses need not wait with them, because requests that
+        // change a partition are rejected during that time.
         if !self.context.storage_full && !self.context.lease_expired {
             let queues = &mut self.state.queues;
             let due = queues
@@ -115,8 +115,8 @@ impl GroupCoordinator<'_> {
             return None;
         }
         let leader_epoch = partition.leader_epoch;
-        // An earlier coordinator in this process may still have a call in flight. Starting from the
-        // time gives this call another number than that one.
+        // An earlier coordinator in this process may still have a call in flight. Derive the
+        // attempt number from the time, so that the two calls have different numbers.
         let attempt = (self.state.queues.last_attempt + 1).max(now_ms << 16);
         self.state.queues.last_attempt = attempt;
         let ranges = self.change_partition(slot, settings, |partition, _| {

@@ -7,17 +7,19 @@ pub use crate::limits::QUEUE_DELAY_MS_MAX;
 pub const WATCH_MS_MAX: u32 = 5_000;
 /// A worker's reason for a failure is truncated to this length.
 pub const REASON_BYTES_MAX: usize = 256;
-/// Limit of the failure reasons that wait in one partition, because each write of the partition
-/// includes them all. Further dead letters get the default message.
+/// Maximum total size of the failure reasons that one partition keeps for its pending dead letters.
+/// Each write of the partition includes them all. Beyond the limit, dead letters get the default
+/// message.
 pub const PARTITION_REASON_BYTES_MAX: usize = 128 << 10;
 /// The number of leader epochs that are stored with a partition, to detect a diverged log. If a new
-/// leader's log diverged before the oldest of them, the queue may miss that leader's unreplicated
-/// records.
+/// leader's log diverged before the oldest of them, the queue may skip the records that only this
+/// leader had.
 pub const RECENT_EPOCHS_MAX: usize = 8;
 /// Records per [`DeadLetterCall`](super::DeadLetterCall). After a failover, up to this many dead
 /// letters may be written twice.
 pub const DEAD_LETTERS_PER_CALL_MAX: u64 = 500;
-/// A call without a result is repeated after this long. The broker reports its progress within half of it.
+/// A dead-letter call that has no result is repeated after this long. The broker reports its
+/// progress within half of this time.
 pub const DEAD_LETTER_TIMEOUT_MS: u64 = 30_000;
-/// Delay after a call that failed.
+/// Delay before a failed dead-letter call is repeated.
 pub const DEAD_LETTER_RETRY_MS: u64 = 1_000;

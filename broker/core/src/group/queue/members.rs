@@ -35,7 +35,8 @@ impl Membership {
 }
 
 impl GroupCoordinator<'_> {
-    /// A queue and a consumer group never turn into each other, because their offsets mean different things.
+    /// Rejects a queue's request to a consumer group, and the reverse. Neither ever turns into the
+    /// other, because their offsets mean different things.
     pub(in crate::group) fn check_group_type(
         &self,
         key: &GroupKey,
@@ -46,8 +47,8 @@ impl GroupCoordinator<'_> {
                 || self.state.pending.partitions(key).next().is_some()
         };
         match request {
-            // During a restore, a surviving log may already have this group with another type than
-            // the backup has. That is no error: the group keeps its type.
+            // During a restore, the log on a surviving disk may already have this group, with a
+            // different type than in the backup. That is not an error: the group keeps its type.
             _ if self.memory.context.is_restoring => Ok(()),
             Request::Queue(_) if !self.is_queue(key) && exists() => {
                 Err(QueueError::IsConsumerGroup { group: key.clone() })

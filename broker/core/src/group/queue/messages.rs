@@ -12,23 +12,24 @@ use crate::group::key::MemberId;
 use crate::ids::TopicId;
 
 /// A request to a queue. `Heartbeat`, `Subscribe` and `Reset` create the queue if it is missing.
-/// The responses `Consumer`, `Partitions` and `Done` are variants of the general response of
-/// groups.
+/// The responses `Consumer`, `Partitions` and `Done` that are named below are variants of
+/// [`crate::group::Response`].
 #[derive(Clone, Debug)]
 pub enum Request {
     /// Kafka's ShareGroupHeartbeat, which has a member, an epoch, a client and topics. The response is `Consumer`.
     Heartbeat(Box<consumer::Heartbeat>),
     /// Adds topics to the queue. The response is `Done`.
     Subscribe(Vec<TopicId>),
-    /// Sets start offsets, and drops those partitions' locks and counts. The queue must have no
-    /// members. The response is `Partitions`.
+    /// Sets start offsets, and drops those partitions' locks and delivery counts. The queue must
+    /// have no members. The response is `Partitions`.
     Reset(Vec<(PartitionKey, Offset)>),
-    /// The response is [`Response::Topics`].
+    /// Lists the queue's topics. The response is [`Response::Topics`].
     Topics,
-    /// The response is [`Response::Positions`].
+    /// Asks where to read these partitions next. The response is [`Response::Positions`].
     Positions(Vec<PartitionKey>),
-    /// Like `Positions`, but waits until a position changes so that a reader at the known position
-    /// would miss records, as after a release. Newly produced records do not end the wait.
+    /// Like `Positions`, but waits until a reader at one of the `known` positions would miss
+    /// records, for example because an earlier record was released. Newly produced records do not
+    /// end the wait.
     Watch {
         known: Vec<(PartitionKey, Position)>,
         wait_ms: u32,
@@ -43,7 +44,8 @@ pub enum Request {
     },
     /// The response is [`Response::Positions`].
     Align(Align),
-    /// The response is [`Response::Acquired`]. It does not wait for the commit of acknowledgements.
+    /// The response is [`Response::Acquired`]. It is sent without waiting for earlier
+    /// acknowledgements to be committed.
     Acquire(Box<Acquire>),
     /// Applies each entry whole or not at all. Entries of one partition cost least when they are
     /// adjacent. The response is `Partitions`, once the changes are committed.
@@ -65,7 +67,8 @@ pub enum Response {
     },
 }
 
-/// Limits a partition's state to the offsets that the leader's log still has.
+/// Aligns a partition's state with the leader's log, by dropping the state of offsets that the log
+/// no longer has.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Align {
     pub partition: PartitionKey,
@@ -84,10 +87,11 @@ pub struct Align {
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Holder {
-    /// Only the owner may acknowledge. It is a Kafka client's member id. For other clients, it is random
-    /// for each acquisition, and part of the receipts.
+    /// The only party that may acknowledge the records. For a Kafka client, it is the member id.
+    /// For other clients, it is a random id for each acquisition, which they get in the records'
+    /// receipts.
     pub owner: MemberId,
-    /// Random for each share session or stream.
+    /// Identifies the share session or stream. It is chosen at random.
     pub session: u64,
 }
 
@@ -98,7 +102,7 @@ pub struct Acquire {
     pub holder: Holder,
     pub read: Read,
     pub records_max: u32,
-    /// Whether `records_max` may be exceeded up to the end of a batch.
+    /// Whether the acquisition may exceed `records_max` in order to finish a batch.
     pub completes_batch: bool,
 }
 
@@ -121,7 +125,7 @@ pub struct Acknowledgement {
 pub struct AcknowledgedRange {
     pub offsets: Range<Offset>,
     pub outcome: Outcome,
-    /// Replaces the queue's backoff after a release.
+    /// If set, a released record waits this long instead of the queue's backoff.
     pub delay_ms: Option<u32>,
     /// The message of the dead letter that a release or a rejection may cause.
     pub reason: String,
@@ -163,7 +167,8 @@ pub struct PartitionStatus {
     pub delayed: u64,
     pub acquired: u64,
     pub archiving: u64,
-    /// This and the following counts start at 0 with each coordinator, and after a reset.
+    /// The number of repeated deliveries. This counter and those below restart at 0 with each new
+    /// coordinator, and after a reset.
     pub redeliveries: u64,
     pub dead_letters: u64,
     /// Failed records of a queue without a dead-letter topic.
@@ -179,7 +184,8 @@ impl PartitionStatus {
         self.available + self.delayed + self.acquired + self.archiving
     }
 
-    /// Returns the number of offsets that are not done, in a log with these offsets.
+    /// Returns the number of offsets that are unfinished or were never delivered. `log` is the
+    /// range of offsets in the partition's log.
     pub fn backlog(&self, log: Range<Offset>) -> u64 {
         self.unfinished() + log.end.get().saturating_sub(self.end.max(log.start).get())
     }

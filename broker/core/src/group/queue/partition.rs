@@ -17,7 +17,7 @@ const PARTITION_BYTES: usize = 640;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct Run {
     pub(super) offsets: Range<Offset>,
-    /// The deliveries that have failed. The current one is not included.
+    /// The number of failed deliveries of each record, not counting the current delivery.
     pub(super) failures: u32,
     pub(super) state: RecordState,
 }
@@ -59,13 +59,13 @@ pub(super) struct Partition {
     pub(super) epochs: RecentEpochs,
     /// Whether a change must be written.
     pub(super) is_dirty: bool,
-    /// The groups topic must be committed up to this offset before a record is delivered, so that
-    /// the partition's start offset is durable.
+    /// No record is delivered until the groups topic is committed up to this offset. That ensures
+    /// that the partition's start offset is durable first.
     pub(super) start_written_end: Offset,
-    /// The dead-letter call in flight.
+    /// The attempt number of the dead-letter call in flight.
     pub(super) attempt: Option<u64>,
     pub(super) next_attempt_ms: u64,
-    /// The time of the partition's entry in the timers.
+    /// The due time under which the partition is listed in the coordinator's timers.
     pub(super) timer_ms: Option<u64>,
 
     /// [`Partition::settle`] derives the counts by state, and the following fields, from `runs`.
@@ -138,8 +138,8 @@ impl Partition {
         index + 1
     }
 
-    /// Finishes offsets that have no record. A worker can still acknowledge those that it holds.
-    /// `offsets` must not start after `status.end`.
+    /// Marks offsets that have no record as done. Those that a worker has locked stay, so that it
+    /// can still acknowledge them. `offsets` must not start after `status.end`.
     pub(super) fn skip(&mut self, offsets: Range<Offset>) {
         if offsets.is_empty() {
             return;

@@ -23,8 +23,8 @@ pub(crate) struct StoredPartition {
     leader_epoch: Option<LeaderEpoch>,
     epochs: RecentEpochs,
     written_ms: i64,
-    /// Locks are not stored, so no run is `Acquired`. The end of a delay is relative to
-    /// `written_ms`.
+    /// The unfinished records. Locks are not stored, so no run is `Acquired`. The end of a delay is
+    /// relative to `written_ms`.
     runs: Vec<Run>,
 }
 

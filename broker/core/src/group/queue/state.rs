@@ -60,8 +60,8 @@ pub(super) struct Watch {
 pub(in crate::group) struct Queues {
     pub(super) partitions: BTreeMap<Slot, Partition>,
     pub(super) timers: BTreeSet<Timer>,
-    /// The partitions that this step has touched. The end of the step writes them and wakes their
-    /// watches.
+    /// The partitions that the current step has touched. At the end of the step, they are written
+    /// and their watches are woken.
     pub(super) touched: BTreeSet<Slot>,
     /// Responses that must wait until the end of the step has written its records.
     pub(super) deferred: Vec<DeferredResponse>,

@@ -24,7 +24,9 @@ pub(super) fn with_two_offsets() -> Harness {
     harness
 }
 
-/// Returns whether `old` still has its offset. Members stay, because each long step restarts their sessions.
+/// Advances the clock by `days`, and returns whether the topic `old` still has its offset. The
+/// members do not expire, because the coordinator treats each jump of the clock as a stall and
+/// restarts their sessions.
 pub(super) fn is_kept_for(harness: &mut Harness, days: u64) -> bool {
     (0..24 * days).for_each(|_| harness.advance(3_600_000));
     let Ok(Response::Group(group)) = harness.request(GROUP, Request::Describe) else {

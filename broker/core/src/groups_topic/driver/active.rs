@@ -14,7 +14,7 @@ use crate::replica::{Acks, Append, DuplicateMatch, Origin, PipelinePosition};
 use crate::step::{StepContext, Ticket};
 use crate::transaction::TransactionError;
 
-/// Users' log filters name this target, so it stays the same although the module has moved.
+/// The log target is this module's former path, because users' log filters name it.
 const LOG_TARGET: &str = "headwater_core::group::driver::active";
 
 pub(super) struct ActiveCoordinator {

@@ -9,8 +9,8 @@ use crate::metadata::applied::Applied;
 use crate::metadata::command::Command;
 use crate::metadata::feature_level::RECOVERY_LEVEL;
 
-/// A pause lasts until [`Command::ResumeCleanup`] is applied, not until its end time. So the code
-/// that deletes records need not trust a clock.
+/// A pause of cleanup. It lasts until [`Command::ResumeCleanup`] is applied, even if its end time
+/// has passed. So the code that deletes records need not trust a clock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CleanupPause {
     /// Unix milliseconds. `None` until the cluster's first start.
@@ -44,10 +44,9 @@ impl Image {
         }
     }
 
-    /// Returns the level that a broker must support to use this image.
-    ///
-    /// An older broker would ignore a pause of cleanup, so a pause requires a higher level. It does
-    /// not raise the cluster's own level, because that could start compaction.
+    /// Returns the feature level that a broker must support to use this image. An older broker
+    /// would ignore a pause of cleanup, so a pause requires a higher level. The pause does not
+    /// raise the cluster's own level, because a higher one could start compaction.
     pub(in crate::metadata) fn required_feature_level(&self) -> u32 {
         match self.cleanup_pause {
             Some(_) => self.feature_level.max(RECOVERY_LEVEL),

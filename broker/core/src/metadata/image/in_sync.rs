@@ -134,8 +134,8 @@ impl Image {
 }
 
 impl Partition {
-    /// Whether the change adds a target replica of a move to the ISR. A replica joins only right
-    /// after a fetch, so this shows that its broker runs.
+    /// Whether the change adds a target replica of a move to the ISR. A replica joins the ISR only
+    /// right after a fetch, so this proves that its broker is running.
     fn gains_target_replica(&self, change: &IsrChange) -> bool {
         let mut followers = change.in_sync_followers.iter().map(|peer| peer.broker);
         followers.any(|id| self.moving_to.contains(&id) && !self.isr.contains(&id))

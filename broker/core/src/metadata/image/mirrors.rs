@@ -132,8 +132,8 @@ impl Image {
         if topic.is_read_only == is_read_only {
             return Ok(Applied::NoChange);
         }
-        // Only an existing mirror forbids the change. After a restore, a topic can be linked to a
-        // mirror that the restored snapshot does not have yet.
+        // The link forbids the change only if its mirror exists. After a restore, a topic can be
+        // linked to a mirror that is newer than the restored snapshot, and so is missing.
         let link = topic.unpromoted_link();
         if let Some(link) = link.filter(|link| self.mirrors.contains_key(&link.mirror)) {
             return Err(mirrored(topic, link, "read_only"));
@@ -145,7 +145,8 @@ impl Image {
         Ok(Applied::MirrorChanged)
     }
 
-    /// Rejects a client's change of something that a mirror copies.
+    /// Rejects a client's update of a mirrored topic if it changes something that the mirror copies
+    /// from the source.
     pub(super) fn check_not_mirrored(&self, update: &UpdateTopic) -> Result<(), Rejected> {
         let topic = self.user_topic(update.id)?;
         let is_current = topic.revision == update.expected_revision;
@@ -217,8 +218,8 @@ impl Image {
     }
 }
 
-/// Whether a topic's link may change to `next`. A promotion is allowed only from a state without
-/// appends, because the leaders must have reported their final ends.
+/// Whether a topic's link may change to `next`. Only a paused or failed link may be promoted,
+/// because the leaders must have stopped appending and reported their final log ends.
 fn may_follow(topic: &Topic, next: &MirrorLink) -> bool {
     match topic.link.as_deref() {
         Some(link) if link.mirror == next.mirror => match link.state {
@@ -291,8 +292,8 @@ fn check_config(config: &MirrorConfig) -> Result<(), Rejected> {
     principals.try_for_each(|(source, local)| check_principals(source, local))
 }
 
-/// Validates one mapping of principals. Neither side may be `*`: mapping from it would narrow its
-/// deny rules, and mapping to it would widen allow rules.
+/// Validates the mapping of a source's principal to a local one. Neither may be `*`. Mapping from
+/// `*` would apply deny rules to fewer callers, and mapping to `*` would apply allow rules to more.
 fn check_principals(source: &str, local: &str) -> Result<(), Rejected> {
     let field = "config.principals";
     let [source, local] = [source, local].map(|it| it.strip_prefix("User:").unwrap_or(it));
@@ -332,7 +333,8 @@ fn check_text(field: &'static str, text: &str) -> Result<(), Rejected> {
     ))
 }
 
-/// A source's name becomes part of a path, so it must not contain a separator.
+/// Checks that `text` has the syntax of a namespace. A source's name becomes part of a file path,
+/// so it must not contain a separator.
 fn check_label(field: &'static str, text: &str) -> Result<(), Rejected> {
     if is_namespace(text) {
         return Ok(());

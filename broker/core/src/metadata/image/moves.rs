@@ -122,19 +122,20 @@ impl Image {
         self.drive_moves(topics, &BTreeSet::new());
     }
 
-    /// Like [`Image::advance_moves`], but for each partition in `confirmed`, a target replica has
-    /// just shown that its broker runs.
+    /// Like [`Image::advance_moves`]. For each partition in `confirmed`, a target replica has just
+    /// proved that its broker is running, so the move may remove other copies.
     pub(super) fn confirm_moves(&mut self, confirmed: &BTreeSet<PartitionKey>) {
         self.drive_moves([], confirmed);
     }
 
-    /// Whether a move only waits for a report from one of its target replicas. Being in the ISR is
-    /// not enough to remove another copy, because the ISR still lists a dead broker until it is
-    /// fenced.
+    /// Whether a move waits only for one of its target replicas to report that it is running. A
+    /// target's place in the ISR is not enough to remove another copy, because the ISR lists a dead
+    /// broker until that broker is fenced.
     fn awaits_confirmation(&self, partition: &Partition, live: &LiveBrokers) -> bool {
         let complete = partition.isr.iter().chain(&partition.eligible);
-        // The running original replicas may be complete too, without being eligible: a lower
-        // replication factor can lower the minimum ISR, which ends their eligibility.
+        // Count the original replicas on live brokers too. They may be complete without being
+        // eligible leaders: a lower replication factor can lower the minimum ISR, which ends their
+        // eligibility.
         let running = partition
             .moving_from
             .iter()
@@ -146,7 +147,8 @@ impl Image {
         planted::substitute(Bug::MoveTrustsStoredIsr, is_awaited, false)
     }
 
-    /// Whether moves wait for a report from an intact target replica. Older brokers send none.
+    /// Whether a move must wait for a report from an intact target replica before it removes other
+    /// copies. It cannot while the cluster has older brokers, which send no such reports.
     pub(super) fn moves_need_confirmation(&self) -> bool {
         self.feature_level >= OUTCOMES_LEVEL && self.supports_feature_level(RECOVERY_LEVEL)
     }
@@ -259,8 +261,8 @@ impl Image {
             return Err(invalid("partition", &given, &allowed));
         }
         let is_new = !partition.replicas.contains(&broker);
-        // The metadata does not list former replicas, so we cannot verify this. The planner has
-        // checked that the broker has a copy.
+        // The metadata does not list former replicas, so we cannot verify that this broker was one.
+        // The planner has checked that it has a copy.
         let is_former = is_new && !partition.moving_to.contains(&broker);
         if !live.contains(broker) || (is_former && level < OUTCOMES_LEVEL) {
             let allowed = format!("name a live broker that holds a replica of {given}");
@@ -290,8 +292,9 @@ impl Partition {
         self.moving_to = replicas;
     }
 
-    /// Returns the target replicas after a former replica was elected. It replaces a target that is
-    /// down. If there is none, it leads only until the targets have copied its log.
+    /// Returns the target replicas of a move after a former replica was elected leader. The former
+    /// replica replaces a target that is down. If no target is down, it leads only until the
+    /// targets have copied its log.
     fn target_with_former(&self, former: BrokerId, live: &LiveBrokers) -> Vec<BrokerId> {
         let mut target = self.final_replicas().to_vec();
         if live.is_fully_available(former)

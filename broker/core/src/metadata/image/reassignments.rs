@@ -101,12 +101,12 @@ impl Image {
         })
     }
 
-    /// Sets a topic's replication factor to its partitions' smallest replica count. The default
-    /// minimum ISR follows it.
+    /// Sets a topic's replication factor to the smallest replica count of its partitions. The
+    /// default minimum ISR follows the factor.
     ///
-    /// After a restore, partitions may still wait for their replicas, and must not lower the
-    /// factor. So it falls no lower than `reduced_count`, the fewest replicas that the command
-    /// leaves to a partition that it shrinks.
+    /// After a restore, some partitions may still wait for their replicas, and must not lower the
+    /// factor. So the factor never falls below `reduced_count`, the smallest replica count among
+    /// the partitions that the command shrinks.
     fn update_replication_factor(&mut self, id: TopicId, reduced_count: usize) {
         let revision = self.next_revision();
         let keeps_missing_replicas = self.supports_feature_level(RECOVERY_LEVEL);

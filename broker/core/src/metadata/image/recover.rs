@@ -15,8 +15,9 @@ impl Image {
         self.restored_from.is_some() || self.revision.recovery_count() > 0
     }
 
-    /// Takes the cluster-wide state of another image of this cluster where that is newer: counters,
-    /// tier heads, security, topic defaults and deletions. Use it only before a metadata backend owns the image.
+    /// Copies each of these from `other`, an image of the same cluster, if it is newer there:
+    /// counters, tier heads, security, topic defaults and deletions. Use it only before a metadata
+    /// backend owns the image.
     pub fn catch_up(&mut self, other: &Image) {
         if other.security.revision() > self.security.revision() {
             self.security = other.security.clone();

@@ -24,10 +24,11 @@ impl Image {
     /// Returns the next repair step for `broker`'s replica, given its `condition`, or `None` if
     /// there is nothing to do yet.
     ///
-    /// A damaged replica still holds most records and accepts new ones, so it stays in the ISR
+    /// A damaged replica still holds most records and accepts new ones. So it stays in the ISR
     /// until enough other replicas are in sync, one of them without recorded damage. Until then, it
-    /// yields leadership to an intact replica, and to any other while one is catching up, because
-    /// that one may need to fetch the damaged range from the leader.
+    /// yields the leadership to an intact replica. While some replica is catching up, it yields
+    /// even to a damaged one, because the replica that is catching up may need to fetch the damaged
+    /// range from the leader.
     pub fn next_repair_step(
         &self,
         key: PartitionKey,
@@ -69,8 +70,8 @@ impl Image {
         let mut damaged_in_sync = partition.damaged.clone();
         damaged_in_sync.retain(|id| partition.isr.contains(id));
         let has_intact_peer = in_sync_peer_count > count_usable_peers(&damaged_in_sync);
-        // A move to this replica may be waiting for this repair. Do not wait for the replicas that
-        // the move removes then, because they may never catch up.
+        // A move to this replica may be waiting for this repair. In that case, do not wait for the
+        // replicas that the move removes, because they may never catch up.
         let mut other_targets = partition.moving_to.iter().filter(|id| **id != broker);
         let may_block_move = partition.moving_to.contains(&broker)
             && other_targets.all(|id| partition.isr.contains(id))
@@ -94,8 +95,8 @@ impl Image {
         let blocks_groups = self.groups_topic() == Some(TopicId(key.topic))
             && has_intact_peer
             && self.feature_level >= OUTCOMES_LEVEL;
-        // Yield only to a peer whose rank is no worse. Otherwise the next election would hand the
-        // leadership back.
+        // Yield the leadership only to a peer that an election ranks at least as high as this
+        // replica. Otherwise the next election would hand the leadership back.
         let live = self.live_brokers();
         let has_successor = self
             .intact_peers(partition, broker)
@@ -171,8 +172,9 @@ impl Image {
                             partition.isr.retain(|id| *id != broker);
                             partition.eligible.retain(|id| *id != broker);
                             partition.elect(&live, settings);
-                            // Start a new epoch even if the leader stays. The replica needs a
-                            // response in a new epoch as proof that its leader still runs.
+                            // Start a new epoch even if the leader stays. Before the damaged
+                            // replica discards its log, it needs a fetch response in a new epoch,
+                            // as proof that its leader is still running.
                             if records_damage && partition.leader_epoch == leader_epoch {
                                 partition.leader_epoch.0 += 1;
                             }

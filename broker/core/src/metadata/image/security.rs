@@ -14,8 +14,8 @@ impl Image {
     }
 
     pub(super) fn change_security(&mut self, change: &ChangeSecurity) -> Result<Applied, Rejected> {
-        // Reject rules from a mirror that no longer copies ACLs. It may have proposed them just
-        // before that was turned off.
+        // Reject rules from a mirror that no longer copies ACLs. The mirror may have proposed them
+        // just before the copying was turned off.
         if let Some(name) = change.owner.mirror_name()
             && !self.mirror(name)?.config.copies_acls
         {
@@ -40,8 +40,9 @@ impl Image {
         Applied::SecurityChanged
     }
 
-    /// Checks that `topic` may have `added` more partitions. A topic `shop.orders` of the default
-    /// namespace counts for the namespace `shop` too.
+    /// Checks that the partition quotas allow `topic` to have `added` more partitions. A topic
+    /// `shop.orders` in the default namespace also counts against the quota of the namespace
+    /// `shop`.
     pub fn check_partition_quota(
         &self,
         topic: &TopicName,

@@ -93,7 +93,8 @@ impl Image {
             .tier = Some(head);
     }
 
-    /// Clears the fields that this feature level lacks, so that older brokers have an equal image.
+    /// Clears the fields of a tier head that the cluster's feature level does not support. Older
+    /// brokers drop those fields, and all brokers must have the same image.
     pub(super) fn storable_head(&self, mut head: TierHead) -> TierHead {
         head.record_epoch
             .take_if(|_| self.feature_level < OUTCOMES_LEVEL);

@@ -234,7 +234,8 @@ impl Image {
             return Err(Rejected::PartitionsShrink { current, requested });
         }
         // This command does not know the default namespace, so it cannot attribute a name like
-        // `shop.orders` to a tenant. The broker that proposes it checks those.
+        // `shop.orders` to a tenant. The broker that proposes the command checks the quota for such
+        // names.
         self.check_partition_quota(&name, requested - current, "")?;
         let config_changed = topic.config != *config;
         let durability = topic.durability(self.default_durability());

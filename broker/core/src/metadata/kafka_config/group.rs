@@ -13,10 +13,10 @@ const SESSION_TIMEOUT: &str = "consumer.session.timeout.ms";
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AlterGroupSettings {
     pub group: GroupKey,
-    /// Determines the group's tenant.
+    /// The broker's default namespace, which is needed to determine the group's tenant.
     pub default_namespace: String,
     pub values: BTreeMap<String, String>,
-    /// These revert to their defaults, unless `values` has them.
+    /// The settings that revert to their defaults, unless `values` sets them.
     pub deleted_keys: Vec<String>,
 }
 

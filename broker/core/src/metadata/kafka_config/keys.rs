@@ -81,7 +81,7 @@ keys! {
     "remote.log.copy.disable": Boolean, Some("false"), None;
     "remote.log.delete.on.disable": Boolean, Some("false"), None;
     "remote.storage.enable": Boolean, Some("false"), None;
-    // Kafka has no such key.
+    // This key is Headwater's own; Kafka does not have it.
     "replication.transport": Word(&["direct", "bucket"]), None, None;
     "retention.bytes": Long(i64::MIN), Some("-1"), Some("log.retention.bytes");
     "retention.ms": Long(-1), Some("604800000"), Some("log.retention.ms");

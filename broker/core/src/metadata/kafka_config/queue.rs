@@ -5,7 +5,7 @@ use std::str::FromStr;
 use super::syntax::reset_duration_ms;
 use super::{GROUP_KEYS, GroupSettings};
 
-/// The start of a partition that has no start offset.
+/// Where a queue starts to read a partition that has no start offset yet.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ResetPolicy {
     Earliest,
@@ -19,14 +19,15 @@ pub enum ResetPolicy {
 pub struct QueueSettings {
     pub lock_duration_ms: u32,
     pub delivery_limit: u32,
-    /// Per partition.
+    /// Maximum number of unfinished records per partition.
     pub unfinished_max: u32,
     pub reset_policy: ResetPolicy,
     pub reads_committed: bool,
     pub allows_renewal: bool,
     pub session_timeout_ms: u32,
     pub heartbeat_interval_ms: u32,
-    /// The delay after the first failure, which doubles with each further one.
+    /// The delay before a record is delivered again after its first failure. It doubles with each
+    /// further failure.
     pub backoff_ms: u32,
     pub backoff_ms_max: u32,
     /// `namespace/name`, or a name as Kafka clients write it.

@@ -21,7 +21,7 @@ pub enum Syntax {
     Policies,
     /// A list of `partition:broker`, or `*`.
     Replicas,
-    /// A topic's name, or nothing.
+    /// A topic's name, or the empty string.
     Topic,
     /// `earliest`, `latest` or `by_duration:` with an ISO 8601 duration.
     ResetPolicy,

@@ -136,7 +136,8 @@ message!(Issuer => Issuer {
     owner => owner,
 });
 
-// Written by hand, because one `oneof` holds the cases of two enums, which a table cannot express.
+// This conversion is written by hand, because one `oneof` holds the cases of two enums, which the
+// conversion macros cannot express.
 impl Proto<pb::SecurityChange> for SecurityChange {
     fn to_proto(&self) -> pb::SecurityChange {
         let (principal, change) = match self {

@@ -107,8 +107,9 @@ impl Reconciler {
         }
     }
 
-    /// Whether the current leader has responded to this replica. A log is discarded only after
-    /// that: the ISR alone is no proof, because it lists a dead leader until that is fenced.
+    /// Whether the current leader has responded to this replica. A log is discarded only after such
+    /// a response proves that the leader is running. The ISR is no proof, because it lists a dead
+    /// leader until that broker is fenced.
     fn has_leader_responded(&self, key: PartitionKey, state: &PublishedState) -> bool {
         let epoch = self
             .image

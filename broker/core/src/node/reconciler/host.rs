@@ -46,8 +46,8 @@ pub enum ReconcileEvent {
     Offline(PartitionKey, LogError),
     /// A damaged replica was deleted, to be copied from the leader.
     Rebuilt(PartitionKey),
-    /// A removed replica holds records that an unclean election has lost. Its files are now in
-    /// quarantine under this name.
+    /// A removed replica holds records that the partition lost in an unclean election. The
+    /// replica's files are now in quarantine under this name.
     Quarantined(PartitionKey, String),
     /// A replica that may have lost acknowledged records was elected, because all of them may have.
     LossPossible(PartitionKey),

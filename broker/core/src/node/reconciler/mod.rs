@@ -244,7 +244,7 @@ impl Reconciler {
     }
 
     /// Sends a topic's new read-only state to its replicas, so that a new leader does not append
-    /// under the previous one. The minimum ISR size keeps its previous value here.
+    /// under the old state. The configuration that is sent keeps the previous minimum ISR size.
     fn configure_read_only(&self, host: &mut impl ReplicaHost, before: &Image, topic: TopicId) {
         if let Some((old, new)) = before.topic_by_id(topic).zip(self.image.topic_by_id(topic))
             && ReadOnly::of(old) != ReadOnly::of(new)

@@ -29,7 +29,8 @@ pub(super) enum Update {
     Bounds,
     /// The batches that start below this offset.
     Records(Offset),
-    /// Batches that the follower has downloaded, and their end offset.
+    /// References to batches in transfer objects that the follower has downloaded, and the end
+    /// offset of those batches.
     References(Vec<ObjectRange>, Offset),
     Divergence(Diverged),
 }
@@ -87,7 +88,8 @@ pub struct FetchResponse {
     pub divergence: Option<Diverged>,
     /// Not yet verified.
     pub batches: Bytes,
-    /// Set instead of `batches`, for the follower's [`Resolver`](crate::node::transfer::Resolver).
+    /// The locations of the batches in transfer objects, sent instead of `batches`. The follower's
+    /// [`Resolver`](crate::node::transfer::Resolver) replaces them with the batches.
     pub references: Vec<ObjectRange>,
 }
 

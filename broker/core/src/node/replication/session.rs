@@ -46,7 +46,7 @@ pub struct FetchSession<P> {
     deferred_until_ms: Option<u64>,
     /// Deferred partitions whose delay has expired.
     overdue: BTreeSet<usize>,
-    /// `None` without a shared tier.
+    /// The transfer objects offered to the follower. `None` if the brokers share no tier.
     offers: Option<Offers>,
     /// Tokens of the partitions whose records are on their way through the bucket.
     awaiting_transfer: BTreeSet<usize>,
@@ -204,9 +204,10 @@ impl<P: LeaderPartition> FetchSession<P> {
             let is_overdue = self.overdue.remove(&token);
             let (update, published) = match partition.poll(&fetch, token) {
                 Poll::Ready(update, published) => (update, published),
-                // Force one response to an offline replica. It discards its damaged log only after
-                // a response, and none may ever be due, because the leader's bounds can stay at
-                // zero until then.
+                // Force one response to an offline replica, which discards its damaged log only
+                // after the leader has responded. Otherwise it might wait forever: the leader's
+                // high watermark and log start can stay at zero until then, leaving nothing to
+                // send.
                 Poll::Pending
                     if partition.lacks_response
                         && image

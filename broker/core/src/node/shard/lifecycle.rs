@@ -39,7 +39,7 @@ pub struct OpenReplica {
     pub config: ReplicaConfig,
     pub role: Role,
     pub tiered: Option<TieredRange>,
-    /// The leader epoch of the partition's last recorded loss.
+    /// The latest leader epoch that began without some committed records.
     pub loss_epoch: LeaderEpoch,
     /// Whether the broker shut down cleanly, so that no recovery is needed.
     pub was_clean_shutdown: bool,

@@ -14,7 +14,7 @@ use super::packer::Packer;
 use crate::ids::BrokerId;
 use crate::node::{PublishedState, lock};
 
-/// The records that were new at one tick.
+/// Packs the records that were new at one tick of the [`Packer`] into transfer objects.
 #[must_use = "fetches wait until the flush has ended"]
 pub struct Flush {
     packer: Arc<Packer>,
@@ -22,7 +22,7 @@ pub struct Flush {
     started_ms: u64,
 }
 
-/// The records of a partition from one offset to the end of its view.
+/// The records to pack from one partition: from an offset to the end of a view of its log.
 #[derive(Clone)]
 pub(super) struct Source {
     pub(super) key: PartitionKey,
@@ -41,7 +41,7 @@ pub struct Upload {
 struct Part {
     source: Source,
     end: Offset,
-    /// `None` if the records are sent directly.
+    /// The position of the batches in the object, or `None` if they are sent directly.
     bytes: Option<Range<usize>>,
 }
 

@@ -20,17 +20,18 @@ pub(super) struct Index {
     pub(super) next_sequence: u64,
 }
 
-/// The packed batches of one partition.
+/// The recent batches of one partition that are in transfer objects.
 pub(super) struct Tail {
     history: History,
-    /// The next flush starts here. Earlier records that are in no extent are sent directly.
+    /// The offset at which the next flush starts. Earlier records that are not in `extents` are
+    /// sent directly.
     pub(super) flushed_end: Offset,
     /// In offset order.
     pub(super) extents: VecDeque<Extent>,
 }
 
-/// The record at an offset cannot change while the leader epoch and the log's generation stay the
-/// same.
+/// Identifies one version of a log's contents. The record at an offset cannot change while the
+/// leader epoch and the log's generation (its number of truncations) stay the same.
 #[derive(Debug, PartialEq, Eq)]
 struct History {
     leader_epoch: Option<LeaderEpoch>,
@@ -63,7 +64,7 @@ pub(super) struct Object {
 #[derive(Debug)]
 pub(super) struct FollowerOffer {
     pub(super) offer: Offer,
-    /// The number of the follower's extents in the object.
+    /// The number of [`Extent`]s in the object that are meant for this follower.
     pub(super) extent_count: usize,
 }
 

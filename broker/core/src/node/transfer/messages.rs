@@ -13,7 +13,7 @@ pub struct ObjectId {
     pub sequence: u64,
 }
 
-/// Whole batches in an object of the stream's leader.
+/// A reference to whole batches within a transfer object that the stream's leader has uploaded.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ObjectRange {
     pub sequence: u64,

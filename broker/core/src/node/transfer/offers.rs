@@ -1,4 +1,5 @@
-//! The leader's record of the objects that one follower holds, and the route of each fetch.
+//! Tracks, on the leader, which transfer objects one follower holds, and decides whether each fetch
+//! is served directly or through the bucket.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,8 +33,8 @@ enum OfferState {
     Downloading {
         extent_count: usize,
     },
-    /// The follower has reported its download. `extent_count` counts the extents that no response
-    /// has referenced yet.
+    /// The follower has downloaded the object. `extent_count` is the number of its extents in the
+    /// object that no response has referenced yet.
     Held {
         extent_count: usize,
     },
@@ -44,7 +45,7 @@ pub(in crate::node) enum Route {
     /// The records await a flush, an upload or a download.
     Wait,
     /// The response itself carries the batches. It stops at `limit`, so that the next fetch can
-    /// start where an extent starts.
+    /// start at the first batch of a transfer object's extent.
     Direct { limit: Offset },
     Bucket {
         references: Vec<ObjectRange>,
@@ -83,7 +84,8 @@ impl Offers {
         }
     }
 
-    /// Offers new objects, and releases used and late ones. Returns `None` if no route has changed.
+    /// Offers new objects to the follower, and releases those that it has used or that are late.
+    /// Returns `None` if nothing has changed that could affect how a fetch is served.
     pub(in crate::node) fn poll(&mut self, now_ms: u64) -> Option<Notices> {
         let state = &mut *lock(&self.packer.state);
         if self.polled_version.replace(state.version) == Some(state.version) {
@@ -185,12 +187,14 @@ impl Offers {
         })
     }
 
-    /// Adds the bytes of a routed response to the measured rate.
+    /// Adds a response's bytes to the measured traffic. Call it for records that are eligible for
+    /// the bucket, whichever way they were sent.
     pub(in crate::node) fn on_sent(&self, bytes: usize, now_ms: u64) {
         lock(&self.packer.state).rate.add(bytes, now_ms);
     }
 
-    /// Takes all consecutive extents that the follower holds, so that it needs no fetch per object.
+    /// Returns references to all consecutive extents from `from` on that the follower has
+    /// downloaded, so that it does not need one fetch per object.
     fn take_references(&mut self, tail: &Tail, from: Offset) -> Option<Route> {
         let mut references = Vec::new();
         let mut end = from;

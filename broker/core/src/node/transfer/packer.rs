@@ -59,14 +59,15 @@ impl Packer {
     }
 
     /// Whether the host must call [`Packer::tick`]. An inactive packer becomes active only when a
-    /// fetch starts to wait.
+    /// fetch starts to wait for a flush.
     pub fn is_active(&self) -> bool {
         let index = &lock(&self.state).index;
         !index.tails.is_empty() || !index.objects.is_empty()
     }
 
-    /// Applies the timeouts, and returns the new records, if any. Call it every
-    /// [`TRANSFER_INTERVAL_MS`](crate::limits::TRANSFER_INTERVAL_MS), after the previous flush has ended.
+    /// Applies the timeouts, and returns a flush of the new records, if there are any. Call it
+    /// every [`TRANSFER_INTERVAL_MS`](crate::limits::TRANSFER_INTERVAL_MS), after the previous
+    /// flush has ended.
     pub fn tick(
         self: &Arc<Packer>,
         now_ms: u64,

@@ -11,8 +11,8 @@ use crate::ids::{BrokerId, Peer};
 use crate::metadata::Image;
 use crate::node::lock;
 
-/// One pass over a listing. Each broker deletes its own objects. The unfenced broker with the lowest
-/// id also deletes those of fenced and removed brokers.
+/// One pass over a listing of transfer objects. Each broker deletes its own objects. The unfenced
+/// broker with the lowest id also deletes those of fenced and removed brokers.
 pub struct Sweep {
     own: Peer,
     first_needed: u64,
@@ -35,7 +35,8 @@ impl Sweep {
         }
     }
 
-    /// Returns the only broker whose objects must be listed, or `None` for all.
+    /// Returns this broker if it deletes only its own objects, or `None` if it must list those of
+    /// all brokers.
     pub fn scope(&self) -> Option<BrokerId> {
         Some(self.own.broker).filter(|own| self.unfenced.first() != Some(own))
     }

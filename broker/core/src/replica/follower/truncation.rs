@@ -25,13 +25,13 @@ pub enum LogMatch {
     /// No truncation makes the logs match, so the follower must start again with an empty log. The
     /// possible causes are:
     ///
-    /// - A recorded data loss reaches below its local start, or into records that have replaced
-    ///   earlier ones.
+    /// - A recorded data loss reaches below its local start, or into records for which compaction
+    ///   has removed earlier ones.
     /// - It has missed tombstones that the leader has removed.
     /// - Lost records may have determined its log start.
     MustCopyAgain,
-    /// This replica was removed, and the leader lacks some of its records after a recorded loss. It
-    /// is not truncated, because it no longer follows the leader.
+    /// This replica was removed, and holds records that the leader lacks because the partition has
+    /// lost them. Its log is not truncated, because it no longer follows the leader.
     HoldsLostRecords,
 }
 
@@ -39,19 +39,21 @@ pub enum LogMatch {
 #[derive(Debug)]
 pub(super) enum Truncation {
     Diverged(Diverged, Offset),
-    /// Removes the transactions that were open at a recorded loss, to copy them from the leader.
+    /// Removes the transactions that were open when the partition lost committed records, so that
+    /// they are copied from the leader again.
     InDoubt(Offset),
 }
 
-/// Whether a truncation would remove records that may have been committed before a recorded loss.
-/// The loss has reset the commit mark, and the old mark may have lagged, so any removed record
-/// counts.
+/// Whether a truncation would remove records that may have been committed before the partition's
+/// last recorded loss. After the loss has reset the commit mark, any removed record counts, because
+/// even the old mark may have lagged behind the commits.
 pub(super) fn removes_lost_records(local: &LocalLog, diverged: &Diverged) -> bool {
     let from = first_difference(local, diverged).max(local.log.local_start());
     local.committed.is_reset() && from < local.log.end()
 }
 
-/// Returns `from` if the follower can truncate to it, or else the reason.
+/// Returns `from` if the follower can truncate its log to that offset, or else the reason why it
+/// cannot.
 pub(super) fn plan(local: &LocalLog, from: Offset) -> Result<Offset, LogMatch> {
     let committed = local.committed.end();
     if from < committed {

@@ -23,7 +23,8 @@ impl Leader {
         self.submit(local, context, append, None, outputs);
     }
 
-    /// `verification` is set if the batch has waited for it.
+    /// Checks and appends a batch. If the batch has waited for the coordinator to verify its
+    /// transaction, `verification` is the result.
     pub(super) fn submit(
         &mut self,
         local: &mut LocalLog,
@@ -131,7 +132,7 @@ impl Leader {
         }
         if let Some(rejection) = read_only::rejection(local) {
             // The batch may be a retry of one that was stored before the topic became read-only.
-            // That must succeed.
+            // Such a retry must succeed.
             let duplicate = self.check_sequence(local, context, append);
             return duplicate.ok().flatten().ok_or(rejection);
         }
@@ -228,9 +229,10 @@ impl Leader {
         }
     }
 
-    /// Whether this leader rejects appends until an intact replica takes over. Its replay has
-    /// skipped damaged batches, so it would not recognise their retries, and would store them
-    /// again. The repair passes the leadership to a replica that knows them.
+    /// Whether this leader rejects appends until an intact replica takes over. It skipped damaged
+    /// batches when it rebuilt its producer state, so it would not recognise retries of them, and
+    /// would store them again. The repair passes the leadership to a replica that knows those
+    /// batches.
     fn defers_to_intact_peer(&self, local: &LocalLog) -> bool {
         self.has_intact_peer && local.log.unreplayed().is_some() && local.log.view().is_damaged()
     }

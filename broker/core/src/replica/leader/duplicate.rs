@@ -20,9 +20,9 @@ pub(super) fn duplicate_of(appended: AppendedBatch, has_append_time: bool) -> Ou
 /// Returns the original outcome if a batch is a retry of the stored batch with the same sequence
 /// numbers.
 ///
-/// If the stored batch must be compared but is damaged or only in the tier, the result is `None`,
-/// because wrongly treating a new batch as a retry would lose its records. A request with a cursor
-/// is the exception.
+/// If the two must be compared, but the stored batch is damaged or only in the tier, the result is
+/// `None`: wrongly treating a new batch as a retry would lose its records. The exception is a
+/// request with a cursor, whose batch counts as a retry if the stored one is only in the tier.
 pub(super) fn match_retry(
     local: &LocalLog,
     append: &Append,
@@ -66,9 +66,9 @@ fn read(log: &Log, appended: &AppendedBatch) -> Option<Batch> {
 /// Whether the batch is from a request with a [`ProduceCursor`](crate::produce::ProduceCursor).
 ///
 /// All earlier batches of such a producer were acknowledged. If the partition lacks them, it has
-/// lost or forgotten them, and no retry will fill the gap. The leader must decide that together
-/// with the append, because a client that took a new producer id instead could store the batch
-/// twice.
+/// lost or forgotten them, and no retry will fill the gap in the sequence numbers. The leader must
+/// accept the gap as part of the append. If it rejected the batch, the client would take a new
+/// producer id, and could store the batch twice.
 pub(super) fn follows_acknowledged(append: &Append) -> bool {
     append.pipeline == PipelinePosition::Resent
         && append.duplicate_match != DuplicateMatch::SameSequences

@@ -35,8 +35,8 @@ impl Leader {
         if marker.outcome == TransactionOutcome::Abort {
             self.check_replayed(&local.log, id)?;
         }
-        // A marker's epoch is at most one above that of its batches. So transactions with an even
-        // lower epoch have ended.
+        // A marker's producer epoch is at most one above that of its transaction's batches. So any
+        // transaction whose epoch is more than one below the marker's has already ended.
         let producer = Producer {
             id,
             epoch: marker.producer_epoch - 1,
@@ -58,8 +58,8 @@ impl Leader {
         self.write_marker(local, context, marker, previous, outputs)
     }
 
-    /// Ends the producer's earlier transaction if its marker was lost, so that it does not take the
-    /// outcome of the next one.
+    /// Ends the producer's earlier transaction if its marker was lost. Otherwise the marker of the
+    /// next transaction would decide the outcome of both.
     pub(super) fn replace_lost_marker(
         &self,
         local: &mut LocalLog,
@@ -82,8 +82,8 @@ impl Leader {
         receipt: Option<Receipt>,
         outputs: &mut Vec<Output>,
     ) -> Result<Outcome, Rejection> {
-        // The receipt is from a later epoch. So the marker is not lost: a newer leader has written
-        // it.
+        // The receipt names a marker from a later leader epoch. So the marker is not lost: a newer
+        // leader has written it, and this one is deposed.
         if receipt.is_some_and(|receipt| receipt.marker.epoch > self.epoch) {
             return Err(Rejection::NotLeader);
         }
@@ -97,8 +97,9 @@ impl Leader {
         self.write_marker(local, context, marker, receipt, outputs)
     }
 
-    /// Returns the damaged offsets that the replay has skipped, if there are other replicas. Those
-    /// trust the offsets in a marker, so a marker must not be derived from a damaged log.
+    /// Returns the damaged offsets that were skipped when the transaction state was rebuilt, but
+    /// only if the partition has other replicas. They trust the offsets in a marker, so the leader
+    /// must not derive a marker from a damaged log.
     fn unreplayed(&self, log: &Log) -> Option<Range<Offset>> {
         log.unreplayed()
             .filter(|_| self.removal_offsets.has_replicas())

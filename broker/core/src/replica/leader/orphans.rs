@@ -17,14 +17,14 @@ use crate::transaction::{
     Serial, TransactionOutcome,
 };
 
-/// The ticket of a marker for which no request waits. Drivers never count this high.
+/// The ticket for appending a marker that no request waits for. Real tickets never get this high.
 const NO_TICKET: Ticket = Ticket(u64::MAX);
 
 #[derive(Debug, Default)]
 pub(super) struct OwnerChecks {
     /// The monotonic time and the log end at the start of the current round.
     round: Option<(u64, Offset)>,
-    /// The length of the previous round.
+    /// The duration of the previous round of owner checks.
     interval_ms: u64,
     checks: BTreeMap<i64, Check>,
 }
@@ -102,8 +102,8 @@ impl OwnerChecks {
         self.round = Some((now_ms, log.end()));
     }
 
-    /// Returns the marker to append, once a receipt shows that a transaction has ended, or all
-    /// coordinators have disowned it.
+    /// Handles a coordinator's answer to an owner check. Returns the marker to append once a
+    /// receipt shows that the transaction has ended, or all coordinators have denied owning it.
     pub(super) fn on_result(
         &mut self,
         log: &Log,

@@ -1,4 +1,4 @@
-//! A read-only partition, whose offsets only its mirror may use.
+//! A read-only partition. Only its mirror may append, because offsets must match the source's.
 
 use headwater_log::planted::{self, Bug};
 
@@ -56,8 +56,8 @@ impl Leader {
         if planted::substitute(Bug::ReadOnlyWritesMarker, is_needed, true) {
             return None;
         }
-        // Without a lease, a newer leader may have batches of the transaction. So may a damaged
-        // part of this log.
+        // The transaction may have batches that this leader cannot see: on a newer leader if the
+        // lease has expired, or in a damaged part of this log.
         if context.lease_expired || local.log.unreplayed().is_some() {
             return Some(Err(Rejection::NotLeader));
         }

@@ -1,4 +1,5 @@
-//! Issues the receipts for markers, and compares returned ones with the log.
+//! Issues a [`Receipt`] for each transaction marker. When the coordinator returns one, compares it
+//! with the log to detect a lost marker.
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::{Log, OpenTransaction};
@@ -8,7 +9,8 @@ use crate::transaction::{
     CommitRun, Decision, Position, Producer, Receipt, Serial, TransactionOutcome,
 };
 
-/// A position before every batch. A receipt with it decides the outcome of no batch.
+/// A position before every batch. A receipt with this marker position decides the outcome of no
+/// batch.
 const NO_MARKER: Position = Position {
     epoch: LeaderEpoch(0),
     offset: Offset::ZERO,
@@ -24,7 +26,8 @@ fn has_marker(log: &Log, receipt: &Receipt) -> bool {
     position(log, receipt.marker.offset) == Some(receipt.marker)
 }
 
-/// Whether the marker of the receipt's serial was lost or [skipped](issue_skipped).
+/// Whether the log lacks the marker of the transaction that the receipt describes, because the
+/// marker was lost or [skipped](issue_skipped).
 fn lacks_serial(log: &Log, producer_id: i64, receipt: &Receipt) -> bool {
     let last = log.transactions().last_marker(producer_id);
     let is_lost = receipt.marker.offset >= log.local_start() && !has_marker(log, receipt);
@@ -39,8 +42,8 @@ pub(super) fn is_inherited(log: &Log, open: &OpenTransaction, epoch: LeaderEpoch
     log.epoch_at(open.last_offset) != Some(epoch)
 }
 
-/// Returns the replacement for a marker that the log lacks. All transactions with a lower epoch than
-/// `producer`'s are known to have ended.
+/// Returns a marker to replace one that the log has lost, if any. The caller guarantees that all
+/// transactions with a lower producer epoch than `producer`'s have ended.
 pub(super) fn lost_marker(
     log: &Log,
     producer: Producer,
@@ -57,8 +60,9 @@ pub(super) fn lost_marker(
             recorded.or(is_fenced.then_some((Serial(0), TransactionOutcome::Abort)))?;
         (open.producer_epoch, serial, outcome)
     } else {
-        // The transaction has no batches here. Write a marker anyway: its serial keeps a late copy
-        // of the lost marker from ending the next transaction.
+        // The transaction has no batches here. Write a marker anyway. It records the transaction's
+        // serial, so that a delayed copy of the lost marker is ignored and cannot end the next
+        // transaction.
         let lost = receipt.filter(|receipt| lacks_serial(log, producer.id, receipt))?;
         (0, lost.serial, TransactionOutcome::Abort)
     };
@@ -102,9 +106,9 @@ pub(super) fn issue(
     }
 }
 
-/// Returns the receipt for a marker that a read-only partition skips. It has the new serial but the
-/// previous marker's position. The producer's next transaction therefore finds the marker missing,
-/// and writes it.
+/// Returns the receipt for a marker that a read-only partition does not write. The receipt has the
+/// new serial but the previous marker's position. So at the producer's next transaction, the leader
+/// finds that the marker is missing, and writes it.
 pub(super) fn issue_skipped(log: &Log, marker: &Marker, previous: Option<Receipt>) -> Receipt {
     let serial = Serial(marker.serial);
     previous
@@ -117,7 +121,8 @@ pub(super) fn issue_skipped(log: &Log, marker: &Marker, previous: Option<Receipt
         })
 }
 
-/// Extends the previous run if it ends at the producer's last marker, or else starts one.
+/// Returns the [`CommitRun`] for the receipt of a commit marker. It extends the previous receipt's
+/// run if that ends at the producer's last marker. Otherwise a new run starts.
 fn run_after_commit(
     log: &Log,
     producer_id: i64,

@@ -11,8 +11,8 @@ use crate::replica::local::LocalLog;
 
 #[derive(Clone, Copy, Debug)]
 struct Report {
-    /// The replica's local tombstone removal offset. 0 until it has fetched since the last role
-    /// update.
+    /// The local tombstone removal offset that the replica has reported. It is 0 until the
+    /// replica's first fetch after the last role update.
     offset: Offset,
     is_in_sync: bool,
 }

@@ -50,7 +50,8 @@ impl Verifications {
             .flat_map(|it| it.appends)
     }
 
-    /// Queues a batch that needs verification, or that follows one which does. Returns any other.
+    /// Queues a batch if it needs verification, or if an earlier batch of its producer is queued.
+    /// Otherwise returns the batch, to be appended now.
     pub(super) fn defer(
         &mut self,
         local: &LocalLog,
@@ -181,8 +182,8 @@ impl Leader {
             Err(error) => Err(*error),
         };
         let mut appends = pending.remove().appends.into_iter().peekable();
-        // The appends that wait for the epoch arrived after the verified batches. Take them out, so
-        // that they stay behind.
+        // Appends that wait for the leader epoch to be stored arrived after the verified batches.
+        // Take them out of their queue and add them back afterwards, to keep the order of arrival.
         let later = self.appends_awaiting_epoch.as_mut().map(std::mem::take);
         while let Some(append) = appends.next_if(|it| claim(it) == Some((transaction, *producer))) {
             self.submit(local, context, append, Some(verification), outputs);

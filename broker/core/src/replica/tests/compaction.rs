@@ -315,7 +315,8 @@ fn ended_while_away(outcome: TransactionOutcome) -> (Harness, Harness) {
     (leader, follower)
 }
 
-/// Compacts the leader's log. Returns a copy that has a filler for the aborted batch, but no marker.
+/// Compacts the leader's log. Returns a follower that has copied the filler that replaced the
+/// aborted batch, but not yet the abort marker.
 fn unfinished_copy(leader: &mut Harness) -> Harness {
     leader.compact();
     let mut copy = compacted_replica();
@@ -328,7 +329,8 @@ fn unfinished_copy(leader: &mut Harness) -> Harness {
     copy
 }
 
-/// Follows from outside the ISR, after a loss in epoch 2.
+/// Makes the replica follow from outside the ISR, after the partition lost committed records in
+/// epoch 2. Returns its fetch.
 fn rejoin(follower: &mut Harness, epoch: u32) -> Fetch {
     let follow = Input::Follow {
         epoch: LeaderEpoch(epoch),

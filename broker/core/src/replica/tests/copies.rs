@@ -16,7 +16,7 @@ fn is_better(other: &Harness, named: &Harness) -> bool {
     copies.best(key, Some(BrokerId(1))) == Some(BrokerId(2))
 }
 
-/// A leader of epoch 2 that has three records of epoch 1, and commits nothing more.
+/// A leader of epoch 2 that has three records of epoch 1, and commits no further records.
 fn second_leader() -> Harness {
     let mut leader = leader_with(&[], &[3]);
     leader.lead(2, &[FOLLOWER]);

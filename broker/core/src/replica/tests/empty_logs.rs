@@ -28,8 +28,8 @@ fn old_leader() -> Harness {
     leader
 }
 
-/// Follows `leader` from outside the ISR until the log is confirmed. It replaces a log that must be
-/// copied again, as the reconciler would.
+/// Makes `follower` follow `leader` from outside the ISR until the leader has confirmed its log. If
+/// the log must be copied again, it is replaced with an empty one, as the reconciler would do.
 fn join_isr(leader: &mut Harness, follower: &mut Harness, epoch: u32, loss_epoch: u32) {
     let follow = |leader: &mut Harness, follower: &mut Harness| {
         let (fetch, _) = follower.run(Input::Follow {
@@ -49,8 +49,8 @@ fn join_isr(leader: &mut Harness, follower: &mut Harness, epoch: u32, loss_epoch
     assert_eq!(follower.end(), TIER_END);
 }
 
-/// Hands the leadership to the new replica until it does not resign, and returns the number of
-/// handovers. Returns `None` if it has resigned after each of them.
+/// Hands the leadership to the new replica again and again, until the replica keeps it. Returns the
+/// number of handovers, or `None` if the replica resigned every time.
 fn handovers_until_moved(loss_epoch: u32) -> Option<u32> {
     let mut old = old_leader();
     let mut new = empty_replica();
@@ -74,10 +74,10 @@ fn a_new_leader_resigns_once_for_an_epoch_without_records() {
     assert_eq!(handovers_until_moved(0), Some(2));
 }
 
-/// This pins a known fault. An empty log cannot show that it was copied after a loss, so it is
-/// discarded whenever it follows a new epoch from outside the ISR. The replica then forgets that it
-/// has resigned, and resigns again. Once a replica applies each loss only once, the result is that
-/// of the test above.
+/// This test documents a known bug. An empty log cannot prove that it was copied after a loss of
+/// records, so it is discarded whenever it follows a new epoch from outside the ISR. The replica
+/// then forgets that it has resigned, and resigns again. The fix is for a replica to handle each
+/// loss only once; the result will then be that of the test above.
 #[test]
 fn after_a_loss_the_leaders_of_an_empty_log_take_turns() {
     assert_eq!(handovers_until_moved(1), None);

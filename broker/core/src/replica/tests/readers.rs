@@ -29,7 +29,8 @@ fn high_watermarks(has_readers: bool, is_delay_over: bool) -> Vec<Offset> {
     )
 }
 
-/// Returns the high watermarks that two fetches at the log end get, before or after the delay.
+/// Sends two fetches at the log end, and returns the high watermarks in the responses.
+/// `is_delay_over` says whether the delay for sending a new high watermark has passed.
 fn high_watermarks_of(
     leader: Harness,
     image: &Image,
@@ -77,7 +78,7 @@ fn only_a_follower_with_readers_gets_a_new_high_watermark_without_delay() {
     assert_eq!(high_watermarks(true, false), [at(3)]);
 }
 
-/// The follower may have ignored the first response.
+/// The leader sends it again because the follower may have ignored the first response.
 #[test]
 fn a_repeated_fetch_gets_the_high_watermark_again() {
     assert_eq!(high_watermarks(false, true), [at(3), at(3)]);

@@ -396,7 +396,7 @@ fn a_leader_that_lost_tiered_records_continues_after_them() {
     assert_eq!(view.leader_epoch, Some(LeaderEpoch(1)));
 }
 
-/// Leadership without other replicas, after a loss in epoch 5.
+/// Returns the input that makes a replica the sole leader, after an unclean election in epoch 5.
 fn lead_after_loss(epoch: u32, tier_epoch: u32, record_epoch: Option<u32>) -> Input {
     Input::Lead {
         has_intact_peer: false,

@@ -361,7 +361,8 @@ pub(super) fn end(
     }
 }
 
-/// Returns the receipt of another replica that has had these transactions, with serials from 1.
+/// Runs transactions with these outcomes, and serials from 1, on another replica. Returns the last
+/// receipt.
 fn receipt_after(outcomes: &[TransactionOutcome]) -> Option<Receipt> {
     let mut harness = leader();
     let mut receipt = None;

@@ -47,7 +47,7 @@ struct Stream {
 }
 
 impl Stream {
-    /// The follower waits at offset 0 for one batch.
+    /// Creates a stream whose leader has written one batch, and whose follower fetches at offset 0.
     fn new(put_cost_bytes: usize) -> Stream {
         let mut image = testing::cluster(2);
         let mut create = testing::create("orders", 1, 2);

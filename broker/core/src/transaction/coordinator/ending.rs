@@ -17,7 +17,7 @@ use crate::transaction::{
     Call, CallResult, CallTarget, Decision, Participant, Phase, Request, Response,
 };
 
-/// Users' log filters name this target, so it stays the same although the module has moved.
+/// The log target is this module's former path, because users' log filters name it.
 const LOG_TARGET: &str = "headwater_core::group::transaction::ending";
 
 impl TransactionCoordinator<'_> {
@@ -185,7 +185,8 @@ impl TransactionCoordinator<'_> {
         }
         self.state.receipts.evict(self.config.bytes_max);
         self.set_state(id, state);
-        // No response waits for these records. If they are lost, the markers are only sent again.
+        // Responses need to wait only for the decision, not for the records just written. If those
+        // are lost, the markers are merely sent again.
         self.state.ids.set_written_end(id, decided_end);
     }
 

@@ -53,8 +53,8 @@ impl From<TransactionError> for Rejection {
 }
 
 impl TransactionCoordinator<'_> {
-    /// Retires the producer ids that a loss may have affected. Otherwise the coordinator would
-    /// issue epochs and serials that it has issued before.
+    /// Retires the producer ids whose latest state may have been in lost records. Otherwise the
+    /// coordinator would issue epochs and serials that it has issued before.
     pub(crate) fn recover_from_loss(&mut self) {
         for id in std::mem::take(&mut self.state.lost_ids) {
             self.retire_producer(&id);

@@ -15,7 +15,7 @@ type Key = (i64, PartitionKey);
 
 #[derive(Debug, Default)]
 pub(super) struct Receipts {
-    /// Each receipt with its key in `by_age`.
+    /// Each receipt, with the key under which `by_age` lists it.
     entries: BTreeMap<Key, (u64, Receipt)>,
     by_age: BTreeMap<u64, Key>,
 }
@@ -40,8 +40,8 @@ impl Receipts {
         Some(*receipt)
     }
 
-    /// Forgets the oldest receipts. This is not written to the log: a replay then remembers more
-    /// receipts, which is harmless.
+    /// Forgets the oldest receipts until the rest fit into `bytes_max`. The eviction is not written
+    /// to the log, so a replay brings some receipts back, which is harmless.
     pub(super) fn evict(&mut self, bytes_max: usize) {
         while self.bytes() > bytes_max
             && let Some((_, key)) = self.by_age.pop_first()

@@ -375,8 +375,9 @@ impl TransactionCoordinator<'_> {
         self.set_state(id, state);
     }
 
-    /// Aborts an open transaction and uses up the producer's epochs. That fences all its instances,
-    /// and the next one gets a producer id that no participant has seen.
+    /// Aborts the open transaction, if any, and marks the producer's epochs as used up. That fences
+    /// all instances of the producer, and the next instance gets a new producer id, which no
+    /// participant has seen.
     pub(super) fn retire_producer(&mut self, id: &TransactionalId) {
         let Some(mut state) = self.state.ids.state(id).cloned() else {
             return;
@@ -415,8 +416,8 @@ impl TransactionCoordinator<'_> {
         self.check_memory(id, bytes, 1)
     }
 
-    /// Checks that the id's tenant may use `added_bytes` more. `halves` is the part of the tenant's
-    /// limit that applies: 1 for a new id, and 2 for participants.
+    /// Checks that the id's tenant may use `added_bytes` more. `halves` is the number of halves of
+    /// the tenant's limit that may be used: 1 when adding an id, and 2 when adding participants.
     fn check_memory(
         &self,
         id: &TransactionalId,

@@ -13,7 +13,8 @@ use crate::names::TransactionalId;
 use crate::step::Ticket;
 use crate::transaction::{Participant, Receipt, Request};
 
-/// `ids` and `receipts` are stored. A restart loses the other fields.
+/// The in-memory state of a transaction coordinator. `ids` and `receipts` are stored in the log. A
+/// restart loses the other fields.
 #[derive(Debug, Default)]
 pub(crate) struct State {
     pub(super) ids: TransactionalIds,
@@ -21,7 +22,8 @@ pub(crate) struct State {
     /// One entry per open or ending transaction.
     pub(super) progress: BTreeMap<TransactionalId, Progress>,
     pub(super) deadlines: BTreeSet<(u64, TransactionalId)>,
-    /// During a replay, the ids whose state was last stored before missing records.
+    /// The ids whose latest state may be lost: the replay has found missing records after their
+    /// last stored change.
     pub(super) lost_ids: BTreeSet<TransactionalId>,
 }
 
@@ -32,7 +34,7 @@ pub(super) struct Progress {
     pub(super) deadline_ms: u64,
     /// The participants that lack their marker, each with the time of the next attempt.
     pub(super) unmarked: BTreeMap<Participant, u64>,
-    /// The receipts of the other participants.
+    /// The receipts from the partitions that have already written their marker.
     pub(super) receipts: Vec<(PartitionKey, Receipt)>,
     /// The requests that wait for the markers, each with its deadline.
     pub(super) waiting: Vec<(Ticket, Request, u64)>,
@@ -80,7 +82,8 @@ impl State {
         self.ids.bytes()
     }
 
-    /// Receipts have a limit of their own, so that they never cause the rejection of a request.
+    /// Returns the memory of the receipts. They have a limit of their own, so that they never cause
+    /// a request to be rejected.
     pub(crate) fn receipt_bytes(&self) -> usize {
         self.receipts.bytes()
     }

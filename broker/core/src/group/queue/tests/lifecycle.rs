@@ -80,7 +80,8 @@ fn the_unreplicated_records_of_a_returning_leader_are_delivered() {
     queue.acquire(1, 0..10);
     queue.acknowledge(1, 0..10, Outcome::Accept).unwrap();
     queue.0.restart();
-    // In the log that the queue has read, epoch 0 ends at offset 3.
+    // The new leader's epoch 0 ends at offset 7. In the log that the queue has read, it ended at
+    // offset 3.
     let leader_epoch = LeaderEpoch(2);
     let end = Offset::new(7);
     let align = Align {

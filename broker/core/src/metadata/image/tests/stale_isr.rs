@@ -10,7 +10,8 @@ use super::*;
 use crate::metadata::{LogEnd, OUTCOMES_LEVEL, RECOVERY_LEVEL, ReplicaHealth};
 use crate::placement::{Copies, LastCopies, LogCopy, Operation};
 
-/// Runs an operation and returns the leader. Each log is a broker, its end and whether it is intact.
+/// Runs an operation and returns the resulting leader. Each reported log is given as its broker,
+/// its end offset and whether it is intact.
 fn run(
     image: &mut Image,
     operation: Operation,

@@ -116,7 +116,8 @@ pub(super) fn commands() -> Vec<Command> {
     vec![command(of_principal.into()), command(of_cluster)]
 }
 
-/// Returns `base` with authentication required, and optional again without accounts and issuers.
+/// Returns two variants of `base`: one that requires authentication, and one in which it is
+/// optional again, without accounts and issuers.
 pub(super) fn images(base: &Image) -> [Image; 2] {
     use QuotaKind::{Connections, ConsumeBytes, Partitions, ProduceBytes, Requests};
     let account = Account {

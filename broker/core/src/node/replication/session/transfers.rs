@@ -7,15 +7,16 @@ use crate::metadata::Image;
 use crate::node::transfer::{Download, Notices, Offers, Packer, Route};
 
 impl<P: LeaderPartition> FetchSession<P> {
-    /// Without a packer, all records are sent directly.
+    /// Enables replication through the bucket. If `packer` is `None`, all records are sent
+    /// directly.
     #[must_use]
     pub fn with_packer(self, packer: Option<Arc<Packer>>) -> FetchSession<P> {
         let offers = packer.map(|packer| Offers::new(packer, self.follower));
         FetchSession { offers, ..self }
     }
 
-    /// Whether transfers are in progress. The packer must then tick, and
-    /// [`FetchSession::poll_transfers`] must be called after each of its changes.
+    /// Whether transfers are in progress. If so, the caller must tick the packer, and call
+    /// [`FetchSession::poll_transfers`] after each change of the packer's state.
     pub fn has_transfers(&self) -> bool {
         !self.awaiting_transfer.is_empty() || self.offers.as_ref().is_some_and(|it| !it.is_empty())
     }
@@ -40,7 +41,7 @@ impl<P: LeaderPartition> FetchSession<P> {
     }
 
     /// Chooses whether a response's records go directly or through the bucket. While they wait for
-    /// the bucket, a response is sent only if consumers on the follower wait for its high
+    /// the bucket, the follower gets a response only if its consumers are waiting for the high
     /// watermark.
     pub(super) fn route(
         &mut self,
