@@ -63,7 +63,7 @@ impl AppendTimeMarker {
 pub(crate) struct AppendTimes {
     /// Reference-counted, so that a `LogView` can share the markers without copying them.
     markers: Arc<Vec<AppendTimeMarker>>,
-    /// Finer markers for the latest appends. They are not persisted.
+    /// Additional markers for the latest appends, at shorter intervals. They are not persisted.
     recent: Arc<Vec<AppendTimeMarker>>,
     /// Upper bound on the append time of all records.
     latest_ms: Option<i64>,
@@ -153,7 +153,8 @@ impl AppendTimes {
         (ms, self.extend(&[(offset, ms)]))
     }
 
-    /// Adds the markers that are in order.
+    /// Adds the given markers, except those that are out of order. Returns the write that stores
+    /// them.
     fn extend(&mut self, markers: &[(Offset, i64)]) -> Option<MarkerWrite> {
         let position = self.file_entries * ENTRY_BYTES as u64;
         let mut bytes = Vec::new();
@@ -205,8 +206,9 @@ impl AppendTimes {
             .max(floor(&self.recent, offset).map(|mark| mark.ms))
     }
 
-    /// Returns the markers that a follower needs to date `offsets`. It needs none if they were all
-    /// appended within a minute, because their upper bound is then precise enough.
+    /// Returns the markers that a follower needs to know when `offsets` were appended. It needs
+    /// none if they were all appended within a minute, because one upper bound on their append time
+    /// is then precise enough.
     pub(crate) fn markers_to_copy(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
         let bounds = self
             .estimate(offsets.start)

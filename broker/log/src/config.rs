@@ -52,7 +52,8 @@ pub struct LogConfig {
     pub index_interval_bytes: u32,
     /// Maximum number of producers whose sequence numbers are tracked.
     pub producers_max: usize,
-    /// `None` limits producers only by their number.
+    /// The log's share of the broker's memory for producer state. With `None`, only the number of
+    /// producers is limited.
     pub producer_share: Option<ProducerShare>,
     /// Set if the topic is compacted, on this disk or in the tier.
     pub compaction: Option<CompactionConfig>,

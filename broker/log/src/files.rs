@@ -33,8 +33,8 @@ pub(crate) fn partition_dir(key: PartitionKey) -> PathBuf {
     partition_dir_text(key).into()
 }
 
-/// Avoids `format!`, which would take several times as long, because every read and append builds a
-/// path.
+/// Returns the path of a partition's directory. Every read and append builds a path, so this avoids
+/// `format!`, which would take several times as long.
 fn partition_dir_text(key: PartitionKey) -> String {
     let mut path = String::with_capacity(PATH_CAPACITY_BYTES);
     path.push_str(TOPICS_DIR);

@@ -63,9 +63,9 @@ pub struct JournalLimits {
     /// open until then. A checkpoint starts at half this number. Once the limit is reached, further
     /// segments bypass the journal and are synced directly.
     pub files_max: usize,
-    /// The journal moves to the next block early, once the current one holds this many bytes for
-    /// each segment that awaits a sync. That keeps the following checkpoint too short to stall the
-    /// syncs of appends.
+    /// The journal moves to the next block early, once the current one holds this many bytes per
+    /// segment that awaits a sync. The checkpoint that follows then has so little to sync that it
+    /// does not stall the syncs of appends.
     pub checkpoint_bytes_per_segment: u64,
     /// A block is filled with zeros ahead of its frames, in steps of this size. Syncing space that
     /// is only preallocated would be slower, because it also commits the file system's own journal.
@@ -109,7 +109,8 @@ struct Block {
     file: Option<Arc<dyn DiskFile>>,
     /// Number of the block's last frame; 0 if it has none.
     last_frame: u64,
-    /// The end of the bytes that were ever written, without the second header.
+    /// The end of the bytes that have ever been written to the block, not counting its second
+    /// header. Space beyond it is filled with zeros before it is used.
     written_end: u64,
 }
 

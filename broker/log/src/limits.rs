@@ -46,11 +46,12 @@ pub(crate) const RETENTION_ROLL_MS_MIN: u64 = 60 * 1000;
 /// Minimum time between two append time markers.
 pub const APPEND_MARKER_MS_MIN: i64 = 60 * 1000;
 
-/// Minimum time between two of the recent markers, which are kept only in memory.
+/// Minimum time between two recent append time markers. These finer markers are kept only in
+/// memory.
 pub(crate) const RECENT_MARKER_MS_MIN: i64 = 1000;
 
-/// Maximum recent markers per partition (2 KiB). With them, the age of a short lag is known to the
-/// second.
+/// Maximum recent append time markers per partition (2 KiB). With them, the time by which a
+/// consumer lags is known to the second, if that time is short.
 pub(crate) const RECENT_MARKERS_MAX: usize = 128;
 
 /// Maximum append time markers per partition (32 KiB). At the limit, old ones are downsampled,
@@ -76,8 +77,8 @@ pub const READ_NOWAIT_BYTES_MAX: usize = 256 * 1024;
 /// directly is just as fast.
 pub const JOURNAL_RUN_BYTES_MAX: u64 = 64 * 1024;
 
-/// A checkpoint syncs about this much in each segment. In measurements, four times as much nearly
-/// doubled the p99 latency of appends.
+/// The number of bytes that a checkpoint of the journal should have to sync in each segment. In
+/// measurements, four times as much nearly doubled the p99 latency of appends.
 pub(crate) const JOURNAL_CHECKPOINT_BYTES_PER_SEGMENT: u64 = 64 * 1024;
 
 /// The step in which the journal is filled with zeros. One step takes 2 ms on a disk with 125
@@ -110,8 +111,8 @@ pub const OPEN_TRANSACTIONS_MAX: usize = 20_000;
 /// snapshot.
 pub(crate) const LAST_MARKERS_MAX: usize = 50_000;
 
-/// Maximum number of markers that are tracked above the high watermark. Beyond it the oldest are
-/// merged, which only delays the last stable offset.
+/// Maximum number of transaction markers that are tracked above the high watermark. Beyond this
+/// number, the oldest are merged, which only makes the last stable offset advance later.
 pub(crate) const UNCOMMITTED_MARKERS_MAX: usize = 1024;
 
 /// A segment rolls once it has aborted this many transactions, which keeps its abort index within
@@ -124,11 +125,11 @@ pub(crate) const ABORTS_CACHED_MAX: usize = 64;
 /// Target memory of one idle partition, with [`PRODUCERS_ADMITTED_MIN`] producers.
 pub const IDLE_PARTITION_BYTES: usize = 8 << 10;
 
-/// A partition accepts this many producers even if their memory is full.
+/// A partition accepts this many producers even if the memory for producer state is full.
 pub const PRODUCERS_ADMITTED_MIN: usize = 8;
 
-/// The batches that are remembered for a producer even when memory is short. A Kafka client never
-/// has more in flight.
+/// The number of batches that are remembered for a producer even when memory is short. A Kafka
+/// client never has more in flight.
 pub(crate) const PRODUCER_BATCHES_RESERVED: usize = 5;
 
 /// Memory of one producer in one partition, with its reserved batches.
@@ -138,6 +139,7 @@ pub(crate) const PRODUCER_BATCH_BYTES: usize = 40;
 /// Memory of a producer's last marker.
 pub(crate) const LAST_MARKER_BYTES: usize = 100;
 
-/// Maximum batches that are read in search of the next record. Each live producer can leave a run
-/// of 16 fillers, so this covers a few producers.
+/// Maximum batches that are skipped in search of the next record. For each live producer,
+/// compaction can leave 16 consecutive fillers (batches without records), so this covers a few
+/// producers.
 pub const SKIPPED_BATCHES_MAX: usize = 64;

@@ -456,8 +456,8 @@ impl Log {
         LogError::io("write", &segment.log_path())(source)
     }
 
-    /// Lends the leader's markers, from [`crate::LogView::copy_append_markers`], to the following
-    /// appends. A second call swaps them out again.
+    /// Swaps in the leader's append time markers, from [`crate::LogView::copy_append_markers`], so
+    /// that the following appends use them. A second call swaps them out again.
     pub fn swap_leader_markers(&mut self, markers: &mut Vec<(Offset, i64)>) {
         std::mem::swap(&mut self.leader_markers, markers);
     }

@@ -10,11 +10,12 @@
 pub enum Bug {
     /// Local copies are deleted as soon as their segment is eligible for upload.
     DropBeforeHead,
-    /// A restored cluster has no topic defaults.
+    /// A restore drops the cluster's topic defaults.
     RestoreDropsDefaults,
     /// A quorum recovery takes only manifests from the bucket.
     RecoveryIgnoresBucket,
-    /// A restore takes the newest offsets, even if their output is lost.
+    /// A restore takes the newest committed offsets, even if the output that the groups produced
+    /// before them is lost.
     RestoreTakesNewestOffsets,
     /// A restore to a point in time takes a follower's append times as exact.
     UntilTrustsAppendTime,
@@ -114,7 +115,8 @@ pub enum Bug {
     LostWritesStayEligible,
     /// A repaired replica returns under the leader epoch in which it reported its discarded log.
     RepairKeepsEpoch,
-    /// A move removes in-sync replicas although none of the remaining ones has shown that it runs.
+    /// A move removes in-sync replicas although none of the remaining ones has proved that its
+    /// broker is running.
     MoveTrustsStoredIsr,
     /// An unclean election does not compare the copies on live disks.
     LiveCopiesIgnored,
@@ -173,8 +175,8 @@ pub enum Bug {
     ClassicCommitUnchecked,
     /// A classic group's generation is sent to its members before it is persisted.
     ClassicGenerationUnwritten,
-    /// The tombstone removal offset ignores the replicas outside the ISR, and none of them is
-    /// copied again.
+    /// The tombstone removal offset ignores the replicas outside the ISR, and one that has missed
+    /// tombstones is not copied again.
     TombstoneRemovalIgnoresAbsent,
     /// A tombstone is removed as soon as every replica has stored it and the leader has compacted it.
     TombstoneRemovalFromStored,
@@ -198,7 +200,8 @@ pub enum Bug {
     TierPassSkipsStep,
     /// A leader appends a transaction's first batch without asking the coordinator.
     NoVerification,
-    /// A leader accepts a verification of a transaction whose marker it already has.
+    /// A leader accepts the verification of a transaction although its log already has that
+    /// transaction's marker.
     VerificationSerialIgnored,
     /// A leader writes a marker again, and so ends the producer's next transaction.
     MarkerSerialIgnored,
@@ -240,7 +243,8 @@ pub enum Bug {
     MirrorKeepsProducer,
     /// A mirror copies aborted batches.
     MirrorIgnoresAborts,
-    /// A checkpoint clamps offsets to the copied records, instead of waiting for all topics.
+    /// A mirror's checkpoint clamps group offsets to the copied records, instead of waiting until
+    /// all topics have been copied that far.
     MirrorClampsOffsets,
     /// A mirror resumes without comparing its last record with the source.
     MirrorSkipsOverlap,
@@ -248,17 +252,19 @@ pub enum Bug {
     ReadOnlyWritesMarker,
     /// A leader accepts mirrored batches in any state of the topic.
     MirrorAppendsAfterPromotion,
-    /// A checkpoint replaces an offset that a client has committed.
+    /// A mirror's checkpoint replaces an offset that a client has committed.
     MirrorOverwritesCommit,
     /// A queue confirms an acknowledgement before it is committed.
     QueueRespondsBeforeCommit,
     /// A failed record is done although its dead letter was not written.
     QueueDoneBeforeDeadLetter,
-    /// A rewrite keeps only a queue's start offsets.
+    /// A rewrite of the coordinator's log keeps only a queue's start offsets, and drops the states
+    /// of its records.
     QueueRewriteForgetsRanges,
     /// An earlier delivery can acknowledge a record that another worker holds.
     QueueAcceptsStaleReceipt,
-    /// A queue keeps the state of offsets that were lost and are assigned again.
+    /// A queue keeps the state of offsets whose records were lost, although new records reuse those
+    /// offsets.
     QueueIgnoresLoss,
     /// A follower accepts a transfer object without comparing its checksum.
     TransferChecksumIgnored,

@@ -30,11 +30,11 @@ pub fn tenant_limit(capacity: usize, used_by_others: usize) -> usize {
 
 #[derive(Debug)]
 pub struct ProducerMemory {
-    /// Includes [`IDLE_PARTITION_BYTES`] for each log.
+    /// The memory limit. It must also cover [`IDLE_PARTITION_BYTES`] for each log.
     limit_bytes: usize,
     used_bytes: AtomicUsize,
     open_logs: AtomicUsize,
-    /// Includes the logs that are about to open.
+    /// The number of logs, including those that are about to open.
     expected_logs: AtomicUsize,
     by_tenant: Mutex<BTreeMap<String, Arc<AtomicUsize>>>,
 }
@@ -89,9 +89,9 @@ impl ProducerMemory {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the usage above which the largest tenants lose producers. It is more than this
-    /// broker ever admits, and new partitions do not lower it. So only producers that other leaders
-    /// have admitted can push the usage this high.
+    /// Returns the total usage above which the largest tenants have producers evicted. It is more
+    /// than this broker ever admits as a leader, and new partitions do not lower it. So only
+    /// producers that other leaders have admitted can push the usage this high.
     fn eviction_bytes(&self) -> usize {
         self.limit_bytes.saturating_add(self.limit_bytes / 3)
     }
@@ -198,8 +198,8 @@ impl Log {
         })
     }
 
-    /// Whether the producer may have been evicted before it expired. The log could then not
-    /// recognise its batch as a duplicate.
+    /// Whether the producer may have been evicted for lack of memory before it expired. The log
+    /// could then not recognise a retry of its batch as a duplicate.
     pub(crate) fn may_have_evicted(&self, producer_id: i64, now: Now) -> bool {
         let evicted = self
             .producer_account
@@ -214,8 +214,8 @@ impl Log {
         account.is_some_and(|it| it.evicted_append_ms.is_some())
     }
 
-    /// If memory is scarce, returns the reduced number of producers that are kept however long they
-    /// are idle.
+    /// The most recent producers are kept however long they are idle. If memory is scarce, returns
+    /// a reduced number of such producers.
     fn retained_when_scarce(&self) -> Option<usize> {
         let account = self.producer_account.as_ref()?;
         let memory = &account.share.memory;
@@ -261,8 +261,8 @@ impl Log {
         let memory = &account.share.memory;
         let used = account.share.tenant_bytes.load(Relaxed);
         let limit = memory.limit_of(used);
-        // Shrink only beyond a margin above the limit. New producers are then rejected before known
-        // ones lose their older batches.
+        // Shrink only once the usage exceeds the limit by a margin. That way, new producers are
+        // rejected before known ones lose their older batches.
         let excess = used.saturating_sub(limit + limit / 16);
         if excess == 0 {
             return;

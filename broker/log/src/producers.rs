@@ -119,7 +119,7 @@ pub(crate) struct Producers {
     trimmed_below: Offset,
     /// Number of remembered batches beyond each producer's reserved ones.
     unreserved_batch_count: usize,
-    /// `shrink_history_by` resumes from here.
+    /// The offset in `by_recency` at which the next `shrink_history_by` resumes.
     shrunk_below: Offset,
     /// A log end offset and the monotonic time at which it was sampled. A producer whose newest
     /// batch is below that offset has been idle at least since that time.
@@ -194,7 +194,8 @@ impl Producers {
         Some(id) <= self.expired_id_max && !self.by_id.contains_key(&id)
     }
 
-    /// Estimates the memory. The coordinators limit that of open transactions.
+    /// Estimates the memory of the producer state. Open transactions are left out, because the
+    /// transaction coordinators limit them.
     pub(crate) fn bytes(&self) -> usize {
         self.by_id.len() * PRODUCER_BYTES
             + self.unreserved_batch_count * PRODUCER_BATCH_BYTES
@@ -401,7 +402,8 @@ impl Producers {
         self.trim_history(PRODUCER_HISTORY_MAX);
     }
 
-    /// Reduces the least recent producers to their newest batch, until `count_max` older batches remain.
+    /// Drops all but the newest batch of each producer, starting with the least recent producer,
+    /// until at most `count_max` older batches remain in total.
     fn trim_history(&mut self, count_max: usize) {
         if self.older_batch_count <= count_max {
             return;
@@ -441,7 +443,8 @@ impl Producers {
         }
     }
 
-    /// Drops the least recent markers and producers.
+    /// Drops the least recent transaction markers and producers, to reduce the memory to
+    /// `bytes_max`.
     pub(crate) fn shrink_to(&mut self, bytes_max: usize) {
         let surplus = |state: &Producers, item_bytes: usize| {
             state.bytes().saturating_sub(bytes_max).div_ceil(item_bytes)

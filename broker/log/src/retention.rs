@@ -158,9 +158,9 @@ impl Log {
         self.segments.len() > 1 && first.is_some_and(|first| first.end_offset() <= start)
     }
 
-    /// Syncs the producer snapshot that replaces the reclaimable segments. Moving the log start has
-    /// normally done that already. The exception is a start inside the active segment, if that
-    /// segment then rolled exactly there.
+    /// Syncs the producer snapshot that holds the state of the segments about to be deleted.
+    /// Normally it was already synced when the log start moved. The exception is a log start that
+    /// moved into the active segment, if that segment then rolled at exactly that offset.
     fn sync_start_producers(&self) -> Result<(), LogError> {
         let base = self.first_base_from(self.durable_local_start());
         let pending = &self.shared.start_producers;

@@ -63,8 +63,9 @@ impl Log {
         }) && self.active().size_bytes() > 0
     }
 
-    /// Dates the active segment by the stored append time of its first record, so that its age
-    /// survives a restart, a truncation and a move. If that time is lost, the segment is due.
+    /// Sets the active segment's age from the stored append time of its first record, so that the
+    /// age survives a restart, a truncation and a move. If that time is lost, the segment becomes
+    /// due for a roll.
     pub fn backdate_active_segment(&mut self, now: Now) {
         let active = self.active();
         if active.size_bytes() == 0 {

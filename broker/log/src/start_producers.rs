@@ -39,7 +39,7 @@ pub(crate) struct PendingProducers {
     pending: Mutex<Option<Arc<StartProducers>>>,
     /// Set if a full disk has rejected the write.
     needs_retry: AtomicBool,
-    /// The offset of the last snapshot that was synced since the log was opened.
+    /// The offset of the last producer snapshot that was synced since the log was opened.
     synced_base: Mutex<Option<Offset>>,
 }
 

@@ -6,8 +6,9 @@
 //! `topics/<uuid>.<partition>.deleted`. An unknown directory is moved to `quarantine/` and never
 //! deleted by the broker: it may be the last copy of a user's data.
 //!
-//! Files are unlinked only after this process has synced the rename, because a killed process may
-//! not have. A power loss could otherwise undo the rename, and keep only some of the unlinks.
+//! Files are unlinked only after this process has synced the rename, because an earlier process may
+//! have been killed before its own sync. A power loss could otherwise undo the rename, and keep
+//! only some of the unlinks.
 
 use crate::disk::create_dir_all_synced;
 use crate::files::{TOPICS_DIR, partition_dir};
@@ -614,7 +615,8 @@ mod tests {
         }
     }
 
-    /// Kills the process after each call of `delete`, and resumes the deletion in the next one.
+    /// Kills the process after each disk call that `delete` makes, and resumes the deletion in a
+    /// new process.
     fn resume_after_each_kill(delete: fn(&mut Trash), dir: &Path, file_count: usize) {
         let disk = setup();
         let (mut trash, _) = Trash::open(env(&disk), |_| TopicDisposition::Keep).unwrap();

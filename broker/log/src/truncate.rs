@@ -108,8 +108,8 @@ impl Log {
         self.unsynced_dir_entry = None;
         active.set_end(end, position);
         active.set_index(None);
-        // The roll that sealed this segment has dropped its age. With the age unknown, treat it as
-        // due for a roll.
+        // This segment is active again, but its age was forgotten when it was sealed. With the age
+        // unknown, treat it as due for a roll.
         if self.active_since_ms.is_none() {
             self.expire_active_segment();
         }

@@ -87,9 +87,9 @@ impl Tier {
 
     /// Writes and verifies an object whose key names a revision.
     ///
-    /// If the stored object is damaged, it stays, and a numbered copy is written that sorts between
-    /// it and the next revision. Replacing it would need a deletion, which can take effect late and
-    /// remove the replacement.
+    /// If the stored object is damaged, it stays, and a numbered copy is written whose key sorts
+    /// between it and the next revision. Replacing the object would need a deletion, which could
+    /// take effect late and remove the replacement.
     async fn put_revision(
         &self,
         key: &str,
@@ -151,8 +151,9 @@ impl Tier {
     }
 
     /// Writes a small object under a key that always has the same contents. An existing object is
-    /// not an error: an earlier attempt succeeded, but its response was lost. The store may have
-    /// received other bytes, so a caller that depends on the contents must read them back.
+    /// not an error: an earlier attempt succeeded, but its response was lost. The bytes may be
+    /// corrupted on the way to the store, so a caller that depends on the contents must read them
+    /// back.
     pub(crate) async fn put(&self, key: &str, bytes: Bytes) -> Result<(), TierError> {
         match self.store().put_if_absent(key, bytes).await {
             Err(error) if error.kind == StoreErrorKind::Exists => Ok(()),

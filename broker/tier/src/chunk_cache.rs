@@ -1,7 +1,8 @@
-//! The cache of segment data.
+//! The cache of segment data, in chunks.
 //!
-//! A chunk stays until its reader has passed it or has left. If such unread chunks fill the cache,
-//! a new one is not admitted, because evicting one of them would mean fetching its bytes twice.
+//! A chunk stays until its reader has read past it or has gone away. If such unread chunks fill the
+//! cache, a new one is not admitted, because evicting one of them would mean fetching its bytes
+//! twice.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -26,7 +27,8 @@ pub(crate) struct Chunk {
 }
 
 impl Chunk {
-    /// If a load fails or is cancelled, the next reader runs its own.
+    /// Returns the chunk's bytes, and loads them if necessary. If a load fails or is cancelled, the
+    /// next reader runs its own.
     pub(crate) async fn get_or_load<E>(
         &self,
         load: impl Future<Output = Result<Bytes, E>>,
@@ -50,7 +52,7 @@ pub(crate) struct ChunkCache {
 
 #[derive(Default)]
 struct State {
-    /// The chunks of an object do not overlap.
+    /// The cached chunks. Those of one object never overlap.
     entries: BTreeMap<ChunkKey, Entry>,
     unread: Queue,
     finished: Queue,
@@ -84,9 +86,9 @@ impl ChunkCache {
         self.lock().bytes()
     }
 
-    /// Returns how much one reader may hold: as much as is still free, but at most half of the
-    /// cache. `n` readers thus settle at `1 / (n + 1)` of the cache each, which leaves a share for
-    /// the next one.
+    /// Returns how many bytes of unread chunks one reader may hold: as much as is still free, but
+    /// at most half of the cache. `n` readers thus settle at `1 / (n + 1)` of the cache each, which
+    /// leaves a share for the next one.
     pub(crate) fn share_bytes(&self) -> u64 {
         (self.capacity_bytes - self.lock().unread.bytes).min(self.capacity_bytes / 2)
     }
@@ -146,7 +148,7 @@ impl ChunkCache {
         }
     }
 
-    /// Advances the cache's clock, and finishes the chunks whose readers have left.
+    /// Advances the cache's clock, and makes the chunks whose readers have gone away evictable.
     pub(crate) fn expire(&self, now_ms: u64) {
         let mut state = self.lock();
         state.now_ms = now_ms;
@@ -195,7 +197,7 @@ impl State {
         chunks.take_while(|it| range.start < it.range.end).collect()
     }
 
-    /// Adds a chunk, or moves it, to the end of a queue.
+    /// Puts a new or existing chunk at the end of the queue of finished or of unread chunks.
     fn insert(&mut self, key: ChunkKey, chunk: Arc<Chunk>, is_finished: bool) {
         self.remove(key);
         self.use_count += 1;

@@ -1,7 +1,8 @@
 //! Compaction of a partition's objects (`docs/internals/format/tier.md`).
 //!
-//! A pass is a sequence of bounded steps. The first steps map the keys. Each later one writes new
-//! objects, which take effect in a manifest that is valid without the steps after it.
+//! A pass is a sequence of bounded steps. The first steps map the keys. Each later step writes new
+//! objects and a manifest that references them. That manifest is valid even if the remaining steps
+//! never run.
 
 mod pass;
 mod rewrite;

@@ -307,8 +307,8 @@ impl Driver {
         self.parts.state.set_overdue_backups(since_ms, due_ms);
     }
 
-    /// Returns the partitions that have missed the recovery point. It needs no response from the
-    /// store, so it also reveals a store that hangs.
+    /// Returns the partitions with changes that have not reached the tier within the recovery
+    /// point. This check sends no request, so it also reveals a store that hangs.
     fn missed_recovery_point(&self) -> Option<MissedRecoveryPoint> {
         let recovery_point_ms = self.parts.settings.recovery_point_ms?;
         let due_ms = self

@@ -24,8 +24,8 @@ impl Tier {
     /// start at or above `limit`. Returns at most `bytes_max` but at least one batch, or nothing at
     /// `limit`. Every batch is verified against its CRC and context.
     ///
-    /// A read stops at the end of a chunk, unless the next chunk was read ahead and fits too. So
-    /// the cache need not keep a partly read chunk for each partition.
+    /// A read stops at the end of a chunk, unless the next chunk was read ahead and fits too. That
+    /// way, the cache need not keep a partly read chunk for each partition.
     ///
     /// # Errors
     /// [`TierError::DataLoss`] if the object that contains `from` is missing, or truncated or
@@ -332,8 +332,8 @@ impl ObjectReader<'_> {
         Batch::verify(bytes.slice(..header.size_bytes), BATCH_BYTES_MAX).ok()
     }
 
-    /// Reads from `position` to the end of a chunk: at least `bytes_min`, unless the object ends
-    /// first. `bytes_wanted` sizes a chunk that must be fetched.
+    /// Reads from `position` to the end of a chunk, and at least `bytes_min` bytes unless the
+    /// object ends first. If a chunk must be fetched, `bytes_wanted` determines its size.
     async fn read_bytes(
         &self,
         position: u64,

@@ -173,9 +173,10 @@ impl Tier {
         Ok(())
     }
 
-    /// Adds the objects of uncommitted manifests that a restore would prefer to the head, and
-    /// returns whether there are any. After a compaction or a repeated upload, such a manifest may
-    /// hold the head's own records in other objects.
+    /// A restore may prefer a manifest that was written but never committed to the committed one
+    /// (the head). Adds the objects of such manifests to `referenced`, and returns whether there
+    /// are any. They must be kept because, after a compaction or a repeated upload, such a manifest
+    /// may hold even the head's records in other objects.
     async fn add_uncommitted(
         &self,
         job: &GcJob,
@@ -204,7 +205,8 @@ impl Tier {
     }
 
     /// Returns the numbers of the manifests above `head`. A listing may be stale and omit some.
-    /// Writers take consecutive numbers, so requesting the next number finds those.
+    /// Writers take consecutive numbers, so the omitted ones are found by requesting each next
+    /// number directly.
     async fn manifests_after(
         &self,
         key: PartitionKey,
@@ -270,7 +272,8 @@ impl Tier {
     }
 
     /// Deletes at most `objects_max` objects of a deleted topic, and returns 0 if it had none left.
-    /// Fails with [`TierError::Held`] while another cluster holds them.
+    /// Fails with [`TierError::Held`] while a cluster that was restored from this one still needs
+    /// them.
     pub async fn delete_topic(
         &self,
         cluster: Uuid,
@@ -286,9 +289,9 @@ impl Tier {
                 .list(&prefix, None, objects_max.min(LIST_PAGE_SIZE))
         };
         let mut listed = list().await?;
-        // An empty listing may be stale, and older than the topic. If objects remained, a recovery
-        // could bring the topic back. So write a marker: a listing that shows it is newer than the
-        // deletion.
+        // An empty listing may be so stale that it predates the topic. If objects remained, a
+        // recovery could bring the topic back. So write a marker object: a listing that shows the
+        // marker is newer than the deletion, and can be trusted.
         if listed.is_empty() && cluster == self.cluster() {
             fence.check_deletion(self, now_ms).await?;
             self.put(&marker, Bytes::new()).await?;

@@ -49,8 +49,8 @@ pub fn topic(cluster: Uuid, topic: Uuid, revision: u64) -> String {
     format!("{cluster}/{topic}/topic-{revision:020}")
 }
 
-/// Key of a temporary object that is written while a topic is deleted. A listing that shows it is
-/// newer than the deletion.
+/// Key of a temporary object that is written while a topic is deleted. Listings can be stale, but
+/// one that shows this object is newer than the deletion.
 pub fn deletion_marker(cluster: Uuid, topic: Uuid) -> String {
     format!("{cluster}/{topic}/deleted")
 }

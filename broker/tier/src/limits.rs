@@ -32,14 +32,15 @@ pub const READ_CHUNKS_MAX: usize = 32;
 /// A chunk that was read ahead can be evicted once its reader has been silent for this long.
 pub const UNREAD_CHUNK_MS_MAX: u64 = 30_000;
 
-/// Maximum concurrent read-ahead requests for chunks, and the most objects in one reader's window.
+/// Maximum number of concurrent read-ahead requests for chunks. It also limits the number of
+/// objects that are read ahead for one reader.
 pub const READ_AHEADS_MAX: usize = 64;
 
-/// The rate for which a reader's window is sized: 1 GiB/s.
+/// The throughput for which a reader's read-ahead window is sized: 1 GiB/s.
 pub const READ_AHEAD_BYTES_PER_MS: u64 = 1024 * 1024;
 
 /// A partition is read ahead by at most this multiple of the bytes that its reader has read in
-/// sequence. So a look at a few records stays cheap.
+/// sequence. That keeps it cheap to read only a few records.
 pub const READ_AHEAD_GROWTH: u64 = 4;
 
 /// If read-ahead requests take longer than this, the link is saturated. More of them would only
@@ -68,8 +69,8 @@ pub const RETRY_MS_MIN: u64 = 500;
 /// Maximum backoff after store failures.
 pub const RETRY_MS_MAX: u64 = 30_000;
 
-/// Minimum interval at which the tier applies a log start moved by delete-records. A recovery point
-/// shortens it.
+/// Minimum interval between the manifests that only apply a log start moved by delete-records. The
+/// interval is shorter if the configured recovery point requires it.
 pub const TRIM_INTERVAL_MS: u64 = 60_000;
 
 /// Maximum age, by the local clock, that the last check for a fence and a newer owner may have when

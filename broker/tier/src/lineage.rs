@@ -23,7 +23,7 @@ const LINEAGE_MAGIC: [u8; 4] = *b"HWTA";
 /// A cluster's name and ancestry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lineage {
-    /// `namespace/name` of its Cluster resource.
+    /// `namespace/name` of the cluster's `Cluster` resource on Kubernetes.
     pub name: Option<String>,
     /// The cluster that it was restored from.
     pub parent: Option<Uuid>,
@@ -39,8 +39,8 @@ pub struct RestoreParameters {
     pub excluded: BTreeSet<Uuid>,
     pub until_ms: Option<i64>,
     pub adopt: bool,
-    /// Whether the restore is a test. A drill replaces no cluster, and a later restore picks it
-    /// only if it names its id.
+    /// Whether the restore is only a test, called a drill. The cluster that a drill creates
+    /// replaces no other, and a later restore picks it only if the user gives its id.
     pub drill: bool,
 }
 

@@ -57,9 +57,10 @@ impl Entry {
         self.segment_bytes + u64::from(self.footer_bytes) + TRAILER_BYTES
     }
 
-    /// Returns the size counted for retention: `segment_bytes`, or 0 if the object starts below
-    /// this entry's range. That happens when a segment grew after an earlier upload and was
-    /// uploaded again, so the two objects overlap. It is also 0 for a truncated entry.
+    /// Returns the size counted for retention, which is normally `segment_bytes`. It is 0 for a
+    /// truncated entry, and if the object starts below this entry's range. The latter happens when
+    /// a segment grew after an earlier upload and was uploaded again, so that the two objects
+    /// overlap.
     pub fn counted_bytes(&self) -> u64 {
         if self.is_truncated {
             return 0;

@@ -175,8 +175,9 @@ impl Footer {
         (entry.copied().unwrap_or(IndexEntry::FIRST), next)
     }
 
-    /// Returns the end of the longest run of whole index intervals from `start` that has at most
-    /// `bytes`, but at least one interval. It is also the end of a batch.
+    /// Returns the position at which a chunk that begins at `start` ends. The chunk consists of
+    /// whole index intervals: as many as fit into `bytes`, but at least one. So it also ends at the
+    /// end of a batch.
     pub(crate) fn chunk_end(&self, start: u64, bytes: u64, segment_bytes: u64) -> u64 {
         if start + bytes >= segment_bytes {
             return segment_bytes;

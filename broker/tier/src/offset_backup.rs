@@ -20,16 +20,18 @@ use crate::{frame, keys, wire};
 
 const MAGIC: [u8; 4] = *b"HWTG";
 
-/// Backups of a given age are thinned out to one per window. A window is at most that age divided
-/// by this.
+/// Older backups are thinned out to one per time window. The window is at most the backups' age
+/// divided by this number.
 const WINDOWS_PER_AGE: u64 = 4;
 
 /// All groups of each coordinator that responded, by partition of the groups topic.
 pub type GroupListings = BTreeMap<u32, Vec<GroupOffsets>>;
 
-/// The backups of one broker's coordinators. Each round lists their groups, calls
-/// [`OffsetBackups::select`], reads the log ends if any listing remains, and calls
-/// [`OffsetBackups::write`]. The broker must hold its lease.
+/// Backs up the offsets of one broker's coordinators.
+///
+/// In each round, the caller lists the coordinators' groups and calls [`OffsetBackups::select`]. If
+/// any listing remains, it reads the log ends. Then it calls [`OffsetBackups::write`]. The broker
+/// must hold its lease.
 #[derive(Default)]
 pub struct OffsetBackups {
     /// The last backup of each coordinator. Its log ends are forgotten once the tier has reached
@@ -38,7 +40,8 @@ pub struct OffsetBackups {
 }
 
 impl OffsetBackups {
-    /// Removes the listings that need no backup. A coordinator without a listing keeps its last one.
+    /// Removes the listings of the coordinators that need no new backup. If a coordinator has no
+    /// listing in this round, its last backup is still remembered.
     pub fn select(&mut self, listings: &mut GroupListings, image: &Image, own_id: BrokerId) {
         let is_own = |partition| coordinator_of(image, PartitionIdx(partition)) == Some(own_id);
         self.written.retain(|&partition, _| is_own(partition));
@@ -87,8 +90,8 @@ impl OffsetBackups {
                 written.log_ends.take_if(|old| is_uploaded(old, image));
                 continue;
             }
-            // Omit the log ends while any broker is older. Such a broker reports no ends, and keeps
-            // only two backups.
+            // Omit the log ends while any broker runs an older version. Such a broker reports no
+            // log ends, and keeps only two backups.
             let log_ends = image
                 .supports_feature_level(RECOVERY_LEVEL)
                 .then(|| log_ends.clone());
@@ -132,7 +135,8 @@ fn is_uploaded(ends: &LogEnds, image: &Image) -> bool {
 }
 
 impl Tier {
-    /// Writes and verifies a backup that sorts after the coordinator's others, and deletes surplus ones.
+    /// Writes and verifies a backup whose key sorts after the coordinator's earlier backups. Then
+    /// deletes the backups that are no longer needed.
     pub(crate) async fn put_offset_backup(
         &self,
         partition: u32,
@@ -194,9 +198,10 @@ impl Tier {
     }
 }
 
-/// Returns the backups to delete: all but the oldest, and the last of each window. Windows are
-/// aligned powers of two, so when they later merge into a wider one, the backup that it needs is
-/// still there.
+/// Returns the backups to delete. The oldest backup and the last one of each time window are kept.
+///
+/// Windows are aligned, and their lengths are powers of two. So when windows later merge into a
+/// wider one, the last backup of the wider window is still there.
 fn surplus(times_ms: &[u64], now_ms: u64) -> Vec<u64> {
     let with_next = times_ms.iter().zip(times_ms.iter().skip(1));
     let surplus = with_next.skip(1).filter(|&(time_ms, next_ms)| {

@@ -148,7 +148,8 @@ pub struct Partition {
     /// Segments and pages of proposed manifests. Even a rejected or abandoned commit may still take
     /// effect until the head changes, so they must not be garbage collected before then.
     proposed_objects: Vec<Uuid>,
-    /// The highest end offset of the manifests that may have been written.
+    /// The highest end offset of any manifest that may have been written, whether or not it was
+    /// committed.
     written_end: Offset,
     /// Whether a restore would prefer an uncommitted manifest, until another one is committed.
     has_newer_manifest: bool,
@@ -225,7 +226,7 @@ impl Partition {
             .or(self.head.map(|head| head.end))
     }
 
-    /// Returns whether the head still has records below `log_start`.
+    /// Returns whether the committed manifest still has records below `log_start`.
     pub fn has_deleted_records(&self, log_start: Offset) -> bool {
         self.head
             .is_some_and(|head| head.start < log_start.min(head.end))
@@ -393,8 +394,9 @@ impl Partition {
         let ready = self.uploads.values().take_while(is_next);
         let uploaded: Vec<UploadedSegment> =
             ready.filter_map(|upload| upload.result.clone()).collect();
-        // A restore can use an uncommitted manifest. A newer but shorter one would hide its
-        // records, so wait until they are uploaded again.
+        // A restore can use a manifest that was written but never committed. A newer manifest that
+        // ends earlier would hide some of its records, so wait until those have been uploaded
+        // again.
         let mut repeated = self.uploads.range(..self.written_end);
         if repeated.any(|(_, upload)| upload.result.is_none()) {
             return;

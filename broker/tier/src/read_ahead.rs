@@ -1,8 +1,8 @@
 //! Loads what a reader is going to read next, across objects and partitions (ADR 45).
 //!
-//! A reader has one window, a number of bytes, for all its partitions. With few partitions, the
-//! window reaches far into each. With many, it holds one read for each of the partitions that are
-//! next in turn.
+//! A reader has one *window* for all its partitions: the number of bytes that may be loaded ahead
+//! of it. With few partitions, the window reaches far into each. With many, it holds one read for
+//! each of the partitions that the reader will visit next.
 
 mod pacer;
 mod positions;
@@ -43,7 +43,8 @@ pub(crate) struct ReadAhead {
 }
 
 impl ReadAhead {
-    /// Returns the bytes that were read in sequence before this offset.
+    /// Notes that a read starts at `from`. Returns the number of bytes that its reader has read in
+    /// sequence up to there.
     pub(crate) fn begin_read(&self, key: PartitionKey, from: Offset) -> u64 {
         let mut positions = self.positions();
         let position = positions.get_or_insert(key, from);
@@ -63,14 +64,15 @@ impl ReadAhead {
 }
 
 impl Tier {
-    /// Returns the turn of a position that is being read ahead, and has not been read since. Lower
-    /// turns entered the window earlier. A reader that may choose should read those first, or its
-    /// window would outgrow the cache.
+    /// If a position is being read ahead and has not been read since, returns its turn: a number
+    /// that is lower for positions whose read-ahead began earlier. A reader that can choose should
+    /// read the lowest turns first. Otherwise the data loaded for it would outgrow the cache.
     pub fn read_ahead_turn(&self, key: PartitionKey, offset: Offset) -> Option<u64> {
         self.read_ahead.positions().get(key, offset)?.turn
     }
 
-    /// Divides the window of a reader that will take `read_bytes` at each of `positions` in turn.
+    /// Divides a reader's read-ahead window among its partitions. The reader will read `read_bytes`
+    /// at each of `positions`, in that order.
     pub fn plan_read_ahead(
         &self,
         positions: &mut dyn Iterator<Item = ReadPosition>,
@@ -89,8 +91,8 @@ impl Tier {
             .filter(|it| !it.offsets.is_empty())
             .take(width)
             .collect();
-        // If there are more partitions than fit into the window, load only one read of each. The
-        // next partitions need the space as soon as that is consumed.
+        // If there are more partitions than fit into the window, load only one read of each. As
+        // soon as a read is consumed, the next partitions need its space.
         let depth_max = if positions.len() < width {
             window / positions.len().max(1) as u64
         } else {
@@ -131,8 +133,8 @@ impl Tier {
         let mut loads = Vec::new();
         while at < position.offsets.end.min(manifest.end) && loads.len() < objects_max {
             let entry = self.entry_at(&manifest, at).await?;
-            // A read from the start of an object needs no index. Not waiting for one lets the
-            // footers of further objects load concurrently.
+            // A read from the start of an object does not need the index in its footer. Do not wait
+            // for the footer then, so that the footers of further objects can load concurrently.
             let mut start = 0;
             if at != entry.base_offset {
                 start = u64::from(self.footer(key, &entry).await?.locate(at).0.position);

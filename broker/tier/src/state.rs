@@ -62,7 +62,7 @@ pub struct Backlog {
     pub segments: u64,
     /// Append time of the newest record in the oldest segment.
     pub since_ms: Option<i64>,
-    /// Size of the later segments, which cannot be uploaded yet.
+    /// Size of the segments after the backlog, which cannot be uploaded yet.
     pub active_bytes: u64,
 }
 
@@ -70,7 +70,7 @@ pub struct Backlog {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shortfall {
     pub uploaded_bytes_per_second: u64,
-    /// The growth of the records that the tier lacks. Never zero.
+    /// The rate at which the data that awaits upload grows. Never zero.
     pub growth_bytes_per_second: u64,
 }
 
@@ -85,7 +85,8 @@ impl Backlog {
     }
 }
 
-/// The partitions whose tier lacks a change that is older than the recovery point.
+/// The partitions with a change that has not reached the tier within the recovery point, the
+/// configured maximum delay.
 #[derive(Clone, Copy, Debug)]
 pub struct MissedRecoveryPoint {
     pub partition_count: usize,
@@ -326,7 +327,8 @@ impl TierState {
         inner.offsets_pending_since_ms = is_pending.then_some(since_ms);
     }
 
-    /// Marks the backups that were pending before `due_ms` as overdue. Both times are monotonic.
+    /// Marks the metadata snapshot and the backup of offsets as overdue if they have been pending
+    /// since before `due_ms`. Both arguments are monotonic times.
     pub(crate) fn set_overdue_backups(&self, snapshot_pending_since_ms: Option<u64>, due_ms: u64) {
         let is_overdue = |since_ms: Option<u64>| since_ms.is_some_and(|ms| ms < due_ms);
         let mut inner = self.lock();

@@ -256,7 +256,7 @@ impl Tier {
         }
     }
 
-    /// Returns a footer if that needs no request.
+    /// Returns an object's footer if it is cached.
     pub(crate) fn cached_footer(&self, entry: &Entry) -> Option<Arc<Footer>> {
         match self.meta.get(&MetaKey::Footer(entry.upload_id))? {
             Meta::Footer(footer) => Some(footer),

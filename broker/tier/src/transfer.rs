@@ -1,5 +1,6 @@
-//! The store requests of replication through the bucket. No manifest references a transfer object, so
-//! neither ownership nor holds apply.
+//! The store requests for transfer objects, which carry replicated batches through the bucket. No
+//! manifest references a transfer object, so the rules that protect tiered objects (ownership and
+//! holds) do not apply.
 
 use bytes::Bytes;
 use futures::future::try_join_all;
@@ -12,14 +13,14 @@ impl Tier {
     pub async fn put_transfer(&self, upload: Upload) -> Result<(), StoreError> {
         let key = keys::transfer(self.cluster(), upload.object);
         match self.store().put_if_absent(&key, upload.bytes).await {
-            // An earlier attempt of this request has succeeded. Even if the object had other bytes,
-            // followers would reject them by their checksum.
+            // The object exists, so an earlier attempt of this request has succeeded. It needs no
+            // verification: if its bytes were wrong, followers would reject them by their checksum.
             Err(error) if error.kind == StoreErrorKind::Exists => Ok(()),
             result => result,
         }
     }
 
-    /// The result is not yet verified.
+    /// Downloads the range that `offer` names. The caller must verify its checksum.
     pub async fn read_transfer(&self, offer: &Offer) -> Result<Bytes, StoreError> {
         let key = keys::transfer(self.cluster(), offer.object);
         self.store()

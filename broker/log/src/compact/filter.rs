@@ -15,7 +15,8 @@ pub struct PassResult {
     /// See [`KeyMap::end`].
     pub mapped_end: Offset,
     pub is_map_full: bool,
-    /// The last committed record that the mapping has reached, at most `mapped_end`.
+    /// The offset of the last committed record that the pass has read while mapping keys. It is at
+    /// most `mapped_end`.
     pub last_record: Option<Offset>,
     /// Offset after the last batch that was filtered.
     pub filtered_end: Offset,
@@ -149,8 +150,9 @@ impl Filter {
                 self.result.removed_records += u64::from(removed);
                 Some(filtered)
             }
-            // Keep even a deleted batch as it is: a new replica copies the whole segment, and its
-            // log may start lower than this one.
+            // The batch could not be filtered, but lies below the log start, so it does not count
+            // as unreadable. Keep it unchanged: a new replica copies the whole segment, and its log
+            // may start lower than this one.
             _ if header.end_offset() <= self.deleted_end => None,
             Ok(Retained::Some(_)) | Err(_) => {
                 self.mark_unreadable(header.base_offset);

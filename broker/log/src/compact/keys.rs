@@ -111,7 +111,8 @@ impl KeyMap {
         self.end = header.end_offset();
     }
 
-    /// Passes over offsets that have no readable keys.
+    /// Advances the end of the mapped offsets to `end`, past offsets that have no readable keys.
+    /// Does nothing if the map is full.
     pub fn skip_to(&mut self, end: Offset) {
         if !self.is_full {
             self.end = self.end.max(end);

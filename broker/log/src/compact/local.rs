@@ -57,15 +57,16 @@ impl Log {
         self.compaction.swap_count
     }
 
-    /// Returns the end of the records that compaction has relied on. Any record below it may have
-    /// replaced an earlier one, and any marker may have been applied to its batches. If one of them
-    /// is lost, this log differs from other replicas.
+    /// Returns the end of the records that compaction has relied on. A record below it may have
+    /// caused the removal of an earlier record with its key, and an abort marker below it may have
+    /// caused the removal of its transaction's batches. If the partition loses such a record,
+    /// truncating cannot make this log match the other replicas.
     pub fn referenced_end(&self) -> Offset {
         self.compaction.stored.referenced_end
     }
 
-    /// Prepares to copy compacted batches from a leader with this referenced end. If that changes
-    /// anything, the next append needs a new [`Log::begin_epoch`].
+    /// Raises [`Log::referenced_end`] to the leader's, before compacted batches are copied from
+    /// that leader. If the value changes, the next append needs a new [`Log::begin_epoch`].
     pub fn raise_referenced_end(&mut self, to: Offset) {
         if to > self.referenced_end() {
             self.change_compaction().referenced_end = to;
@@ -98,8 +99,9 @@ impl Log {
         };
     }
 
-    /// Lowers an inherited tombstone removal offset to that of another leader, whose log may be
-    /// dirty beyond it. If that changes anything, the next append needs a new [`Log::begin_epoch`].
+    /// Lowers a tombstone removal offset that was inherited from one leader to that of the next
+    /// leader, whose log may not be compacted that far. If that changes anything, the next append
+    /// needs a new [`Log::begin_epoch`].
     pub fn lower_inherited_tombstone_removal_offset(&mut self, tombstone_removal_offset: Offset) {
         let first_dirty_offset = tombstone_removal_offset.max(self.end());
         if first_dirty_offset < self.compaction().first_dirty_offset {

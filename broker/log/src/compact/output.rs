@@ -61,7 +61,8 @@ impl OutputSegment {
         }
     }
 
-    /// Adds unindexed bytes before the first batch, which starts at `end`.
+    /// Copies damaged bytes to the start of the output, without indexing them. The first valid
+    /// batch follows at the offset `end`.
     pub(super) fn push_damage(&mut self, bytes: &[u8], end: Offset) {
         self.offsets.end = end;
         self.buffer.extend_from_slice(bytes);

@@ -84,8 +84,8 @@ impl From<LogError> for PassError {
 #[derive(Clone, Debug)]
 struct Input {
     offsets: Range<Offset>,
-    /// The first offset that can be read. It is above `offsets.start` if deleted records are
-    /// damaged, because no repair replaces those.
+    /// The first offset that can be read. It is above `offsets.start` if the segment has damage
+    /// below the log start, because deleted records are never repaired.
     readable_start: Offset,
     size_bytes: u64,
     /// It is damaged, and is left for the repair.
@@ -106,8 +106,9 @@ enum Position {
         next: Offset,
         filtered_end: Offset,
     },
-    /// The damaged bytes below [`Input::readable_start`] are copied as they are. A new replica
-    /// skips damage, but would mistake a filler in its place for compacted records.
+    /// Copies the damaged bytes below [`Input::readable_start`] unchanged. A filler must not
+    /// replace them: a new replica skips damage, but would take a filler to mean that the records
+    /// were compacted.
     CopyDamage {
         size_bytes: u64,
         filtered_end: Offset,
@@ -269,8 +270,9 @@ impl Work {
         from: Offset,
     ) -> Result<(impl Iterator<Item = Batch> + use<>, u64), PassError> {
         let (bytes, aborted) = self.read(from)?;
-        // The filter applies the outcomes of transactions, whose markers may lie anywhere below
-        // `committed`. So the referenced end must cover all of that.
+        // The filter relies on the outcomes of transactions, whose markers may lie anywhere below
+        // `committed`. So raise `referenced_end`, the end of the records that compaction has relied
+        // on, to `committed`.
         if self.stored.referenced_end < self.committed && transactional_range(&bytes).is_some() {
             self.stored.referenced_end = self.committed;
             self.write_state()?;
@@ -394,8 +396,8 @@ impl Work {
         Ok((position, worked(read_bytes, written_bytes)))
     }
 
-    /// Starts the output with the damaged bytes. They always come first, because only the first
-    /// segment has deleted records.
+    /// Starts the output segment with the damaged bytes. They always come first, because they
+    /// belong to deleted records, which only the first segment has.
     fn copy_damage(
         &mut self,
         input: &Input,

@@ -16,11 +16,12 @@ pub struct Progress {
     /// Tombstones below this offset may be removed, because no copy of the partition has held the
     /// values that they delete for the delete retention time.
     pub tombstone_removal_offset: Offset,
-    /// The [last record](PassResult::last_record) and the wall-clock time at the end of some passes,
-    /// oldest first. `tombstone_removal_offset` advances through these offsets, so a log keeps its
-    /// last record and the markers after it.
+    /// For some of the finished passes, oldest first: the offset of the [last
+    /// record](PassResult::last_record), and the wall-clock time at which the pass ended.
+    /// `tombstone_removal_offset` advances only through these offsets, so a log always keeps its
+    /// last record and the transaction markers after it.
     pub passes: Vec<(Offset, i64)>,
-    /// There is no tombstone below this offset. With `None`, there is none below
+    /// A lower bound on the offset of the first tombstone. `None` if there is no tombstone below
     /// `first_dirty_offset`.
     pub first_tombstone: Option<Offset>,
     /// The first batch that the last pass could not decode or rewrite. It may hold an old value of
@@ -33,8 +34,8 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Returns the offset below which this copy allows tombstones to be removed: the last record
-    /// that had been compacted `delete_retention_ms` ago.
+    /// Returns the offset below which this copy of the partition allows tombstones to be removed.
+    /// It is the offset of the last record that was compacted at least `delete_retention_ms` ago.
     pub fn local_tombstone_removal_offset(&self, now: Now, delete_retention_ms: u64) -> Offset {
         let retention_ms = planted::substitute(Bug::TombstoneAgeIgnored, delete_retention_ms, 0);
         let is_aged = |(_, ms): &&(Offset, i64)| now.is_expired(Some(*ms), Some(retention_ms));
@@ -67,7 +68,8 @@ impl Progress {
 
     /// Records a pass whose output has replaced its input.
     pub fn record_pass(&mut self, result: &PassResult, wall_ms: i64) {
-        // A pass that stops below `first_dirty_offset` has learned nothing about the rest.
+        // A pass that stops below `first_dirty_offset` has not seen the later records, so keep what
+        // earlier passes found among them.
         let is_partial = result.filtered_end < self.first_dirty_offset;
         let unseen = |first: Option<Offset>| first.filter(|_| is_partial);
         let unseen_tombstone = unseen(self.first_tombstone).map(|it| it.max(result.filtered_end));

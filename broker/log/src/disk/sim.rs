@@ -34,7 +34,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tree::Tree;
 
-/// So large that no simulation can fill it, because a simulated disk's pages are in memory.
+/// The default capacity of a simulated disk. No simulation can fill it, because the disk's pages
+/// are in memory.
 pub const DEFAULT_CAPACITY_BYTES: u64 = 1 << 40;
 
 /// A simulated data directory. Clones share the same disk; `snapshot` and `crash` create
@@ -104,7 +105,7 @@ impl SimDisk {
             .unwrap_or_default()
     }
 
-    /// Like `take_snapshots`, and records no further ones.
+    /// Like `take_snapshots`, but also stops recording snapshots.
     pub fn finish_snapshots(&self) -> Vec<SimDisk> {
         self.lock().snapshots.take().unwrap_or_default()
     }

@@ -335,7 +335,7 @@ fn directories_and_files_are_not_mistaken_for_each_other(disk: &dyn Disk) {
         Some(io::ErrorKind::IsADirectory)
     );
     match error_kind(disk.remove_file(dir)) {
-        // POSIX specifies EPERM.
+        // For unlinking a directory, POSIX specifies `EPERM`. Linux returns `EISDIR` instead.
         Some(io::ErrorKind::PermissionDenied) if cfg!(not(target_os = "linux")) => {}
         kind => assert_eq!(kind, Some(io::ErrorKind::IsADirectory)),
     }

@@ -1,8 +1,9 @@
 //! The abort index of a segment: the transactions that its markers abort
 //! (`docs/internals/format/log.md`).
 //!
-//! It covers a prefix of the segment. While it is up to date, the writer extends it. Otherwise a
-//! reader extends it on demand. So a topic without transactions never loads or stores one.
+//! The index covers a prefix of the segment. If that prefix reaches the segment's end, the writer
+//! extends the index as it appends. Otherwise a reader extends it on demand. So a topic without
+//! transactions never loads or stores an index.
 
 use std::ops::Range;
 

@@ -17,7 +17,7 @@ use crate::{AbortedTransaction, AbortedTransactions, LogError, transactional_ran
 struct Search {
     offsets: Range<Offset>,
     found: Vec<AbortedTransaction>,
-    /// The highest last stable offset of the indexes so far.
+    /// The highest last stable offset in the abort indexes that were searched so far.
     last_stable_offset: Offset,
     undecided: Option<Range<Offset>>,
 }
@@ -63,8 +63,9 @@ impl LogView {
         aborted.map_err(|error| self.0.classify_error(error, from))
     }
 
-    /// Replaces the aborted batches of a read with fillers. The read must be below the last stable
-    /// offset. It is cut short where the outcome of a batch is lost. Blocking.
+    /// Replaces the aborted batches of a read with fillers (batches without records). The read must
+    /// be below the last stable offset. It is cut short at a batch whose transaction outcome is
+    /// lost. Blocking.
     pub fn hide_aborted(&self, mut slice: ReadSlice) -> Result<ReadSlice, LogError> {
         let Some(offsets) = transactional_range(&slice.bytes) else {
             return Ok(slice);

@@ -13,8 +13,8 @@ impl LogView {
         self.0.append_times.estimate(offset)
     }
 
-    /// Advances `offset` past fillers and transaction markers, as far as they are readable and
-    /// nearby. Blocking.
+    /// Advances `offset` past fillers and transaction markers. Stops early at an unreadable batch,
+    /// or after a limited number of batches. Blocking.
     pub fn skip_to_records(&self, mut offset: Offset) -> Offset {
         let view = &*self.0;
         for _ in 0..SKIPPED_BATCHES_MAX {
@@ -32,8 +32,8 @@ impl LogView {
         offset
     }
 
-    /// Returns the markers that a follower needs with `offsets`. A follower that keeps up needs
-    /// none.
+    /// Returns the append time markers that a follower needs when it copies `offsets`. A follower
+    /// that keeps up needs none.
     pub fn copy_append_markers(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
         self.0.append_times.markers_to_copy(offsets)
     }

@@ -157,7 +157,7 @@ fn damage_among_deleted_records_holds_back_no_pass() {
         let segment = Log::dir(KEY).join(format!("{:020}.log", 0));
         fixture.disk.corrupt(&segment, position, 1);
         let compact_fully = |log: &mut Log| {
-            // The first pass of a process may end when it finds the damage.
+            // The first pass after the log is opened may be cancelled when it discovers the damage.
             for is_first in [true, false, false] {
                 let request = PassRequest {
                     step_bytes: 250,

@@ -12,9 +12,9 @@ impl Driver {
     /// Probes the store and takes ownership of the objects, if that has not succeeded yet or the
     /// store has since returned a permanent error.
     ///
-    /// Otherwise it sends a test request in two cases. If a kind of request is failing and none has
-    /// been sent recently, that detects the recovery. If the store has been silent, it detects a
-    /// hang.
+    /// Otherwise it sends a test request in two cases. One is that a kind of request is failing and
+    /// none has been sent recently; the test detects when the store works again. The other is that
+    /// the store has been silent; the test detects a hang.
     pub(super) fn probe(&mut self) {
         let now = self.parts.host.now();
         if self.is_probing || now.monotonic_ms < self.next_probe_at_ms {

@@ -11,9 +11,9 @@ use crate::bucket::Snapshot;
 /// Maximum delay before a new or changed topic is uploaded. It is short, because a restore cannot
 /// recover the data of a topic that is in no snapshot.
 ///
-/// Changes of the topic defaults have the same delay. So do security changes, or a restore could
-/// bring back a revoked user. Changes that only advance tier heads are frequent, so they wait for
-/// `tier.snapshot_interval`.
+/// Changes of the topic defaults have the same delay. So do security changes, because otherwise a
+/// restore could bring back a revoked user. Changes that only advance tier heads are frequent, so
+/// they wait for `tier.snapshot_interval`.
 const TOPIC_DELAY_MS: u64 = 1_000;
 
 /// Tracks which metadata has been uploaded.
@@ -82,7 +82,9 @@ impl Snapshots {
         })
     }
 
-    /// Returns the time since which the bucket lacks a change. Only the quorum leader knows it.
+    /// Returns the time since which the bucket's snapshot has been behind the metadata. Returns
+    /// `None` if it is current, or if this broker is not the quorum leader, which alone uploads
+    /// snapshots.
     pub(super) fn track_pending(
         &mut self,
         image: &Image,

@@ -9,8 +9,8 @@ use crate::state::{Backlog, Shortfall};
 /// If the store keeps up, each segment is uploaded within this time.
 const UPLOAD_DELAY_MS_MAX: u64 = 10_000;
 
-/// Bounds on the period over which the rates are measured. There must be a backlog throughout that
-/// period.
+/// Minimum and maximum length of the period over which the rates of producing and uploading are
+/// measured. A period counts only if there is a backlog throughout.
 const PERIOD_MS_MIN: u64 = 20_000;
 const PERIOD_MS_MAX: u64 = 60_000;
 
@@ -73,7 +73,9 @@ impl BacklogTrend {
 mod tests {
     use super::*;
 
-    /// Returns the first shortfall and its second. Segments are sealed in bursts of `sealed` bytes.
+    /// Simulates producing and uploading at these rates per second. Returns the first reported
+    /// shortfall, and the second at which it occurs. Segments are sealed in bursts of `sealed`
+    /// bytes.
     fn first_shortfall(produced: u64, uploaded: u64, sealed: u64) -> Option<(u64, Shortfall)> {
         let mut trend = BacklogTrend::default();
         let mut backlog = Backlog::default();

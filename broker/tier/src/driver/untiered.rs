@@ -1,4 +1,5 @@
-//! The age of a partition's oldest committed record, or deletion of records, that the tier lacks.
+//! Tracks the age of a partition's oldest change that the tier lacks: a committed record, or a
+//! deletion of records.
 
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;
@@ -15,7 +16,8 @@ const SEGMENTS_MAX: usize = 64;
 /// The log records append times only once a minute, so the driver notes when it first sees a segment.
 #[derive(Default)]
 pub(super) struct UntieredRecords {
-    /// The first offset of each segment that waits, and the bounds of its append time.
+    /// For each segment that awaits its upload: its first offset, and the bounds of that record's
+    /// append time.
     segments: VecDeque<(Offset, RangeInclusive<i64>)>,
     /// A log start that the tier has not reached, and the wall time at which it was seen.
     deletion: Option<(Offset, i64)>,
@@ -44,8 +46,8 @@ impl UntieredRecords {
         }
     }
 
-    /// Notes when the tier first lagged behind a deletion of records. `log_start` is `None` unless
-    /// the tier has records below it.
+    /// Notes the time from which the tier has lagged behind a deletion of records. Pass the
+    /// `log_start` only if the tier still has records below it, and `None` otherwise.
     pub(super) fn observe_deletion(
         &mut self,
         log_start: Option<Offset>,
@@ -74,9 +76,9 @@ impl UntieredRecords {
         self.segments.front().map(|(_, times)| *times.start())
     }
 
-    /// Returns an upper bound on the time of the oldest untiered record or deletion. A new leader's
-    /// lower bounds can be far too early, so with those, every election would seem to miss a short
-    /// recovery point.
+    /// Returns an upper bound on the time of the oldest record or deletion that the tier lacks. A
+    /// lower bound would not do: on a new leader it can be far too early, so every election would
+    /// seem to miss a short recovery point.
     pub(super) fn oldest_change_ms(&self) -> Option<i64> {
         let appended_ms = self.segments.front().map(|(_, times)| *times.end());
         appended_ms

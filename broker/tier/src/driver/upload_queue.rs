@@ -32,7 +32,7 @@ struct Waiting<T> {
 
 struct Finished {
     time_ms: u64,
-    /// The part of the upload that was sent within one period.
+    /// The size of the upload. If it took longer than [`PERIOD_MS`], only the share of one period.
     bytes: u64,
 }
 

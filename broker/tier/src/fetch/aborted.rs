@@ -45,9 +45,9 @@ impl Tier {
                         .to_owned(),
                 });
             };
-            // Limit each abort to this object's offsets. After an accepted loss, later offsets may
-            // belong to other transactions, and a transaction that an earlier object has as
-            // committed may have been aborted since.
+            // Apply each abort only to the offsets of the object that lists it. After a loss of
+            // committed records, later offsets may belong to other transactions. Also, a
+            // transaction that an earlier object has as committed may have been aborted since.
             let aborted = footer
                 .aborted
                 .as_slice()

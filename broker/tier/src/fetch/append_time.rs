@@ -7,14 +7,17 @@ use headwater_record::{Offset, headers};
 use crate::error::TierError;
 use crate::tier::Tier;
 
-/// Maximum footers that are searched for a marker. A partition with more objects between two
-/// markers fills an object within seconds, so the object's own time is precise enough.
+/// Maximum number of object footers that are searched for an append time marker. If a partition has
+/// more objects between two markers, it fills an object within seconds, so the object's own append
+/// time is precise enough.
 const FOOTERS_MAX: usize = 16;
 
 impl Tier {
-    /// Returns the time of the last marker at or below `offset`, or else the upper bound of its
-    /// object. `local_ms` is a replica's lower bound. That can be far too early, if the replica has
-    /// never had the record.
+    /// Estimates when the record at `offset` was appended. The estimate is the time of the last
+    /// append time marker at or below `offset`, or else the latest append time of its object.
+    ///
+    /// `local_ms` is the lower bound that the local replica knows. It can be far too early if the
+    /// replica has never had the record.
     pub async fn append_time_ms(
         &self,
         key: PartitionKey,

@@ -21,7 +21,7 @@ use crate::tier::Tier;
 /// An offset and the timestamp of its record.
 type Match = Option<(Offset, i64)>;
 
-/// Runs [`Batch::find_time`] for these offsets.
+/// A function that runs [`Batch::find_time`] on a batch, within a range of offsets.
 type BatchSearch<'a> = dyn Fn(Batch, Range<Offset>) -> BoxFuture<'static, Match> + Sync + 'a;
 
 struct Lookup<'a> {
@@ -67,8 +67,9 @@ impl Tier {
         .await
     }
 
-    /// Like [`Tier::find_time`], but passes each batch above `decoded_bytes_max` to `search_large`.
-    /// Such a search can take seconds, so a broker runs it on another thread.
+    /// Like [`Tier::find_time`], but passes each batch whose decoded size exceeds
+    /// `decoded_bytes_max` to `search_large`. Searching such a batch can take seconds, so a broker
+    /// does it on another thread.
     pub async fn find_time_with(
         &self,
         key: PartitionKey,

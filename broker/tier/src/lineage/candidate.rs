@@ -11,7 +11,7 @@ use crate::{bucket, keys};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Candidate {
     pub cluster: Uuid,
-    /// `None` if it is damaged, or the cluster has none.
+    /// The cluster's name and ancestry. `None` if that object is damaged or missing.
     pub lineage: Option<Lineage>,
     pub is_lineage_damaged: bool,
     /// The revision of its newest snapshot, even of a damaged one.
@@ -73,8 +73,9 @@ impl Candidate {
             .is_some_and(|lineage| lineage.parameters.drill)
     }
 
-    /// Whether this cluster was restored from `other`. Older versions wrote no lineage, so a hold
-    /// or a fence is the only evidence of their restores.
+    /// Whether this cluster was restored from `other`. Older versions wrote no lineage. The only
+    /// evidence of their restores is the hold or the fence with which they protected the objects of
+    /// `other`.
     pub(super) fn descends_from(&self, other: &Candidate) -> bool {
         self.parent() == Some(other.cluster)
             || self
@@ -85,9 +86,9 @@ impl Candidate {
             || other.adopter == Some(self.cluster.to_string())
     }
 
-    /// Whether this cluster has replaced `other`, and `other` has written no snapshot since. This
-    /// cluster must have a snapshot of its own, because before that the bucket may have only some
-    /// of its topics.
+    /// Whether this cluster has replaced `other`, and `other` has written no snapshot since. It
+    /// counts as a replacement only once it has a snapshot of its own, because until then the
+    /// bucket may have only some of its topics.
     pub fn succeeds(&self, other: &Candidate) -> bool {
         let seen = self
             .lineage

@@ -1,5 +1,7 @@
-//! Chooses the cluster to restore: the only one without a successor. The time of the last write is
-//! no guide, because a forgotten drill can write later than the cluster that it copied.
+//! Chooses the cluster to restore: the only one that no other cluster has replaced.
+//!
+//! The time of the last write is no guide, because a forgotten test restore (a drill) can write
+//! later than the cluster that it copied.
 
 use std::collections::BTreeSet;
 
@@ -7,17 +9,18 @@ use uuid::Uuid;
 
 use super::{Candidate, Lineage, RestoreParameters};
 
-/// The search of a new cluster for its source.
+/// The criteria by which a new cluster chooses the cluster to restore from.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Search {
-    /// The id of the cluster being created. A fence that it left in an earlier attempt does not
-    /// exclude a candidate.
+    /// The id of the cluster being created. A candidate that this cluster itself fenced, in an
+    /// earlier attempt to restore, can still be chosen.
     pub new_cluster: Uuid,
-    /// The name of a Cluster resource. The resource keeps its `restoreFrom` after a restore, and is
-    /// used again after the next disaster. So with a name, `parameters.cluster` also stands for
-    /// that cluster's successors, and `parameters.until_ms` applies only once.
+    /// The name of the `Cluster` resource on Kubernetes. The resource keeps its `restoreFrom` after
+    /// a restore, and is used again after the next disaster. So if a name is set,
+    /// `parameters.cluster` also matches that cluster's successors, and `parameters.until_ms`
+    /// applies only to the first restore.
     pub name: Option<String>,
-    /// Whether the new cluster may start empty if the bucket has none of its name.
+    /// Whether the new cluster may start empty if the bucket has no cluster with its name.
     pub is_optional: bool,
     pub parameters: RestoreParameters,
 }
@@ -27,7 +30,8 @@ pub struct Search {
 pub struct Choice {
     /// The new cluster's lineage. Its parent is the cluster to restore, or `None` for a first start.
     pub lineage: Lineage,
-    /// The point in time to restore to. `None` if the parent was itself restored to that time.
+    /// The point in time to restore to. `None` if the cluster to restore was itself already
+    /// restored to the requested time.
     pub until_ms: Option<i64>,
 }
 
@@ -43,7 +47,7 @@ pub enum NoChoice {
     NothingRestorable,
     /// Each of these clusters may have records that the others lack.
     Ambiguous(Vec<Uuid>),
-    /// No cluster has the requested name, but one without a name may be the lost one.
+    /// No cluster has the requested name, but a cluster without a name may be the one to restore.
     Unnamed,
 }
 
@@ -78,8 +82,9 @@ impl Search {
         let source = self.newest(&scope)?;
         lineage.parent = Some(source.cluster);
         if !self.parameters.drill {
-            // The new cluster also replaces the other branches of earlier forks, so that the next
-            // restore needs no decision from the user.
+            // If a cluster was restored more than once, its lineage has several branches. Record
+            // the new cluster as replacing the other branches too, so that the next restore needs
+            // no decision from the user.
             let is_replaced = |candidate: &&Candidate| match (candidate.name(), &self.name) {
                 (Some(other), Some(own)) => other == own,
                 _ => descendants(candidate, &eligible).contains(&source.cluster),
@@ -104,7 +109,7 @@ impl Search {
         self.parameters.cluster == Some(candidate.cluster)
     }
 
-    /// Returns the clusters that the id or the name stands for.
+    /// Returns the candidates that match the requested cluster id or name.
     fn scope<'a>(&self, eligible: &[&'a Candidate]) -> Vec<&'a Candidate> {
         let candidates = eligible.iter().copied();
         let Some(name) = self.name.as_deref() else {

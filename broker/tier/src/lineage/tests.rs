@@ -6,7 +6,7 @@ fn id(index: usize) -> Uuid {
     Uuid::from_u128(index as u128)
 }
 
-/// A manifest without `restoreFrom`.
+/// The search of a `Cluster` resource whose Kubernetes manifest has no `restoreFrom`.
 fn manifest(name: &str) -> Search {
     Search {
         new_cluster: Uuid::max(),

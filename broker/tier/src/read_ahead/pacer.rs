@@ -16,7 +16,8 @@ const WINDOW_BYTES_MAX: u64 = READ_AHEADS_MAX as u64 * CHUNK_BYTES;
 pub(super) struct Pacer(Mutex<State>);
 
 struct State {
-    /// The target rate times a moving average of the latency.
+    /// The size of a read-ahead window: the target throughput times a moving average of the store's
+    /// latency.
     window_bytes: u64,
     in_flight: usize,
     limit: usize,
@@ -62,7 +63,8 @@ impl Pacer {
 }
 
 impl<'a> Permit<'a> {
-    /// Measures the time until the permit is dropped, so that a request that times out counts too.
+    /// Starts to measure the request's latency. The measurement ends when the permit is dropped, so
+    /// that a request that times out counts too.
     pub(super) fn start(mut self, now_ms: Clock<'a>) -> Permit<'a> {
         self.started = Some((now_ms(), now_ms));
         self

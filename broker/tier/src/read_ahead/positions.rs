@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, VecDeque};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-/// The positions that are remembered, in about 1 MiB. A reader that is forgotten starts again with
-/// a small window.
+/// Maximum number of positions that are remembered, which takes about 1 MiB. A reader whose
+/// position is forgotten starts again with a small read-ahead window.
 const POSITIONS_MAX: usize = 8_192;
 
 #[derive(Default)]
@@ -41,7 +41,8 @@ impl Positions {
         })
     }
 
-    /// Gives a position a turn unless it has one, and returns its sequential bytes.
+    /// Notes that a position is being read ahead, by giving it the next turn unless it has one.
+    /// Returns the number of bytes that its reader has read in sequence up to there.
     pub(super) fn enter_window(&mut self, key: PartitionKey, offset: Offset) -> u64 {
         self.last_turn += 1;
         let turn = self.last_turn;

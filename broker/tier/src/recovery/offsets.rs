@@ -37,7 +37,8 @@ pub(super) struct SurvivingCopies {
     pub(super) revision: Revision,
     /// The partitions with any local copy. Their ends are unknown until the logs are opened.
     pub(super) partitions: BTreeSet<PartitionKey>,
-    /// The copies that were complete at `revision`, each with the partition's loss epoch.
+    /// The copies that had all committed records at `revision`, each with the last leader epoch in
+    /// which its partition lost records.
     pub(super) complete: BTreeMap<PartitionKey, LeaderEpoch>,
     /// The coordinators whose offsets on this disk are safe to keep: the disk has every record that
     /// was written before their commits.
@@ -54,7 +55,8 @@ pub struct OffsetPlan {
     pub lowered_offsets: Vec<LoweredOffset>,
     pub repeated_records: Vec<RepeatedRecords>,
     /// The groups that may skip input whose output was lost. Either their backup has no log ends to
-    /// check, or [`OffsetChoice::Newest`] chose it although records are missing.
+    /// check, or [`OffsetChoice::Newest`] chose the backup although some records below its log ends
+    /// are missing.
     pub unchecked_groups: Vec<String>,
     /// Unreadable backups for which an older one was used.
     pub unreadable_objects: Vec<UnreadableObject>,
@@ -162,9 +164,12 @@ impl OffsetPlanner<'_> {
         end.offset <= tier_end
     }
 
-    /// Whether the surviving disk has the partition up to `end`. A replica leaves the ISR before
-    /// any record is committed without it. So a copy that was still complete at a later revision
-    /// than the backup's has those records, unless the partition has lost records since.
+    /// Whether the surviving disk has the partition up to `end`, which a backup recorded at
+    /// `revision`.
+    ///
+    /// A replica leaves the ISR before any record is committed without it. So a copy that was still
+    /// complete at a later revision than the backup's has those records, unless the partition has
+    /// lost records since.
     fn is_on_disk(&self, key: PartitionKey, end: PartitionEnd, revision: Revision) -> bool {
         let loss_epoch = self.copies.complete.get(&key);
         revision <= self.copies.revision
@@ -179,8 +184,9 @@ impl OffsetPlanner<'_> {
         let shows_deletions = |later: Revision| {
             revision <= later && revision.recovery_count() == later.recovery_count()
         };
-        // A vanished topic counts as deleted even if the survivor keeps its copy. Otherwise its
-        // missing objects would rewind the groups further.
+        // A topic that the bucket shows as vanished counts as deleted, even if the surviving disk
+        // keeps its copy. Otherwise its missing objects would look like lost output, and move the
+        // groups to an older backup.
         source
             .vanished_topics
             .iter()
@@ -190,9 +196,10 @@ impl OffsetPlanner<'_> {
                     || shows_deletions(self.copies.revision)))
     }
 
-    /// Adds a group to the plan. Each partition gets the lower of its offsets in the newest and in
-    /// the chosen backup. If the chosen backup has none, it gets the log start, because a client
-    /// that finds no offset may start at the end.
+    /// Adds a group to the plan. Each partition gets the lower of two offsets: the one in the
+    /// `newest` backup, and the one in the chosen backup (`earlier`). If the chosen backup has
+    /// none, the partition gets the log start, because a client that finds no offset may start at
+    /// the end.
     fn resume(&self, newest: GroupOffsets, earlier: Option<&GroupOffsets>, plan: &mut OffsetPlan) {
         let mut earlier: BTreeMap<_, _> = earlier
             .iter()
@@ -245,9 +252,11 @@ impl OffsetPlanner<'_> {
     }
 }
 
-/// Returns the end of the uploads that were made before the first quorum recovery after `epoch`.
-/// Later uploads prove nothing: they may hold output that the recovery has aborted, and later
-/// deletions hide which records it has lost.
+/// Returns the end offset of the uploads that were made before the first quorum recovery after
+/// `epoch`.
+///
+/// Later uploads do not prove that a group's output survived. They may hold output that the
+/// recovery has aborted, and later deletions hide which records the recovery has lost.
 fn end_before_recovery(manifest: &Manifest, epoch: LeaderEpoch) -> Offset {
     let is_before = |other: LeaderEpoch| {
         other.0 / RECOVERY_LEADER_EPOCH_GAP <= epoch.0 / RECOVERY_LEADER_EPOCH_GAP
@@ -255,7 +264,8 @@ fn end_before_recovery(manifest: &Manifest, epoch: LeaderEpoch) -> Offset {
     if is_before(manifest.leader_epoch) {
         return manifest.end;
     }
-    // Only the manifest's own entries count, because pages do not record their epochs.
+    // Only the entries in the manifest itself count. Older entries are in pages, which do not
+    // record the leader epochs of their uploads.
     let mut entries = manifest.entries.iter();
     let last = entries.rfind(|entry| is_before(entry.leader_epoch));
     last.map_or(Offset::ZERO, |entry| entry.end)

@@ -197,8 +197,8 @@ pub(super) async fn scan(
 }
 
 /// Returns the longest complete manifest that has the same parent and leader epoch as `newest`. The
-/// highest number need not be the head: after a commit times out, the leader writes another
-/// manifest, but the first commit may still have succeeded.
+/// manifest with the highest number need not be the committed one: after a commit times out, the
+/// leader writes another manifest, but the first commit may still have succeeded.
 async fn longest_sibling(
     old: &Tier,
     newest: Manifest,
@@ -227,8 +227,8 @@ async fn longest_sibling(
     Ok(longest)
 }
 
-/// Whether all objects of a manifest exist. If it never became the head, garbage collection may
-/// have deleted some.
+/// Whether all objects of a manifest exist. If the manifest was never committed, garbage collection
+/// may have deleted some.
 async fn is_complete(old: &Tier, manifest: &Manifest) -> Result<bool, TierError> {
     let mut problems = Problems::default();
     for entry in read_entries(old, manifest, &mut problems).await? {

@@ -1,11 +1,11 @@
 //! Finds the end of a partition at a point in time.
 //!
-//! The log records an append time, a mark, once a minute. Between the two marks around the
-//! requested time, the records' timestamps decide. Producers choose those and may be wrong, so a
-//! batch is kept unless it is clearly later.
+//! Once a minute, the log records an append time, called a mark. Between the two marks around the
+//! requested time, the records' timestamps decide. Producers choose timestamps and may get them
+//! wrong, so a batch is kept unless it is clearly later than the requested time.
 //!
-//! A follower's mark is only an upper bound of the append time. It can prove that a batch was
-//! appended before the requested time, but never that it was appended after it.
+//! A mark that a follower recorded is only an upper bound of the append time. It can prove that a
+//! batch was appended before the requested time, but never that it was appended after it.
 
 use headwater_log::planted::{self, Bug};
 use headwater_record::{Offset, headers};
@@ -38,9 +38,9 @@ impl Cut {
             self.end.get_or_insert(offset);
             return;
         } else if self.end.is_none() || self.newest_earlier_ms <= Some(timestamp_ms) {
-            // This timestamp is too old to prove anything. But if such timestamps keep rising, a
-            // later one between them may come from a wrong clock. Keep the batches, and report the
-            // doubt.
+            // This timestamp is too old to say when its batch was appended. But it continues a
+            // rising series of old timestamps, so a preceding batch that seemed too late may just
+            // have had a wrong clock. Keep all batches so far, and report the uncertainty.
             self.end = None;
             self.is_uncertain = true;
         }
@@ -71,8 +71,8 @@ pub(super) async fn cut_at(
     Ok(cut)
 }
 
-/// Rounds an offset up to the end of its batch. If a partition ended inside a batch, readers of
-/// that batch would skip the next records that are appended.
+/// Rounds an offset up to the end of its batch. If a restored partition ended inside a batch, new
+/// records would reuse that batch's last offsets, and its readers would skip them.
 pub(super) async fn batch_boundary(
     tier: &Tier,
     manifest: &Manifest,

@@ -36,10 +36,11 @@ pub struct QuorumRecovery {
     pub image: Image,
     /// The topics that the survivor lacked, or had with older settings.
     pub topics_from_tier: Vec<String>,
-    /// Whether the tier has uploads that an earlier recovery of this survivor did not read.
+    /// Whether this survivor has been through an earlier recovery, which missed uploads that the
+    /// tier has.
     pub has_missed_uploads: bool,
-    /// The topics that one of the survivor and the tier still has, while the other knows that they
-    /// were deleted.
+    /// The topics that were deleted according to the survivor but are still in the tier, or the
+    /// reverse.
     pub vanished_topics: Vec<VanishedTopic>,
     pub unreadable_objects: Vec<UnreadableObject>,
     /// Missing or damaged objects.
@@ -151,9 +152,9 @@ impl QuorumRecovery {
         Ok(image)
     }
 
-    /// Describes the surviving disk according to its own metadata. Its committed offsets are
-    /// trusted only if it has a complete copy of every tiered partition, because a missing one may
-    /// have held a group's output.
+    /// Describes what the surviving disk holds, according to its own metadata. The groups' offsets
+    /// on it are trusted only if it has a complete copy of every tiered partition, because a
+    /// missing partition may have held a group's output.
     fn surviving_copies(&mut self, choice: OffsetChoice) -> SurvivingCopies {
         let own = &self.image;
         let mut copies = SurvivingCopies {
@@ -164,7 +165,8 @@ impl QuorumRecovery {
         let groups = own.groups_topic().and_then(|id| own.topic_by_id(id));
         // A transaction's offsets can be committed before its markers reach the other partitions.
         // If the coordinator's decision is then lost, the transaction's output on this disk is
-        // aborted. So output is safe only if the disk has all partitions of the groups topic.
+        // aborted. The decisions are in the groups topic, so output is safe only if the disk has
+        // all partitions of that topic.
         let mut coordinators = groups.into_iter().flat_map(Topic::keyed_partitions);
         let has_decisions =
             coordinators.all(|(key, _)| self.local_copy(key) == LocalCopy::Complete);
@@ -202,9 +204,9 @@ impl QuorumRecovery {
 
     fn merge(&mut self, own: &Image, source: &SourceMetadata, has_forked: bool) {
         self.image.catch_up(&source.image);
-        // Prefer the bucket's snapshot if it is as new or the histories differ. A snapshot holds
-        // only committed entries, whereas the survivor's last entries may never have been
-        // committed.
+        // Prefer the bucket's snapshot if it is at least as new as the survivor's metadata, or if
+        // their histories differ. A snapshot holds only committed entries, whereas the survivor's
+        // last entries may never have been committed.
         let is_superseded = has_forked || source.complete_revision() >= own.revision();
         if is_superseded {
             self.image.import_cluster_settings(&source.image);
@@ -230,8 +232,9 @@ impl QuorumRecovery {
             }
         }
         for stored in &source.topics_without_objects {
-            // The survivor keeps a topic whose objects are missing. Take its settings from the
-            // snapshot, because outdated ones could delete records.
+            // This topic's objects are missing from the bucket, but the survivor keeps the topic.
+            // Take its settings from the snapshot, because outdated retention settings could delete
+            // records.
             if let Some(known) = own
                 .topic_by_id(stored.id)
                 .filter(|known| is_superseded && known.config != stored.config)
@@ -281,8 +284,9 @@ impl QuorumRecovery {
         })
     }
 
-    /// Advances each partition's head to the newest manifest in the bucket. Garbage collection
-    /// would delete uploads that the metadata does not record.
+    /// Advances each partition's head (its committed manifest) to the newest manifest in the
+    /// bucket. Otherwise garbage collection would delete the uploads that the metadata does not
+    /// record.
     fn advance_heads(&mut self, scan: &BucketScan) -> Result<(), RecoveryError> {
         for scanned in &scan.partition_scans {
             self.problems.extend_from_slice(&scanned.report.problems);

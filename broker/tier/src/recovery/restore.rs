@@ -22,11 +22,12 @@ use crate::{Head, Tier};
 const OPEN_FILES_MAX: usize = 16;
 
 /// A planned restore. Its steps are [`RestorePlan::write_objects`], [`RestorePlan::write_logs`] and
-/// [`RestorePlan::write_metadata`]. The caller protects the old objects with a hold or a fence.
+/// [`RestorePlan::write_metadata`]. The caller must keep the old cluster from deleting its objects,
+/// by placing a hold on them or by fencing that cluster.
 pub struct RestorePlan {
     pub scan: BucketScan,
     pub offsets: OffsetPlan,
-    /// The heads under the new cluster's prefix.
+    /// Each partition's first manifest under the new cluster's prefix.
     heads: Vec<(PartitionKey, Head)>,
 }
 
@@ -78,8 +79,8 @@ impl RestorePlan {
         self.write_backups(new).await
     }
 
-    /// Writes the new cluster's first offset backups. Without them, a second disaster before its
-    /// own first backup would find none to use.
+    /// Writes the new cluster's first offset backups. Without them, if a second disaster struck
+    /// before the new cluster made a backup itself, a restore would find no offsets.
     async fn write_backups(&self, new: &Tier) -> Result<(), RecoveryError> {
         let ends = self.heads.iter().map(|(key, head)| {
             let end = PartitionEnd {

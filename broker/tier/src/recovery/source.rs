@@ -25,8 +25,8 @@ pub struct SourceMetadata {
     pub newer_topics: BTreeMap<TopicId, String>,
     /// Topics in the snapshot that have since been deleted.
     pub vanished_topics: Vec<VanishedTopic>,
-    /// The vanished topics that the snapshot still has, but whose objects are missing. Each is in
-    /// the state of the snapshot.
+    /// The topics that the snapshot still has, but whose objects are missing, as the snapshot
+    /// describes them.
     pub(super) topics_without_objects: Vec<Topic>,
     /// Unreadable objects for which an older version was used.
     pub unreadable_objects: Vec<UnreadableObject>,
@@ -168,15 +168,17 @@ impl SourceMetadata {
         }
     }
 
-    /// Whether an earlier recovery that did not read the bucket has lost this topic. It was not
-    /// deleted: the snapshot would list a deleted topic for as long as it has objects.
+    /// Whether the snapshot lacks this topic only because an earlier quorum recovery did not read
+    /// the bucket. The topic cannot have been deleted: the snapshot would list a deleted topic for
+    /// as long as it has objects.
     fn was_missed_by_recovery(&self, topic: &Topic) -> bool {
         topic.revision.recovery_count() < self.image.revision().recovery_count()
             && self.image.topic(&topic.name).is_none()
             && self.image.deleted_topic(topic.id).is_none()
     }
 
-    /// Returns the revision of the snapshot, at which the bucket knows every topic that existed.
+    /// Returns the snapshot's revision, or 0 without a snapshot. The bucket knows every topic that
+    /// existed at this revision.
     pub(super) fn complete_revision(&self) -> Revision {
         Revision(self.snapshot.map_or(0, |it| it.revision))
     }

@@ -31,8 +31,8 @@ const DETAIL_BYTES_MAX: usize = 512;
 /// opendal's message for a complete response that has less than the requested range.
 const SHORT_READ: &str = "reader got too little data";
 
-/// A function that wraps an operator for one upload, and stores the CRC-32C that the store reports
-/// in the cell. opendal itself discards that checksum.
+/// A function that wraps an opendal `Operator` for one upload. The wrapper puts the CRC-32C that
+/// the store reports into the `OnceLock`, because opendal itself discards that checksum.
 pub type ChecksumObserver = fn(&Operator, Arc<OnceLock<u32>>) -> Operator;
 
 /// Options for multipart uploads.
@@ -153,8 +153,8 @@ impl ObjectStore {
         let reader = self.operator.reader(key).await?;
         let mut pieces = reader.clone().into_stream(range.clone()).await?;
         let length = range.end - range.start;
-        // Allocate in advance only for a short range. A longer one may be just an upper bound, for
-        // a small object of unknown size.
+        // Allocate in advance only for a short range. A caller that does not know an object's size
+        // requests a long range, although the object may be small.
         let mut bytes = Vec::with_capacity(if length <= VERIFY_PIECE_BYTES {
             length as usize
         } else {

@@ -23,13 +23,14 @@ struct State {
     bucket: Bucket,
     now_ms: u64,
     reads: BTreeMap<String, u64>,
-    /// The time as of which each of these prefixes is listed.
+    /// Prefixes whose listings are stale, each with the time whose state its listing shows.
     frozen_listings: BTreeMap<String, u64>,
     puts_to_corrupt: usize,
 }
 
 impl QuietStore {
-    /// Makes each later upload return this function of its bytes.
+    /// Makes each later upload report a checksum, which `checksum` computes from the uploaded
+    /// bytes.
     pub fn report_checksums(&self, checksum: fn(&[u8]) -> u32) {
         self.lock().checksum = Some(checksum);
     }

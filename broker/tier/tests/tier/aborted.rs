@@ -54,7 +54,8 @@ fn an_abort_that_replaces_a_lost_commit_hides_nothing_in_an_earlier_object() {
     assert_hides_only_in_listing_objects([false, true]);
 }
 
-/// Reads two objects at once. `lists_abort` says which of them list an abort that spans both.
+/// Reads two objects at once. An aborted transaction spans both, and `lists_abort` says which of
+/// their footers list it.
 fn assert_hides_only_in_listing_objects(lists_abort: [bool; 2]) {
     let mut fixture = Fixture::new();
     let lost = AbortedTransaction {

@@ -45,7 +45,8 @@ impl Kind {
 
 #[test]
 fn a_write_succeeds_only_once_a_restore_can_read_its_revision() {
-    // The last count exceeds the number of snapshots that are kept.
+    // `count` is the number of corrupted writes. The last value exceeds the number of snapshots
+    // that are kept.
     for count in [1, 2, 3, 20] {
         for kind in KINDS {
             let fixture = Fixture::new();
@@ -79,8 +80,8 @@ fn a_damaged_object_of_an_earlier_attempt_does_not_count_as_written() {
     }
 }
 
-/// The same revision can have other bytes: a topic object also has the tier heads, which change
-/// without the topic's revision.
+/// An intact object of the same revision can have different bytes: a topic object also holds the
+/// tier heads, which change while the topic's revision stays the same.
 #[test]
 fn an_intact_object_of_the_same_revision_needs_no_copy() {
     for kind in KINDS {

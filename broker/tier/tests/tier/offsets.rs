@@ -21,8 +21,8 @@ struct Bucket {
 }
 
 impl Bucket {
-    /// Takes the committed offset and the log end of each backup, oldest first. Their times are 0, 1
-    /// and so on.
+    /// Creates a bucket with backups of offsets. `backups` has the committed offset and the log end
+    /// of each, oldest first. Their times are 0, 1 and so on.
     fn with_backups(backups: &[(u64, u64)]) -> Bucket {
         let mut fixture = Fixture::new();
         let image = cluster_with_topic();
@@ -115,7 +115,7 @@ fn a_shorter_manifest_does_not_hide_the_records_of_a_late_commit() {
     fixture.commit(Vec::new(), 0);
     assert_eq!(bucket.restored_offset(), 12);
 
-    // If the second one becomes the head instead, the upload is garbage.
+    // If the second manifest is committed instead, garbage collection deletes the upload.
     block_on(bucket.fixture.tier.store().delete(&object)).unwrap();
     assert_eq!(bucket.restored_offset(), 7);
 }

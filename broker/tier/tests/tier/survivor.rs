@@ -59,7 +59,8 @@ pub(crate) fn cluster_with_topic() -> Image {
     image
 }
 
-/// `earlier` are the images after the entries of the survivor's log.
+/// Plans a recovery from a survivor with the metadata `own`. `earlier` has the images after the
+/// preceding entries of its log.
 pub(crate) fn recover(own: &Image, earlier: &[Image], tier: &Tier) -> QuorumRecovery {
     let digests = earlier
         .iter()
@@ -80,8 +81,9 @@ pub(crate) fn update(config: TopicConfig) -> Command {
     })
 }
 
-/// Recovers from a survivor that has applied `uncommitted`, while the others continued without it.
-/// In the second result, its log is longer than theirs.
+/// Recovers from a survivor that has applied `uncommitted`, while the other brokers continued
+/// without that command. Returns two recovered images: for a survivor whose log is as long as
+/// theirs, and for one whose log is longer.
 fn recover_after(uncommitted: &Command) -> [Image; 2] {
     let mut own = cluster_with_topic();
     let mut committed = cluster_with_topic();

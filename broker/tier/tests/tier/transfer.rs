@@ -1,4 +1,4 @@
-//! Transfer objects beside the tier's own.
+//! Transfer objects, which share the bucket with the tier's own objects.
 
 use bytes::Bytes;
 use headwater_core::ids::{BrokerEpoch, BrokerId, Peer};

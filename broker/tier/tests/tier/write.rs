@@ -112,7 +112,8 @@ fn a_manifest_does_not_serve_the_deleted_start_of_a_new_segment() {
     }
 }
 
-/// After an unclean election, the new leader's records may have an older epoch than the tier's had.
+/// After an unclean election, the new leader's records may have an older epoch than the records
+/// that the tier had before.
 #[test]
 fn an_emptied_tier_takes_the_epochs_of_its_next_segment() {
     for base in [10, 20] {

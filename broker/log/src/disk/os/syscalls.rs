@@ -7,7 +7,8 @@ use std::os::fd::AsFd;
 use std::path::Path;
 use std::sync::LazyLock;
 
-/// With `PORTABLE_DISK_IO` set, a debug build tests macOS's path on Linux.
+/// The calls for this platform. With the environment variable `PORTABLE_DISK_IO` set, a debug build
+/// on Linux uses the portable calls, so that the code for macOS can be tested.
 pub(super) static SYSCALLS: LazyLock<&dyn Syscalls> = LazyLock::new(|| {
     #[cfg(target_os = "linux")]
     if !cfg!(debug_assertions) || std::env::var_os("PORTABLE_DISK_IO").is_none() {
@@ -19,7 +20,8 @@ pub(super) static SYSCALLS: LazyLock<&dyn Syscalls> = LazyLock::new(|| {
 pub(super) trait Syscalls: Sync {
     /// Makes the contents and length durable. Never retries.
     fn sync_data(&self, file: &File) -> io::Result<()>;
-    /// Reads past the page cache, or returns `None` if that is not supported.
+    /// Reads directly from the device, bypassing the page cache. Returns `None` if that is not
+    /// supported.
     fn read_direct(&self, path: &Path, len: usize, position: u64) -> io::Result<Option<Bytes>>;
     /// Fails with `WouldBlock` unless the bytes are known to be cached.
     fn read_nowait(&self, file: &File, buf: &mut [u8], position: u64) -> io::Result<usize>;
@@ -40,7 +42,7 @@ pub(super) fn sync_all(file: impl AsFd) -> io::Result<()> {
     Ok(fsync(file)?)
 }
 
-/// Has no control over the page cache.
+/// The calls for platforms other than Linux. They offer no control over the page cache.
 struct Portable;
 
 impl Syscalls for Portable {
@@ -61,7 +63,7 @@ impl Syscalls for Portable {
     }
 
     fn allocate(&self, _: &File, _: u64) -> io::Result<()> {
-        // On macOS, rustix's `fallocate` would truncate a longer file.
+        // Do not preallocate: on macOS, rustix's `fallocate` would truncate a longer file.
         Ok(())
     }
 }

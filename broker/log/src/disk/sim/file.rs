@@ -16,7 +16,8 @@ pub(super) struct SimFile {
 }
 
 impl SimFile {
-    /// Like [`SimDisk::call`]. Opening the file has checked its path.
+    /// Like [`SimDisk::call`], but does not check the path, because that was done when the file was
+    /// opened.
     fn call<T>(
         &self,
         op: SimOp,

@@ -6,11 +6,11 @@ use std::sync::Arc;
 /// Unit of write-back to the device, as on Linux.
 pub(super) const PAGE_BYTES: usize = 4096;
 
-/// The first bytes of a page; the rest are zero. Storing only these is cheaper: most simulated
-/// files are much smaller than a page, and each write after a sync copies one.
+/// The leading bytes of a page; the omitted rest is zero. This is cheaper than a full page: most
+/// simulated files are much smaller than one, and each write after a sync copies a page.
 pub(super) type Page = Arc<Vec<u8>>;
 
-/// Pages are shared between copies, so a snapshot of a whole disk is cheap.
+/// The contents of a file. Clones share their pages, so a snapshot of a whole disk is cheap.
 #[derive(Clone, Default)]
 pub(super) struct Image {
     /// `None` is a hole that reads as zeros.
@@ -47,7 +47,8 @@ impl Image {
         self.set_page(number, source.page(number).cloned());
     }
 
-    /// Returns a range within a page, which it allocates or unshares first.
+    /// Returns the bytes `within` a page for writing. First allocates the page if it is a hole, or
+    /// copies it if it is shared.
     pub(super) fn bytes_mut(&mut self, number: usize, within: Range<usize>) -> &mut [u8] {
         let stored = self.page(number);
         if stored.is_none_or(|page| Arc::strong_count(page) > 1) {
