@@ -11,7 +11,8 @@ use std::ptr;
 
 use mimalloc::MiMalloc;
 
-/// The alignment of cached blocks, and the difference between two of their sizes.
+/// Cached blocks are grouped into size classes. This is the step between two classes, and also the
+/// alignment of every cached block.
 const STEP_BYTES: usize = 16;
 const CLASS_COUNT: usize = 128;
 /// Maximum cached blocks per size class. A thread that exits leaks its cached blocks, at most 4 MiB
@@ -22,7 +23,8 @@ thread_local! {
     static FREE_LISTS: [FreeList; CLASS_COUNT] = const { [const { FreeList::new() }; CLASS_COUNT] };
 }
 
-/// Each block starts with the address of the next.
+/// A linked list of the freed blocks of one size class. Each block starts with the address of the
+/// next.
 struct FreeList {
     first: Cell<*mut u8>,
     count: Cell<usize>,
@@ -59,7 +61,8 @@ impl FreeList {
     }
 }
 
-/// Returns `None` for a block that is not cached.
+/// Returns the size class of `layout`, or `None` if it is too large or too strictly aligned to be
+/// cached.
 fn class_of(layout: Layout) -> Option<usize> {
     let class = layout.size().saturating_sub(1) / STEP_BYTES;
     (class < CLASS_COUNT && layout.align() <= STEP_BYTES).then_some(class)

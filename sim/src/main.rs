@@ -27,7 +27,7 @@ const SEEDS_WITH_FULL_COVERAGE: u64 = 2_000;
 /// practically never overlap.
 const NEW_SEEDS_END: u64 = 1_000_000_000_000;
 
-/// Maximum seeds that are reordered, which bounds the memory for that order.
+/// Maximum number of seeds that [`Args::order`] sorts. It bounds the memory for the sorted list.
 const ORDERED_SEEDS_MAX: usize = 100_000;
 const PROGRESS_INTERVAL_SEEDS: u64 = 250;
 
@@ -99,9 +99,10 @@ impl Args {
         }
     }
 
-    /// Returns a permutation of `range`. It starts with disasters and then the profiles with the
-    /// most features, because those fail most often. A run that may end early is not reordered, so
-    /// that its profiles stay mixed.
+    /// Returns a function that maps each position in `range` to the seed to run. Seeds with
+    /// disasters come first, and then the profiles with the most features, because those fail most
+    /// often. With `--minutes`, the run may end early, so the seeds keep their order and the
+    /// profiles stay mixed.
     fn order(&self, range: Range<u64>) -> impl Fn(u64) -> u64 + use<> {
         let count = self.minutes.map_or(ORDERED_SEEDS_MAX, |_| 0);
         let mut seeds: Vec<u64> = range.clone().take(count).collect();
@@ -267,7 +268,8 @@ fn find_bugs(args: &Args, chosen: Vec<Bug>) -> bool {
     missed.is_empty()
 }
 
-/// Tries the bug's hint first, unless the arguments name seeds or profiles.
+/// Searches for a seed that finds the bug. It first tries the seed listed in `bugs::SIMULATED`,
+/// unless the arguments name seeds or profiles.
 fn find_bug(args: &Args, bug: Bug) -> bool {
     let listed = bugs::SIMULATED.iter().find(|(listed, ..)| *listed == bug);
     let Some(&(_, profile, hint)) = listed.filter(|_| args.profile.is_empty()) else {

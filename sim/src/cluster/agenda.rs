@@ -3,7 +3,8 @@
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
 
-/// Items in the order of their times. Those of the same time are in the order of their ranks.
+/// A priority queue of items, ordered by their due times. A rank, which the caller supplies, orders
+/// the items that are due at the same time.
 pub(super) struct Agenda<T>(BinaryHeap<Entry<T>>);
 
 struct Entry<T> {

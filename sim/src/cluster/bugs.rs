@@ -1,4 +1,5 @@
-//! The check that finds each planted bug.
+//! Planted bugs are deliberate defects that can be switched on, to prove that the checks notice
+//! them. This module lists which simulation or test finds each one.
 
 use headwater_log::planted::Bug;
 
@@ -7,7 +8,7 @@ use super::Profile::{
 };
 
 /// The bugs that the simulator must find, each with a profile and a seed that has found it. The
-/// seed is only a hint, because any change of timing alters what it simulates.
+/// seed is only a hint: after any change of timing, the same seed simulates different events.
 pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::HighWatermarkAhead, Replication, 546_850_269_338),
     (Bug::DivergenceIgnored, Replication, 446_349_148_808),
@@ -108,7 +109,8 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::TransferOrphansKept, Transfers, 1),
 ];
 
-/// The bugs that a test or the model plants and finds, by source file. Few seeds reach them, or none.
+/// The bugs that few or no seeds reach, so that a test or the model checker must find them. They
+/// are grouped by the source file of that test.
 pub const TESTED: &[(&str, &[Bug])] = &[
     (
         "broker/core/src/group/poll/tests.rs",

@@ -47,7 +47,8 @@ pub(super) struct Checker {
     pub(super) amnesiac: Option<MachineId>,
     /// Images by the index of their last applied entry.
     images: BTreeMap<u64, Arc<Image>>,
-    /// Each broker's last applied index and image. Most of its steps change neither.
+    /// Each broker's applied index and metadata image at its last comparison. Most steps of a
+    /// broker change neither, so the comparison can then be skipped.
     compared_images: BTreeMap<BrokerId, (u64, Arc<Image>)>,
     /// The highest committed index at each time.
     committed_at: BTreeMap<u64, u64>,

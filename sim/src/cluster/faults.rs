@@ -210,7 +210,8 @@ impl Simulation {
                 let space = machine.disk.space().expect("the disk has a size");
                 let free_bytes = self.rng.below(2) * self.rng.below(GUARD_LIMITS.low_bytes);
                 let used_bytes = space.total_bytes - space.free_bytes;
-                // Another program may also take the reserve once it is released.
+                // A broker releases its reserved space when the disk is full. Sometimes let another
+                // program take that space too.
                 let taken_bytes = self.rng.below(2) * GUARD_LIMITS.reserve_bytes;
                 machine
                     .disk

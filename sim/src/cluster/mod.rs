@@ -39,7 +39,8 @@ pub use self::scenario::Profile;
 use self::simulation::Simulation;
 use crate::trace::Trace;
 
-/// Parsed once, because the checks need them for each partition of each image.
+/// The built-in topic settings. They are parsed only once, because the checks need them for each
+/// partition of each metadata image.
 static BUILT_IN_DEFAULTS: LazyLock<EffectiveConfig> = LazyLock::new(EffectiveConfig::default);
 
 pub struct Outcome {

@@ -81,7 +81,8 @@ pub(super) struct Scenario {
     pub(super) is_healthy: bool,
     pub(super) has_disasters: bool,
     pub(super) has_queues: bool,
-    /// A small limit of the coordinators' memory. The run then has one queue, and no groups or transactions.
+    /// If set, a small limit for the coordinators' memory. The run then has one queue, and no
+    /// groups or transactions.
     pub(super) queue_memory_bytes: Option<usize>,
     pub(super) transfers: Option<TransferScenario>,
 }

@@ -30,7 +30,8 @@ use crate::trace::Trace;
 /// Producers continue for this long after the last fault.
 const SETTLE_MS: u64 = 3_000;
 const SUPERVISION_INTERVAL_MS: u64 = 500;
-/// Only some seeds have unary clients, so that the others keep partitions idle for longer.
+/// The share of seeds in which some clients use `ProduceRecords` and `Poll`. The other seeds go
+/// without them, so that partitions stay idle for longer.
 const SEEDS_WITH_UNARY_CLIENTS_PER_MILLE: u64 = 300;
 
 pub(super) enum Event {
@@ -194,7 +195,7 @@ impl Simulation {
         self.note(format_args!("the cluster has recovered"));
     }
 
-    /// Requires that no broker runs.
+    /// Discards the clients and all messages in flight. No broker may be running.
     pub(super) fn discard_clients_and_messages(&mut self) {
         self.queue = Agenda::new();
         self.network = Network::default();
@@ -274,8 +275,8 @@ impl Simulation {
 
     /// Schedules an event. Events of the same millisecond run in random order.
     pub(super) fn schedule(&mut self, delay_ms: u64, event: Event) {
-        // Put the id in the low bits. A run has fewer than 2^32 ids, so the id only breaks ties
-        // between random ranks.
+        // The random high bits shuffle simultaneous events. The id in the low bits only breaks
+        // ties: a run has fewer than 2^32 ids, so it never reaches the high bits.
         let rank = self.rng.bits() << 32 | self.next_id();
         self.queue
             .push(self.now_ms + delay_ms, rank, Box::new(event));

@@ -1,5 +1,6 @@
-//! The transfer objects in the bucket, with their faults and checks. Unlike the tier's store, this
-//! part runs at the speed of the brokers' clocks.
+//! Simulates the transfer objects, through which topics replicate over the bucket, with their
+//! faults and checks. The tier's store has a faster clock, but this part runs at the speed of the
+//! brokers' clocks.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -29,8 +29,9 @@ macro_rules! command_kinds {
                 }
             }
 
-            /// Whether the command comes only from brokers, remedies and workloads, and not from
-            /// the administrator. A long run fails if none of them has proposed it.
+            /// Whether only brokers, remedies and workloads propose this command, and the simulated
+            /// administrator never does. A run of many seeds fails if the command was never
+            /// proposed.
             pub(super) fn is_internal(self) -> bool {
                 matches!(self, $(CommandKind::$internal)|*)
             }

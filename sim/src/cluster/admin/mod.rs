@@ -40,7 +40,7 @@ pub(super) enum Action {
     RecoverQuorum,
     /// Only in scenarios with compaction.
     ChangeCompaction,
-    /// Only in scenarios with transactions.
+    /// Lets a replica that has fallen behind take over. Occurs only in scenarios with transactions.
     ElectStaleReplica,
 }
 

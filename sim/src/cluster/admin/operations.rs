@@ -91,7 +91,8 @@ impl Simulation {
         })
     }
 
-    /// Returns the copies that an operation compares, or `None` if a live broker does not respond.
+    /// Asks the brokers how complete their copies are of the partitions that `operation` would
+    /// elect uncleanly. Returns `None` if a live broker does not respond.
     pub(super) fn query_copies(&mut self, image: &Image, operation: &Operation) -> Option<Copies> {
         let mut copies = Copies::default();
         for key in operation.unclean_partitions(image) {

@@ -87,8 +87,8 @@ impl Simulation {
             let is_short =
                 |it: &Partition| it.final_replicas().len() < topic.min_in_sync() as usize;
             let mut partitions = topic.partitions.iter();
-            // A mirror would be stuck too: it cannot add partitions with more replicas than there
-            // are brokers.
+            // A mirrored topic can be stuck too. The mirror cannot add partitions to it while its
+            // replication factor exceeds the number of brokers.
             let blocks_mirror = topic.unpromoted_link().is_some()
                 && topic.replication_factor as usize > image.remaining_brokers().count();
             if partitions.any(|it| is_recovered(it) && (is_short(it) || blocks_mirror)) {
@@ -136,7 +136,8 @@ impl Simulation {
         self.submit_operation(id, operation);
     }
 
-    /// An operator accepts no loss while a broker that may hold the records can still return.
+    /// Whether every broker is either live or lost for good. An operator accepts no loss of records
+    /// while a broker that may hold them can still return.
     fn are_all_disks_live(&self, image: &Image) -> bool {
         let lost = self.lost_brokers();
         image
@@ -185,8 +186,9 @@ impl Simulation {
         }
     }
 
-    /// Removes all other machines, recovers the quorum from one disk, and adds new machines. Clients
-    /// keep running. Stale survivors and the bucket are left to the seeds with disasters.
+    /// Removes all other machines, recovers the quorum from one disk, and adds new machines.
+    /// Clients keep running. Recovery from a stale disk or from the bucket is tested only by the
+    /// seeds with disasters.
     pub(super) fn recover_quorum(&mut self, id: MachineId) {
         let has_quorum = self.metadata(id).is_some_and(|it| it.has_quorum());
         let machine = self.machine(id);
@@ -196,9 +198,9 @@ impl Simulation {
         let disk = machine.disk.snapshot();
         let survivor =
             Survivor::open(Arc::new(disk.clone())).expect("the quorum's log is readable");
-        // Recover only from a current survivor, because the checker cannot follow if a deleted
-        // topic returns. Compare digests too: a former leader can reach the same revision with
-        // other, uncommitted entries.
+        // Recover only from a survivor that has all committed metadata. An older one could bring
+        // back a deleted topic, which the checker does not support. Compare digests too: a former
+        // leader can reach the same revision with other, uncommitted entries.
         let committed = &self.check.image;
         let digest = survivor.digests.get(&committed.revision());
         let is_current = survivor.image.revision() >= committed.revision()

@@ -1,5 +1,6 @@
-//! Provokes losses, also in the groups topic, in three steps. One broker falls behind. It returns
-//! just as a partition's ISR is cut off. Then an impatient operator elects it.
+//! Provokes the loss of committed records, also in the groups topic, in three steps. First, one
+//! broker is isolated and falls behind. It then returns just as a partition's ISR is cut off.
+//! Finally, an impatient operator elects it as the leader.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::placement::Operation;
@@ -12,7 +13,7 @@ use crate::cluster::simulation::Simulation;
 const ISOLATION_MS: u64 = 9_000;
 
 impl Simulation {
-    /// Takes the next of the three steps.
+    /// Takes the next of the three steps that the module's documentation describes.
     pub(super) fn elect_stale_replica(&mut self, id: MachineId) -> Option<()> {
         let image = self.check.image.clone();
         let is_live = |id: &BrokerId| image.broker(*id).is_some_and(|broker| !broker.fenced);

@@ -265,7 +265,8 @@ impl Simulation {
 }
 
 impl History {
-    /// Checks that these records leave no value for a key that was finally deleted at one of `offsets`.
+    /// Checks that `records` leave no value for a key whose last record is a tombstone within
+    /// `offsets`.
     pub(in crate::cluster) fn check_deleted<'a>(
         &self,
         records: impl IntoIterator<Item = &'a StoredRecord>,

@@ -1,4 +1,5 @@
-//! Checks that neither a move nor an accepted loss gives up records that a running broker holds.
+//! Checks that neither a replica move nor an unclean election discards records that a running
+//! broker holds.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Image, OUTCOMES_LEVEL, Partition};
@@ -19,8 +20,9 @@ impl Simulation {
         Some(self.serving(id)?.replicas.state(key)?.view.clone())
     }
 
-    /// Checks that a move leaves a running replica. Only a move that ends in the step that
-    /// requested it is checked: during a longer one, a broker may stop right after it has reported.
+    /// Checks that a partition still has a running replica after a move. Only a move that completes
+    /// in the step that requested it is checked. During a longer one, a broker may stop right after
+    /// it has reported that it is in sync.
     pub(super) fn check_running_replica_remains(
         &mut self,
         key: PartitionKey,
@@ -52,7 +54,8 @@ impl Simulation {
         );
     }
 
-    /// Checks that no live broker holds the first committed batch that a planned leader lacks.
+    /// Checks that an unclean election picks the best copy: no live broker may hold the first
+    /// committed batch that `elected` lacks.
     pub(in crate::cluster) fn check_best_copy_is_elected(
         &mut self,
         image: &Image,
@@ -70,7 +73,8 @@ impl Simulation {
             return;
         }
         let missing = match &view {
-            // Such a log cannot be compared, because its epochs are not those of the history.
+            // This log may hold records that an earlier election discarded. It cannot be compared,
+            // because its epochs are not those of the history.
             Some(view) if history.may_hold_lost_records(view) => None,
             Some(view) => history.first_missing(view, tier_end),
             None => history.last_guaranteed_batch(),

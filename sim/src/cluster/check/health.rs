@@ -59,7 +59,8 @@ impl Simulation {
         let history = self.check.history(key);
         let end = match isolation {
             Isolation::Uncommitted => history.end,
-            // A replica may hold an open transaction that the history lacks.
+            // After a loss or a gap in the history, a replica may hold an open transaction that the
+            // history lacks. So require no progress.
             Isolation::Committed if history.may_lose() || history.has_gap => Offset::ZERO,
             Isolation::Committed => history.first_open(Offset::ZERO).unwrap_or(history.end),
         };

@@ -38,7 +38,8 @@ pub(in crate::cluster) struct History {
     sequences: BTreeMap<(i64, i16), i32>,
     /// Producer ids with the nonzero sequences at which their first batch may start.
     resume_points: BTreeSet<(i64, i32)>,
-    /// Producers that continue after their lost batches.
+    /// The producers that use `ProduceRecords` with a cursor. If their batches are lost, they
+    /// continue with the next sequence, which leaves a gap.
     cursor_producers: BTreeSet<i64>,
     /// Producers that a leader may not know, because it has reset its log after a loss.
     forgotten_producers: BTreeSet<i64>,
@@ -46,13 +47,15 @@ pub(in crate::cluster) struct History {
     acknowledged: BTreeMap<BatchId, Offset>,
     /// The process that acknowledges in each leader epoch.
     acknowledgers: BTreeMap<LeaderEpoch, ProcessId>,
-    /// The highest base sequence of each producer that a leader has acknowledged without its followers.
+    /// For each producer, the highest base sequence that a leader has acknowledged without waiting
+    /// for its followers (`acks=1`).
     pub(super) acknowledged_sequences: BTreeMap<i64, i32>,
     /// The first leader epoch after the last disaster.
     pub(in crate::cluster) first_epoch: LeaderEpoch,
-    /// The end of the records that have returned after the last disaster.
+    /// The end of the records that were restored or recovered after the last disaster.
     inherited_end: Offset,
-    /// The outcomes of the batches that were in the tier at a disaster or loss. They need no marker.
+    /// The transaction outcomes of the batches that were in the tier at a disaster or a loss. An
+    /// upload applies the outcome to a batch, so these batches need no marker.
     tiered_outcomes: BTreeMap<Offset, TransactionOutcome>,
     /// The latest leader epoch that a replica has started.
     pub(super) started_epoch: LeaderEpoch,
@@ -71,20 +74,22 @@ pub(in crate::cluster) struct History {
     pub(super) has_unsynced_commits: bool,
     /// Whether the topic has ever had durability `fsync`.
     pub(in crate::cluster) has_synced_commits: bool,
-    /// Oldest first. An election that loses nothing adds none.
+    /// The losses of committed records, oldest first. An election that loses nothing adds no entry.
     pub(in crate::cluster) losses: Vec<Loss>,
-    /// The losses that an operator has accepted, and that have not happened yet.
+    /// Number of unclean elections that an operator has requested, and that have not happened yet.
+    /// Each may lose records.
     pub(super) accepted_loss_count: u32,
     /// Whether faults beyond the guarantees have left replicas that an operator must sort out. The
     /// checker then ignores the partition.
     pub(in crate::cluster) is_abandoned: bool,
     /// Whether the records are those of group coordinators.
     pub(in crate::cluster) is_internal: bool,
-    /// The committed end after each rewrite of a coordinator's state, by its first offset.
+    /// A coordinator sometimes rewrites its state into its log, so that older records can be
+    /// deleted. This maps the first offset of each rewrite to the committed end after it.
     rewrite_ends: BTreeMap<Offset, Offset>,
     /// The machine whose replica has a flipped bit.
     pub(in crate::cluster) damaged_on: Option<MachineId>,
-    /// The offsets of the batch with the flipped bit.
+    /// The offsets of the batch in which a fault has flipped a bit.
     pub(in crate::cluster) damaged_batch: Option<Range<Offset>>,
     /// The offsets that were damaged when the only in-sync replica restarted. No log has these
     /// batches any more.
@@ -202,9 +207,10 @@ impl History {
         self.batches.insert(offset, batch);
     }
 
-    /// Whether the batch repeats one that was destroyed on the only in-sync replica, and has been
-    /// deleted since. That replica did not know the first copy after its restart, and has no damage
-    /// left that would cause a repair.
+    /// Whether `batch` is a producer's retry of a batch that damage destroyed on the only in-sync
+    /// replica. After its restart, that replica did not know the original, so it could not detect
+    /// the duplicate. The original must be below the log start, so that no damage is left that
+    /// would cause a repair.
     fn repeats_destroyed_batch(&self, batch: &Batch) -> bool {
         self.destroyed_batches().map(Batch::header).any(|first| {
             first.base_offset < self.highest_log_start && first.producer == batch.header().producer
@@ -251,12 +257,14 @@ impl History {
         let offsets = end..std::mem::replace(&mut self.end, end);
         self.highest_log_start = log_start;
         let lost: Vec<Batch> = self.batches.split_off(&end).into_values().collect();
-        // If a coordinator has deleted all records that could be compared, its log may hold a
-        // rewrite of the state from before an earlier loss. That counts as a loss from there.
+        // A coordinator's new leader may have deleted all records that could be compared with the
+        // history. Its log may then hold a rewrite of the state from before an earlier loss. Count
+        // that as a new loss, which starts where the earlier one did.
         let earlier = self.losses.iter().map(|loss| loss.state_start).min();
         let fork = earlier.filter(|_| self.is_internal && end <= log_start);
         if !offsets.is_empty() || fork.is_some() {
-            // A follower can start its log below the leader's start, between two rewrites.
+            // A follower's log can start between two rewrites of the coordinator's state. If it
+            // also ends before the next rewrite is complete, any part of the state may be lost.
             let rewrite = self.rewrite_ends.range(log_start..).next();
             let lacks_rewrite = log_start > Offset::ZERO && rewrite.is_some_and(|it| *it.1 > end);
             self.losses.push(Loss {
@@ -312,7 +320,8 @@ impl History {
         self.resume_points.extend(start);
     }
 
-    /// Records that a producer has sent a batch with a cursor.
+    /// Records that the batch comes from a producer with a `ProduceRecords` cursor. After a loss,
+    /// such a producer may leave a gap in its sequences.
     pub(in crate::cluster) fn allow_gap(&mut self, batch: &Batch) {
         self.allow_resume(batch);
         self.cursor_producers

@@ -1,5 +1,5 @@
-//! Limits the time of a recovery by its progress. A backlog may take any time, but it must keep
-//! shrinking.
+//! Detects a recovery that has stalled. There is no fixed deadline: the cluster may take any time
+//! to work off its backlog, but the backlog must keep shrinking.
 
 use std::collections::BTreeMap;
 
@@ -11,8 +11,8 @@ use headwater_record::Offset;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
 
-/// The longest stall that is tolerated. It covers a pause of 35 s that outlasts the other faults,
-/// and a failover.
+/// The longest time without progress that is tolerated. It allows for a process pause of 35 s that
+/// continues after the other faults have ended, plus a failover.
 const STALL_MS_MAX: u64 = 60_000;
 
 /// An offset in a partition that rises during a recovery.
@@ -29,8 +29,9 @@ enum Cursor {
     TierTombstoneRemovalOffset,
 }
 
-/// Progress is a new maximum of an offset, within the backlog at the start. So a cluster that only
-/// repeats work, or only writes new records, counts as stalled too.
+/// Tracks when a recovery last made progress. An offset makes progress if it reaches a new maximum
+/// within the records that existed when the recovery began. So a cluster that only repeats work, or
+/// only writes new records, counts as stalled.
 #[derive(Default)]
 pub(super) struct RecoveryProgress {
     /// The committed ends when the recovery began.
@@ -38,8 +39,8 @@ pub(super) struct RecoveryProgress {
     cursors: BTreeMap<(PartitionKey, Cursor), Offset>,
     stage: Option<usize>,
     advanced_ms: u64,
-    /// The number of objects written before `advanced_ms`. `collected_ms` is the last time that it
-    /// changed.
+    /// Number of objects in the bucket that were written before `advanced_ms`. Deleting one counts
+    /// as progress, and `collected_ms` is the last time that this number changed.
     old_object_count: usize,
     collected_ms: u64,
 }
@@ -70,8 +71,9 @@ impl Simulation {
         stalled_ms > STALL_MS_MAX + self.open_transaction_ms_max()
     }
 
-    /// Returns the longest time for which a transaction may stay open. One that its coordinator has
-    /// lost has no timeout, and stays open for up to two rounds of the search for its owner.
+    /// Returns the longest time for which a transaction may stay open. If a coordinator has lost a
+    /// transaction's state, no timeout aborts it. It then stays open for up to two of the periodic
+    /// checks for its owner.
     fn open_transaction_ms_max(&self) -> u64 {
         let mut histories = self.check.histories.values();
         let may_have_orphans = self.scenario.transactions.is_some()

@@ -7,13 +7,14 @@ use super::progress::RecoveryProgress;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
 
-/// A prime, so that the polls do not keep meeting the same periodic write before its commit.
+/// Interval between two checks for recovery. It is a prime, so that the checks do not always
+/// coincide with a periodic write that is not committed yet.
 const POLL_INTERVAL_MS: u64 = 997;
 
-/// The error describes what is missing.
+/// Checks one stage of the recovery. The error describes what is still missing.
 type Stage = fn(&mut Simulation) -> Result<(), String>;
 
-/// Each stage requires the earlier ones.
+/// The stages of a recovery, in order. Each requires the earlier ones.
 const STAGES: [Stage; 9] = [
     Simulation::have_brokers_recovered,
     Simulation::have_partitions_recovered,

@@ -16,8 +16,8 @@ impl Simulation {
         let Some(state) = local.published() else {
             return;
         };
-        // Skip a stale view. A reset that fails halfway publishes no new one before the broker
-        // stops.
+        // Skip a stale view of the log. If resetting the log fails halfway, the broker stops
+        // without publishing a new view.
         if state.view.is_stale() && self.serving(id).is_some_and(|it| it.storage.has_failed()) {
             return;
         }
@@ -231,9 +231,9 @@ impl Simulation {
                 let is_only_copy = partition.is_some_and(|it| it.isr == own_id.as_slice());
                 let history = self.check.history(key);
                 if is_only_copy && history.damaged_on == Some(id) {
-                    // A damaged batch that is already deleted counts as destroyed too. Recovery
-                    // replays the deleted batches of the first segment, but reports no damage
-                    // there.
+                    // A damaged batch below the log start counts as destroyed too. Log recovery
+                    // replays such batches if they are in the first segment, but does not report
+                    // their damage.
                     let batch = history.damaged_batch.clone();
                     let deleted = batch.filter(|it| it.end <= history.highest_log_start);
                     history.destroyed.extend(deleted);

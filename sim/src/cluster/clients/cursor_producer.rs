@@ -18,8 +18,8 @@ use super::{BatchId, BatchSource, ProduceRequest, ProduceResponse};
 use crate::cluster::network::Message;
 use crate::cluster::simulation::{Event, Phase, Simulation};
 
-/// This client's batches carry this producer number, plus the number of disasters so far. The other
-/// producers have lower numbers.
+/// The producer number in this client's batches until the first disaster. Each disaster adds 1. All
+/// other producers have lower numbers.
 pub(super) const FIRST_NUMBER: usize = 1 << 19;
 const RESPONSE_LOST_PER_MILLE: u64 = 250;
 
@@ -33,7 +33,7 @@ pub(in crate::cluster) struct CursorProducer {
 struct PendingRequest {
     keys: Vec<Option<Bytes>>,
     created_ms: u64,
-    /// Set by the first call.
+    /// The batches that the request is split into. Empty until its first call.
     batches: Vec<(Part, (BatchId, Batch))>,
     call: Option<Call>,
 }
@@ -177,7 +177,7 @@ impl Simulation {
                 | Rejection::UnknownProducer
                 | Rejection::Fenced { .. }),
             ) => panic!("{:?} has a cursor, but is rejected: {rejection}", append.id),
-            // The client repeats the call.
+            // Drop the failed call. The client will repeat its request.
             Err(_) => return None,
         };
         call.acknowledged.insert(append.id, (append, offset));

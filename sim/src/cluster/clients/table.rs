@@ -16,7 +16,7 @@ struct LastValue {
     offset: Offset,
     /// A time at or before which the value was read.
     read_ms: u64,
-    /// The largest difference between the brokers' clocks at a leader change since then.
+    /// The largest difference between the brokers' clocks at any leader change since `read_ms`.
     skew_ms: u64,
 }
 
@@ -48,7 +48,7 @@ impl TableReader {
         sent_ms: Option<u64>,
         now_ms: u64,
     ) {
-        // Like every client, it drops the records of a batch that precede its position.
+        // Like a real client, drop the records of a batch that precede the consumer's position.
         for stored in records_of(batch)
             .into_iter()
             .filter(|it| it.offset >= position)
@@ -73,8 +73,9 @@ impl TableReader {
         let offsets = position..batch.header().end_offset();
         for (tombstone, key) in history.final_tombstones(offsets) {
             if let Some(value) = self.values.remove(key) {
-                // Allow for clock skew in the tier. There, one leader's clock records the time of a
-                // pass, and its successor's clock measures its age.
+                // Allow for clock skew if the tombstone was removed in the tier. There, one
+                // leader's clock records the time of a compaction pass, and the next leader's clock
+                // may measure its age.
                 let is_removed_in_tier = tombstone < history.tier_tombstone_removal_offset;
                 let skew_ms = if is_removed_in_tier { value.skew_ms } else { 0 };
                 let offset = value.offset;

@@ -1,4 +1,5 @@
-//! The first start after a disaster, in place of `broker/src/program/startup`.
+//! Simulates a broker's first start after a disaster. It replaces the production code in
+//! `broker/src/program/startup`.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,8 @@ impl Simulation {
         let image = self.wait_for("the first broker does not start", |simulation| {
             simulation.accepting_image(id)
         });
-        // The brokers' configuration was lost with them.
+        // Use no configured defaults, because the disaster has also destroyed the brokers'
+        // configuration.
         let configured = ConfiguredDefaults {
             values: TopicDefaults::default(),
             explicit_keys: Vec::new(),
@@ -31,7 +33,8 @@ impl Simulation {
         );
         self.run_until(self.now_ms + 20);
         expected.check_metadata(&self.check.image);
-        // The administrator repeats lost deletions, and follows the guide to make topics writable.
+        // Act as the administrator: delete the topics again whose deletion was lost. The cluster
+        // has only one broker now, so also reduce topics to one replica to make them writable.
         for topic in image.topics() {
             if expected.last.topic_by_id(topic.id).is_none() {
                 self.propose(id, self.delete_topic_command(topic.id), Caller::Background);

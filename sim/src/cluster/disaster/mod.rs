@@ -40,7 +40,7 @@ pub(super) struct Disasters {
     pub(super) count: usize,
     /// The committed images since the last restore, oldest first.
     images: Vec<Arc<Image>>,
-    /// The partitions whose first leader after a disaster has not started yet.
+    /// The old histories of the partitions whose first leader after a disaster has not started yet.
     pending: BTreeMap<PartitionKey, Inheritance>,
     /// Committed batches that did not return, although no setting or command had deleted them.
     pub(super) lost_batches: BTreeSet<BatchId>,
@@ -48,7 +48,8 @@ pub(super) struct Disasters {
     pub(super) edited_groups: BTreeSet<GroupKey>,
     /// The offsets with which the groups started after the previous disaster.
     resumed_offsets: offsets::Offsets,
-    /// The time at which the operator ends the pause of the cleanup.
+    /// Retention and compaction are paused after a disaster. The operator resumes them at this
+    /// time.
     resume_ms: u64,
     pub(super) awaits_snapshot: bool,
 }
@@ -107,8 +108,9 @@ impl Simulation {
         }
     }
 
-    /// Waits until the cluster has been idle for a whole recovery point. A transaction without
-    /// records can still time out, and its marker restarts the wait.
+    /// Waits until nothing has been committed for the duration of `tier.recovery_point`, within
+    /// which all records must reach the tier. A transaction without records can still time out, and
+    /// its marker restarts the wait.
     fn await_idle_recovery_point(&mut self) {
         let mut earlier = None;
         loop {
@@ -122,8 +124,8 @@ impl Simulation {
         }
     }
 
-    /// Waits until the bucket has a snapshot. Brokers get no new faults meanwhile, because none
-    /// could upload if each election triggered a power loss.
+    /// Waits until the bucket has a metadata snapshot. Brokers get no new faults meanwhile: if each
+    /// election triggered a power loss, no broker could ever upload one.
     fn await_snapshot(&mut self) {
         self.disasters.awaits_snapshot = true;
         self.wait_until("the bucket has no snapshot", |simulation| {
@@ -132,7 +134,8 @@ impl Simulation {
         self.disasters.awaits_snapshot = false;
     }
 
-    /// Draws the method, and runs the cluster's last `duration_ms`.
+    /// Chooses at random how the cluster will be rebuilt, and runs it for the last `duration_ms`
+    /// before the disaster.
     fn approach_disaster(&mut self, duration_ms: u64) -> Method {
         let end_ms = self.now_ms + duration_ms;
         let method = match self.rng.below(7) {
@@ -189,7 +192,8 @@ impl Simulation {
         Some(())
     }
 
-    /// Stops a broker now, or at `end_ms` after it has been isolated or has kept up.
+    /// Chooses the broker whose disk survives the disaster, and stops it. It stops now, or at
+    /// `end_ms`. In the second case, it may be isolated until then, so that its disk is stale.
     fn choose_survivor(&mut self, end_ms: u64) -> Option<SurvivingDisk> {
         let machine = self.random_accepting_machine()?;
         let all = self.machine_ids();

@@ -1,5 +1,5 @@
-//! The groups' offsets after a disaster. `transactions/disaster.rs` checks those of copy jobs against
-//! their output.
+//! Checks the groups' offsets after a disaster. For jobs that copy a partition,
+//! `transactions/disaster.rs` also compares the offsets with the job's output.
 
 use std::collections::BTreeMap;
 

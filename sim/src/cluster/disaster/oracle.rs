@@ -15,15 +15,17 @@ use super::Method;
 use super::offsets::{Offsets, flatten};
 use crate::cluster::simulation::Simulation;
 
-/// An offset that must be reached, and a description of what holds the records below it.
+/// An offset that the rebuilt cluster must reach. The text, for failure messages, names the place
+/// that holds the records below it.
 pub(super) type Bound = (Offset, &'static str);
 
 pub(super) struct Expected {
     /// The last committed image of the destroyed cluster.
     pub(super) last: Arc<Image>,
-    /// The newest complete image within reach.
+    /// The newest complete metadata image that has survived the disaster.
     pub(super) known: Arc<Image>,
-    /// The bucket's topic objects.
+    /// The metadata of single topics, which is uploaded to the bucket separately from the
+    /// snapshots.
     pub(super) topic_images: Vec<Image>,
     /// The images from `known` on. The new cluster may take its settings from any of them.
     pub(super) candidates: Vec<Arc<Image>>,
@@ -31,7 +33,8 @@ pub(super) struct Expected {
     /// For each partition that a restore reports as exact, the latest timestamp that its last batch
     /// may have.
     pub(super) until_ms: BTreeMap<PartitionKey, i64>,
-    /// Sets of offsets that the groups must reach, each with a description of what holds it.
+    /// Sets of offsets that the groups must reach. Each text, for failure messages, names the place
+    /// that holds the set.
     pub(super) offsets: Vec<(Offsets, &'static str)>,
 }
 
@@ -83,8 +86,9 @@ impl Simulation {
             .collect()
     }
 
-    /// Works out what must return. `idle_offsets` is set if the cluster was idle for its recovery
-    /// point, and so must lose nothing.
+    /// Works out what must survive the disaster. `idle_offsets` is set if the cluster was idle for
+    /// the whole of `tier.recovery_point`. Everything has then reached the tier, so nothing may be
+    /// lost.
     pub(super) fn expect(&mut self, method: &Method, idle_offsets: Option<Offsets>) -> Expected {
         let last = self.check.image.clone();
         let is_idle = idle_offsets.is_some();

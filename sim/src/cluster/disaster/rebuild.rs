@@ -79,8 +79,8 @@ impl Simulation {
             .partition_scans
             .iter()
             .filter(|scan| !scan.exceeds_time);
-        // Allow for the slowest clock. A leader with a slow clock takes later records for earlier
-        // ones.
+        // Allow for the slowest clock. A leader with a slow clock gives records append times that
+        // are too early, so a restore to a point in time may include later records.
         let clocks = self.machines.iter().map(|machine| machine.clock.wall_ms());
         let true_ms = WALL_MS.saturating_add_unsigned(self.now_ms);
         let lag_ms = true_ms - clocks.fold(true_ms, i64::min);

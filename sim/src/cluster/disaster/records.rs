@@ -1,4 +1,5 @@
-//! Passes each partition's history to the new cluster, and checks how much of it has returned.
+//! Passes each partition's history to the new cluster, and checks how many of its records have
+//! survived the disaster.
 
 use std::collections::BTreeMap;
 
@@ -45,7 +46,8 @@ impl Simulation {
         }
     }
 
-    /// Returns false while the first leader after a disaster has not reconciled its log with the tier.
+    /// Gives a partition its history from before the disaster. Returns false while its first leader
+    /// has not yet reconciled its log with the tier.
     pub(in crate::cluster) fn try_inherit_history(
         &mut self,
         key: PartitionKey,

@@ -41,7 +41,8 @@ pub(super) struct Exchange<'a> {
 #[derive(Debug, Default)]
 pub(super) struct GroupCheck {
     sequence: Sequence,
-    /// For each millisecond, the sequence number before its last arrival.
+    /// For each millisecond in which requests arrived, the sequence number just before the last of
+    /// them.
     arrivals: BTreeMap<u64, Sequence>,
     offsets: OffsetCheck,
     ownership: OwnershipCheck,
@@ -55,8 +56,8 @@ pub(super) struct GroupCheck {
     last_request_ms: BTreeMap<MemberId, u64>,
     /// The number of losses in the group's log.
     loss_count: usize,
-    /// The time of the last loss. Epochs repeat after a loss, so earlier epochs are not comparable
-    /// with later ones.
+    /// The sequence number at which the group's log last lost records. Epochs repeat after a loss,
+    /// so those from before it cannot be compared with later ones.
     last_loss: Sequence,
     /// The partitions whose commits were all lost, so that a member may start at the log end.
     reset_partitions: BTreeSet<PartitionKey>,
@@ -68,7 +69,8 @@ impl GroupCheck {
         self.sequence
     }
 
-    /// Takes the committed end of the group's log, and the first offset of each of its losses.
+    /// Records the state of the group's log: its committed end, and the first offset of each range
+    /// of records that it has lost.
     pub(super) fn observe_log(&mut self, end: Offset, losses: impl Iterator<Item = Offset>) {
         for start in losses.skip(self.loss_count) {
             self.loss_count += 1;
@@ -103,7 +105,7 @@ impl GroupCheck {
         self.next_sequence()
     }
 
-    /// Returns a sequence that precedes all events since `time_ms`.
+    /// Returns a sequence number that precedes all events since `time_ms`.
     pub(super) fn sequence_at(&self, time_ms: u64) -> Sequence {
         let last = self.arrivals.range(..time_ms).next_back();
         last.map_or(0, |(_, sequence)| *sequence)

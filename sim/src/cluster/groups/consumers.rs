@@ -81,7 +81,8 @@ impl Simulation {
             check: &mut group.check,
             counts: &mut counts,
             topology: &self.groups.topology,
-            // The Kafka members of a mixed group start at the first record.
+            // A group that mixes protocols starts at the first record, because its Kafka members
+            // do.
             initial_offset: &|partition| {
                 if is_shared {
                     Offset::ZERO

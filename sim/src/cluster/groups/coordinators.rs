@@ -1,4 +1,5 @@
-//! The I/O of a broker's coordinators, which stands in for `broker/service/src/group`.
+//! Simulates the I/O of a broker's coordinators. It replaces the production code in
+//! `broker/service/src/group`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -43,12 +44,12 @@ struct Slot {
     calls: BTreeMap<Ticket, Call>,
     /// The senders of the requests that belong to transactions.
     requesters: BTreeMap<Ticket, Requester>,
-    /// The broker's own requests.
+    /// The pending requests that come from the broker itself, and not from a client.
     own_calls: BTreeMap<Ticket, oneshot::Sender<Result<group::Response, Rejection>>>,
     /// The time since which the coordinator has been able to expire members without a break.
     available_since_ms: u64,
     last_step_ms: u64,
-    /// The last step at which the newest metadata named this broker as the coordinator.
+    /// The time of the last step at which the newest metadata named this broker as the coordinator.
     last_current_ms: u64,
 }
 
@@ -399,8 +400,9 @@ impl Simulation {
                             let check = &self.groups.groups[call.group].check;
                             call.allow_stale_heartbeat(check, last_current_ms);
                         }
-                        // An unclean election does not wait for the old coordinator, and may
-                        // discard what that acknowledges.
+                        // An unclean election does not wait for the old coordinator, so it may
+                        // discard writes that the old coordinator still acknowledges. Treat such a
+                        // response as an error.
                         let is_superseded = context
                             .led_epoch
                             .is_some_and(|epoch| epoch < self.check.history(key()).loss_epoch);

@@ -41,7 +41,7 @@ pub(super) enum Protocol {
 pub(super) struct MemberConfig {
     pub(super) index: usize,
     pub(super) protocol: Protocol,
-    /// A native member uses `Poll` instead of a stream.
+    /// Whether a member of the gRPC API uses `Poll` instead of a stream.
     pub(super) polls: bool,
     pub(super) instance: Option<InstanceId>,
     pub(super) session_timeout_ms: u32,

@@ -1,4 +1,4 @@
-//! Changes of group settings, and offsets in abandoned topics.
+//! The operator changes the groups' settings, and commits offsets in topics that no member reads.
 
 use headwater_core::metadata::{AlterGroupSettings, Command, GROUP_KEYS, RECOVERY_LEVEL};
 use headwater_log::PartitionKey;

@@ -14,7 +14,8 @@ use crate::cluster::check::{History, records_of};
 use crate::cluster::faults::Fault;
 use crate::cluster::simulation::Simulation;
 
-/// The past of a topic, which outlives its link and its cluster.
+/// What the checks remember about a mirrored topic. It is kept after the topic is unlinked from its
+/// source, and after a disaster.
 #[derive(Default)]
 pub(super) struct TopicFacts {
     pub(super) source_name: String,
@@ -22,10 +23,12 @@ pub(super) struct TopicFacts {
     /// The number of times that the source was truncated or recreated before the copy began.
     former_count: usize,
     was_writable: bool,
-    /// Whether an adoption or a restore has linked it after it was writable.
+    /// Whether the topic was linked to its source again, by an adoption or a restore, after it had
+    /// been writable.
     is_linked_again: bool,
     pub(super) was_adopted: bool,
-    /// The revision from which every checkpoint must have covered it.
+    /// From this metadata revision on, each checkpoint of the groups' offsets must take this topic
+    /// into account.
     pub(super) checkpointed_since: Option<Revision>,
     promoted_ends: Vec<Offset>,
     pub(super) has_missed_tombstone: bool,
@@ -170,7 +173,8 @@ impl Simulation {
         self.check.counts.count("mirrors: moves of the log start");
     }
 
-    /// Checks a link that a planned promotion proposes. The source has not changed since it began.
+    /// Checks the link update with which a planned promotion makes a topic writable. The source has
+    /// not changed since the promotion began, so the copy must match it.
     pub(super) fn check_planned_promotion(&mut self, update: &LinkUpdate) -> Option<()> {
         let LinkState::Promoted { ends } = &update.link.state else {
             return None;

@@ -37,7 +37,7 @@ const PERIODIC_RATES_MAX: &[(MirrorFault, u64)] = &[
     (MirrorFault::SourceSettingChanged, 100),
 ];
 
-/// The same per request.
+/// The maximum probability of each fault per request, in thousandths.
 const REQUEST_RATES_MAX: &[(MirrorFault, u64)] = &[
     (MirrorFault::SourceConnectionReset, 20),
     (MirrorFault::SourceSlow, 30),
@@ -45,7 +45,7 @@ const REQUEST_RATES_MAX: &[(MirrorFault, u64)] = &[
     (MirrorFault::FetcherStalled, 100),
 ];
 
-/// The probabilities in one run, which enables half of the faults.
+/// The probability of each fault in one run. A run enables about half of the faults.
 pub(super) struct Faults(BTreeMap<MirrorFault, u64>);
 
 impl Faults {

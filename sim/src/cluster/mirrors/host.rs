@@ -26,7 +26,8 @@ use crate::cluster::simulation::Simulation;
 
 const REQUEST_TIMEOUT_MS: u64 = 3_000;
 
-/// The state that a process's threads have published. It is refreshed before each poll.
+/// The state that a broker's threads have published for the mirror's tasks. It is refreshed each
+/// time before a task's future is polled.
 pub(super) struct Published {
     pub(super) now: Now,
     pub(super) own_id: BrokerId,
@@ -35,7 +36,8 @@ pub(super) struct Published {
     pub(super) leaders: Leaders,
 }
 
-/// An input for a replica, which gets it after the poll.
+/// An input from a mirror's task for a replica. It is delivered once the poll of the task has
+/// returned.
 pub(super) enum Submission {
     Append(Batch, oneshot::Sender<Result<(), Rejection>>),
     MoveStart(Offset),
@@ -47,7 +49,8 @@ pub(super) struct SimHost {
     pub(super) process: ProcessId,
     pub(super) published: Arc<Mutex<Published>>,
     pub(super) submissions: Arc<Mutex<Vec<(PartitionKey, Submission)>>>,
-    /// Set for a planned promotion, to the source's version at its start.
+    /// Set during a planned promotion. It holds the source's `version` from the start of the
+    /// promotion, which shows whether the source has changed since.
     pub(super) cutover_version: Option<u64>,
 }
 
@@ -104,7 +107,7 @@ impl Host for SimHost {
     }
 
     async fn sleep(&self, duration_ms: u64) {
-        // Timers fire late, which also makes idle tasks cheaper.
+        // Let timers fire late, as real ones do. Idle tasks then also take less time to simulate.
         self.runtime
             .sleep(duration_ms.div_ceil(SPEEDUP) + self.runtime.within(0, 80))
             .await;

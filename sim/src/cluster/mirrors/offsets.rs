@@ -1,4 +1,6 @@
-//! The mirrored groups: the job's offset never passes its output, and a client's commit stays.
+//! Checks the offsets of mirrored groups. The offset of the source's copy job must never be ahead
+//! of its mirrored output, and the mirror must not overwrite an offset that a local client has
+//! committed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,15 +28,17 @@ const OWN_METADATA: &str = "own";
 
 #[derive(Default)]
 pub(super) struct OffsetFacts {
-    /// The partitions in which the early consumer has committed, by the number of earlier disasters.
+    /// The partitions in which the local consumer of `EARLY_GROUP` has committed. Each is paired
+    /// with the number of disasters before that commit.
     own: BTreeSet<(usize, PartitionKey)>,
-    /// The job's offset at a planned promotion, until it is read back.
+    /// The offset that the source's copy job had at a planned promotion. It is kept until it has
+    /// been compared with the mirrored offset.
     finals: BTreeMap<(usize, PartitionKey), Offset>,
 }
 
 impl OffsetFacts {
-    /// Forgets a topic's final offsets. After a failed promotion, later checkpoints change them
-    /// again.
+    /// Forgets the job's final offsets in a topic that is mirrored again after a failed promotion.
+    /// Later checkpoints can then still change them.
     pub(super) fn on_mirroring(&mut self, topic: TopicId) {
         self.finals.retain(|(_, key), _| key.topic != topic.0);
     }

@@ -23,7 +23,8 @@ pub(super) enum Operation {
     Verify,
     DryRun,
     MakeReadOnly,
-    /// The operator soon creates the mirror again, which then adopts the topics.
+    /// Deletes the mirror. The operator soon creates it again, and it then adopts the existing
+    /// topics.
     Delete,
     PromoteAsPlanned,
     PromoteWithLoss,
@@ -34,7 +35,8 @@ pub(super) struct Operator {
     /// The mirror's topics stay read-only until this time.
     cutover_ms: u64,
     promotion: Operation,
-    /// Whether the next append stalls, and a forced promotion overtakes it.
+    /// Whether a forced promotion waits for the mirror's next append. That append then stalls, so
+    /// that the promotion overtakes it.
     pub(super) awaits_append: bool,
     /// The task of the last operation.
     pub(super) last_task: Option<u64>,
@@ -113,7 +115,8 @@ impl Simulation {
         self.start_mirror_operation(id, operation, topic);
     }
 
-    /// Concerns the topics that no mirror owns.
+    /// Makes the read-only topics writable that no mirror owns. Topics that were once mirrored are
+    /// included only with `includes_copies`.
     pub(super) fn make_topics_writable(&mut self, id: MachineId, includes_copies: bool) {
         let image = self.check.image.clone();
         for topic in image.topics().filter(|it| it.is_read_only) {
@@ -131,7 +134,7 @@ impl Simulation {
         }
     }
 
-    /// Without a topic, the operation concerns the whole mirror.
+    /// Starts an operation on `topic`, or on the whole mirror if `topic` is `None`.
     pub(super) fn start_mirror_operation(
         &mut self,
         id: MachineId,

@@ -35,7 +35,8 @@ pub(super) struct MirrorTask {
 /// A batch that waits for its replica.
 pub(in crate::cluster) struct MirroredAppend {
     reply: oneshot::Sender<Result<(), Rejection>>,
-    /// Set to the partition if its replica had already been told that clients may write.
+    /// Set to the partition if it had already been promoted when the batch was submitted. The
+    /// replica must then reject the batch.
     released: Option<PartitionKey>,
 }
 
@@ -134,8 +135,9 @@ impl Simulation {
         self.submit_by(host, now_ms)
     }
 
-    /// Submits the stalled batches by the deadline. A stalled thread resumes early if its topic is
-    /// promoted, because only at that moment does its batch still fit the log's end.
+    /// Submits the batches of a stalled task at `deadline_ms`, or as soon as their topic is
+    /// promoted. That moment tests the race with the promotion: later, clients have appended, and
+    /// the batch no longer fits the log's end anyway.
     fn submit_by(&mut self, host: SimHost, deadline_ms: u64) -> Option<()> {
         let id = self
             .is_running(host.process)

@@ -1,5 +1,6 @@
-//! Once faults have ended, each topic must catch up and pass a planned promotion, unless a finding
-//! names an injected cause. All topics then become writable, so that the usual clients can finish.
+//! The final checks of a mirror. Once faults have ended, each topic must catch up and pass a
+//! planned promotion. A topic is excused if the mirror reports a problem that an injected fault
+//! explains. All topics then become writable, so that the usual clients can finish.
 
 use headwater_core::health::FindingReason;
 use headwater_core::metadata::{LinkState, Topic};
@@ -11,7 +12,8 @@ use super::source::{INPUT, OUTPUT};
 use crate::cluster::simulation::Simulation;
 
 impl Simulation {
-    /// Also takes the operator's next step.
+    /// Checks whether the mirror has finished. If not, it also takes the operator's next step
+    /// towards that.
     pub(in crate::cluster) fn has_mirror_finished(&mut self) -> Result<(), String> {
         let Some(world) = &self.mirrors else {
             return Ok(());
@@ -60,8 +62,8 @@ impl Simulation {
         let may_have_diverged = self.may_have_diverged(topic.id);
         if let Err(missing) = self.has_caught_up(name, topic) {
             let findings = self.mirror_findings();
-            // A topic without a link has a cause too: its adoption fails if the source has deleted
-            // or compacted too much.
+            // A topic without a link is excused too. The mirror cannot adopt it if the source has
+            // deleted or compacted too many of the records to compare.
             let has_cause = may_have_diverged || topic.link.is_none();
             if !has_cause
                 || !findings
@@ -75,7 +77,8 @@ impl Simulation {
                 .count("mirrors: findings that explain a lag");
             return Ok(topic.link.as_ref().map(|_| Operation::PromoteWithLoss));
         }
-        // The copy may have compacted records that its source keeps.
+        // A `complete_time_ms` of 0 means that the copy may differ from the source. For example, it
+        // may have compacted away records that the source keeps.
         let is_in_doubt = topic
             .link
             .as_ref()

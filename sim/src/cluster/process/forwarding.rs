@@ -304,8 +304,8 @@ impl Simulation {
             .count("ticks at which forwarded batches wait for memory");
         let disturbed = self.machines.iter().map(|it| it.faults.disturbed_until_ms);
         let is_excused = since_ms < disturbed.max()? + FAULT_EFFECT_MS;
-        // A disturbed call extends the deadline, because a transactional batch holds its memory
-        // until the call to its coordinator ends.
+        // If the network has lost or delayed a call, extend the deadline. A transactional batch
+        // holds its memory until the call to its coordinator ends.
         let unblocked_ms = since_ms.max(self.check.calls_disturbed_until_ms);
         assert!(
             is_excused || self.now_ms < unblocked_ms + MEMORY_WAIT_MS_MAX,

@@ -64,8 +64,9 @@ pub(super) struct Process {
     address: Address,
     rack: String,
     addresses: AddressBook,
-    /// Set if the process has started as a member of a quorum. It keeps the registration from the
-    /// start: a newer one would name an unconfirmed incarnation, and so count as another process.
+    /// Set if the process has started as a member of a quorum. The registration is the one from the
+    /// process's start. A newer one would name an incarnation that the quorum has not confirmed, so
+    /// this process would be taken for another one.
     discovery: Option<(Discovery, RegisterBroker)>,
     /// `None` once the logs are open.
     startup: Option<Startup>,

@@ -224,7 +224,8 @@ impl Simulation {
         let process = self.machine(id).process.as_ref();
         let is_stopping = process.is_some_and(|it| it.shutdown.is_some());
         assert!(
-            // A full disk alone must not stop a broker.
+            // A full disk alone must not stop a broker. It may fail only after an I/O error, or
+            // while it shuts down.
             self.machine(id).faults.has_disk_error
                 || (is_stopping && self.machine(id).may_disk_fail()),
             "{id} has failed: {reason}"

@@ -9,7 +9,8 @@ use crate::cluster::stream::{Direction, Frame, StreamId};
 use crate::cluster::transfers::TransferFault;
 
 pub(in crate::cluster) enum TransferEvent {
-    /// The thread of a flush packs its next object. The logs may have changed since the tick.
+    /// A flush builds its next transfer object. That runs on another thread, so the logs may have
+    /// changed since the tick that started the flush.
     Pack(Flush),
     Put(Upload),
     Uploaded(u64, Result<(), String>),

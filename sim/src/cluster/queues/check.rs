@@ -146,7 +146,7 @@ impl QueueCheck {
         }
     }
 
-    /// Checks a response at the moment at which the broker sends it.
+    /// Checks a response when the broker sends it, and not when the worker receives it.
     pub(super) fn on_response(
         &mut self,
         call: &Call,
@@ -294,7 +294,8 @@ impl QueueCheck {
         }
     }
 
-    /// `start` returns a partition's start offset in the rebuilt cluster.
+    /// Checks the queue after a disaster. `start` returns a partition's start offset in the rebuilt
+    /// cluster.
     pub(super) fn on_restore(
         &mut self,
         start: impl Fn(PartitionKey) -> Option<Offset>,

@@ -19,7 +19,7 @@ pub(in crate::cluster) struct Call {
     /// Identifies the worker's process. `None` for the operator.
     pub(super) session: Option<u64>,
     pub(super) request: Request,
-    /// The read of an acquisition.
+    /// For an `Acquire` request, the batches that the worker has read and wants to lock.
     pub(super) batches: Vec<Batch>,
 }
 
@@ -76,7 +76,8 @@ impl Simulation {
         self.push_to_coordinator(broker, partition, DriverInput::Coordinator(input));
     }
 
-    /// The checks assume the queue's settings, so a broker without them rejects its requests.
+    /// Whether `broker` may handle the call. The checks assume the queue's settings, so a broker
+    /// whose metadata lacks them rejects the queue's requests.
     fn coordinates_queue(&mut self, broker: MachineId, call: &Call) -> bool {
         let Some(image) = self.accepting_image(broker) else {
             return false;
@@ -92,7 +93,8 @@ impl Simulation {
             && leader.and_then(|it| self.machine_of(it)) == Some(broker)
     }
 
-    /// Ignores the ticket of a cancelled request.
+    /// Handles a coordinator's response to a queue request. Does nothing if the request was
+    /// cancelled.
     pub(in crate::cluster) fn on_queue_response(
         &mut self,
         broker: MachineId,
@@ -167,7 +169,8 @@ impl Simulation {
         earlier.push((broker, id));
     }
 
-    /// Describes an output of the queue's coordinator on `broker`, and informs the checks of its log's losses.
+    /// Returns the [`Stamp`] for a response that the queue's coordinator on `broker` sends now.
+    /// Also tells the checks about any records that the coordinator's log has lost.
     pub(super) fn stamp(&mut self, broker: MachineId, queue: usize) -> Stamp {
         let arrival = Arrival {
             sequence: self.next_id(),

@@ -1,4 +1,5 @@
-//! The dead-letter topic. It is a model without replicas, and keeps all that a call reports as written.
+//! A simple model of the dead-letter topic. It has no replicas, and never loses a dead letter that
+//! a call has reported as written.
 
 use headwater_core::group::queue::limits::DEAD_LETTER_TIMEOUT_MS;
 use headwater_core::group::queue::{DeadLetterCall, DeadLetterResult};
@@ -23,8 +24,8 @@ impl Simulation {
         let process = self.process(broker).expect("the broker is running").id;
         self.note(format_args!("{broker} starts {call:?}"));
         let stamp = self.stamp(broker, index);
-        // Skip the check during a rebuild. A survivor continues with its old state until the first
-        // start resets it.
+        // Skip the check while the cluster is rebuilt after a disaster. A surviving broker
+        // continues with its old queue state, until the first start of the new cluster resets that.
         if self.phase != Phase::Rebuilding {
             self.queues.queues[index]
                 .check

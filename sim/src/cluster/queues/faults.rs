@@ -7,7 +7,7 @@ use super::QueueEvent;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::{Phase, Simulation};
 
-/// Lets the queue work between two crashes of its coordinator.
+/// Minimum time between two injected crashes of a coordinator, so that the queue can make progress.
 const CRASH_INTERVAL_MS: u64 = 15_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, ValueEnum)]
@@ -42,8 +42,8 @@ impl Simulation {
     pub(super) fn draw_queue_faults(&mut self) {
         let faults = QueueFault::value_variants().iter().copied();
         self.queues.enabled_faults = faults.filter(|_| self.rng.per_mille(600)).collect();
-        // Half of the runs have no crashes, because those would keep the operator from electing
-        // stale replicas.
+        // In half of the runs, crash no coordinator. The crashes would keep the operator from ever
+        // electing a stale replica.
         if self.scenario.is_healthy || self.rng.below(2) == 0 {
             self.queues.next_crash_ms = u64::MAX;
         }

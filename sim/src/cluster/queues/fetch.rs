@@ -1,4 +1,5 @@
-//! A worker's fetch, in place of `broker/service/src/facade/queue`.
+//! Simulates a worker's fetch. It replaces the production code in
+//! `broker/service/src/facade/queue`.
 
 use headwater_core::epoch_history::EpochHistory;
 use headwater_core::group::MemberId;
@@ -29,7 +30,8 @@ struct Fetch {
 }
 
 impl Simulation {
-    /// Takes a partition's next step, with a leader that may have been replaced.
+    /// Takes the next step of a worker's fetch from a partition. The leader that serves it may
+    /// already have been replaced.
     pub(super) fn fetch_for_worker(&mut self, index: usize, partition: PartitionKey) -> Option<()> {
         let worker = &self.queues.workers[index];
         let position = worker.positions.get(&partition).copied();
@@ -72,8 +74,9 @@ impl Simulation {
                 if history.needs_tier(requested, metadata.loss_epoch)
                     && let Some(head) = metadata.tier
                 {
-                    // The newest head stands in for the leader's own. That is valid only for the
-                    // current leader.
+                    // A real leader reads the tier through the manifest that it knows. The
+                    // simulator uses the newest one instead, which is valid only for the current
+                    // leader.
                     if metadata.leader_epoch != leader_epoch {
                         return None;
                     }
@@ -170,7 +173,8 @@ impl Simulation {
         self.acquire_read(fetch, slice)
     }
 
-    /// A member gets whole batches, and any other worker single records.
+    /// Asks the coordinator to lock the records that were read. A group member locks whole batches,
+    /// as Kafka clients do. Any other worker locks single records.
     fn acquire_read(&mut self, fetch: Fetch, slice: ReadSlice) -> Option<()> {
         let batches = decode(&slice);
         let offsets = fetch.from..slice.next_offset;

@@ -10,12 +10,14 @@ use super::QueueCase;
 use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
 
-/// Memory may exceed its limit by this factor. Acquisitions stop below the limit, but each acquired
-/// record can still add a stored copy, and a holder or a reason.
+/// A coordinator's memory may exceed its limit by this factor. The coordinator stops locking
+/// records at the limit. But each record that is already locked can still add a stored copy of its
+/// state, and an owner or a failure reason.
 const MEMORY_FACTOR_MAX: usize = 3;
 
 impl Simulation {
-    /// Each queue must have finished all records, and have only its running members.
+    /// Checks that each queue has finished all records, and has no members other than the running
+    /// ones.
     pub(in crate::cluster) fn have_queues_finished(&mut self) -> Result<(), String> {
         for (index, queue) in self.queues.queues.iter().enumerate() {
             let key = &queue.key;

@@ -12,13 +12,14 @@ pub(super) const SESSION_TIMEOUT_MS: u32 = 5_000;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Settings {
-    /// Always differs from the default.
+    /// Always differs from the default lock duration.
     pub(super) lock_duration_ms: u32,
     pub(super) delivery_limit: u32,
     pub(super) unfinished_max: u32,
     backoff_ms: u32,
     pub(super) has_dead_letters: bool,
-    /// This and the next setting concern only the fetch.
+    /// The isolation level of reads. Like `starts_at_end`, it affects only the fetch, and not the
+    /// coordinator.
     pub(super) isolation: Isolation,
     pub(super) starts_at_end: bool,
     /// Workers fail every record whose offset is a multiple of this, even after the faults have

@@ -1,5 +1,5 @@
-//! Workers. A worker that is a member owns its locks under its member id, as a Kafka client does.
-//! Any other gets a new owner id with each acquisition.
+//! The workers of queues. Some are group members, which own their locks under their member id, as
+//! Kafka clients do. The others get a new owner id each time they lock records.
 
 use std::collections::BTreeMap;
 
@@ -24,12 +24,14 @@ pub(super) struct Worker {
     pub(super) session: u64,
     pub(super) member: Option<Member>,
     pub(super) stalled_until_ms: u64,
-    /// From the last response, which need not be the newest.
+    /// The positions from the response that arrived last. Responses can be reordered, so newer
+    /// positions may exist.
     pub(super) positions: BTreeMap<PartitionKey, Position>,
     /// The timeout of each partition's read or request.
     pub(super) deadlines_ms: BTreeMap<PartitionKey, u64>,
     pub(super) watch_deadline_ms: u64,
-    /// The time at which each job ends. A job continues after its lock has expired.
+    /// The time at which the worker finishes each record. It keeps working on one even after the
+    /// lock has expired.
     jobs: BTreeMap<(PartitionKey, MemberId), BTreeMap<Offset, u64>>,
 }
 
@@ -121,7 +123,8 @@ impl Simulation {
             return;
         };
         member.next_heartbeat_ms = self.now_ms + u64::from(HEARTBEAT_INTERVAL_MS);
-        // A full heartbeat recovers the assignment of a lost response.
+        // Sometimes send a full heartbeat. Its response repeats the assignment, in case an earlier
+        // response was lost.
         let is_full = member.epoch == MemberEpoch::JOIN || self.rng.below(3) == 0;
         let heartbeat = Heartbeat {
             topics: is_full.then(|| self.queues.queues[worker.queue].topics.clone()),

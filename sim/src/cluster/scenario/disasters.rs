@@ -55,8 +55,8 @@ impl Scenario {
             scenario = scenario.with_compaction(rng);
         }
         if profile == Profile::Mixed || rng.below(4) > 0 {
-            // Take only the producers from a scenario with transactions. The rest of it may have
-            // losses, or no faults.
+            // Copy only the `transactions` field from a scenario with transactions. Its other
+            // fields may enable losses of records, or disable all faults.
             scenario.transactions = scenario.clone().with_transactions(seed, rng).transactions;
         }
         if let Some(compaction) = &mut scenario.compaction {

@@ -29,8 +29,9 @@ pub enum Profile {
 }
 
 impl Profile {
-    /// Picks one of `profiles` at random. Taking turns would tie each profile to certain remainders
-    /// of the seed, and remainders also select scenarios.
+    /// Picks one of `profiles` at random for a seed. It does not use `seed % profiles.len()`,
+    /// because scenarios are also selected by remainders of the seed. Some would then never occur
+    /// with some profiles.
     pub fn for_seed(profiles: &[Profile], seed: u64) -> Profile {
         *Rng::new(seed.rotate_left(32)).choose(profiles)
     }

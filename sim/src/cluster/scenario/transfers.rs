@@ -11,9 +11,10 @@ use crate::rng::Rng;
 /// Seeds that are multiples of this number have only faults of transfers, so no ISR may shrink in
 /// them.
 const HEALTHY_SEED_INTERVAL: u64 = 5;
-/// The least memory for forwarding in this profile. A forwarded batch holds its memory until the
-/// commit, which waits for a flush. The other profiles' smallest budget would admit one batch per
-/// flush, which is less than one producer sends. A real broker has over 100 times this size.
+/// Minimum memory budget for forwarded batches in this profile. A forwarded batch holds its memory
+/// until it is committed, which here waits for a flush to the bucket. With the smallest budget of
+/// the other profiles, only one batch per flush would fit, which is less than one producer sends. A
+/// real broker's budget is over 100 times this size.
 const FORWARD_MEMORY_BYTES_MIN: usize = 16 * REQUEST_OVERHEAD_BYTES;
 
 #[derive(Clone, Debug)]

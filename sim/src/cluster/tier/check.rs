@@ -30,7 +30,8 @@ pub(super) struct TierCheck {
     pub(super) partitions: BTreeMap<PartitionKey, TieredPartition>,
     /// The time until which each object that a head has referenced must stay.
     protected_until_ms: BTreeMap<String, u64>,
-    /// The objects that a restore without adoption has found.
+    /// The old cluster's objects after a restore that did not adopt them. The new cluster must
+    /// never delete these.
     held: BTreeSet<String>,
     uploaded: BTreeSet<String>,
     /// Objects of which a read was corrupted.
@@ -69,8 +70,8 @@ impl TierCheck {
     }
 
     pub(super) fn on_topic_deleted(&mut self, topic: TopicId, now_ms: u64) {
-        // Match the topic's directory under any prefix, because adopted objects are under that of
-        // another cluster.
+        // Match the topic's directory under any prefix. After a restore, a topic can have adopted
+        // objects, which stay under the old cluster's prefix.
         let directory = format!("/{}/", topic.0);
         self.protected_until_ms
             .retain(|key, _| !key.contains(&directory));
@@ -78,7 +79,8 @@ impl TierCheck {
         self.deleted_topics.insert(topic, now_ms);
     }
 
-    /// Continues with the partitions and heads of the cluster that follows a disaster.
+    /// Resets the checks for the cluster that is rebuilt after a disaster. `heads` has each
+    /// partition's current manifest in the tier, if any.
     pub(super) fn on_rebuild(
         &mut self,
         bucket: &Bucket,

@@ -11,7 +11,8 @@ use crate::cluster::check::records_of;
 use crate::cluster::simulation::Simulation;
 
 impl Simulation {
-    /// Takes the first dirty offset and the tombstone removal offset from a new head.
+    /// Tells the checks how far compaction in the tier may have got, from the first dirty offset
+    /// and the tombstone removal offset in a partition's new [`Head`].
     pub(super) fn allow_tier_compaction(&mut self, key: PartitionKey, head: Head) {
         if head.first_dirty_offset == Offset::ZERO {
             return;
@@ -66,8 +67,9 @@ impl Simulation {
         for entry in partition.iter().flat_map(|it| &it.entries) {
             let served = entry.start.max(start).max(offsets.start)..entry.end.min(offsets.end);
             let object = entry.object_key(key);
-            // Use the object's contents from before any damage. Readers stop at damage, so they
-            // cannot miss the tombstones in it, and skipping it would hide those.
+            // Use the object's contents from before any damage. A real reader stops at damage, so
+            // it never gets past the tombstones there. If the check skipped the damage, those
+            // tombstones would seem to be missing.
             let undamaged = world.check.damaged.get(&object);
             let bytes = undamaged.or_else(|| Some(&world.bucket.get(&object)?.bytes));
             if let Some(bytes) = bytes.filter(|_| !served.is_empty()) {

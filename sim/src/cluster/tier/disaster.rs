@@ -29,7 +29,8 @@ impl Simulation {
         runtime.rates(|rates| *rates = drawn);
     }
 
-    /// Runs an operator's command on a cluster's objects, without faults and in no time.
+    /// Runs an operator's command on a cluster's objects, without faults and without advancing the
+    /// simulated time.
     pub(in crate::cluster) fn with_quiet_tier<T>(
         &mut self,
         cluster: Uuid,
@@ -50,7 +51,8 @@ impl Simulation {
         }
     }
 
-    /// Starts the checks from the heads of a rebuilt cluster. Held objects must stay for good.
+    /// Starts the tier's checks from the manifests of a rebuilt cluster. With `is_held`, the old
+    /// cluster's objects were not adopted, and must never be deleted.
     pub(in crate::cluster) fn inherit_tier(&mut self, image: &Image, is_held: bool) {
         let world = self.tier.as_mut().expect("the run has a tier");
         let heads = image
@@ -62,7 +64,8 @@ impl Simulation {
             .on_rebuild(&world.bucket, self.cluster.0, heads, is_held);
     }
 
-    /// Checks that the objects of a rebuilt cluster's first head hold the inherited records.
+    /// Checks that the objects in a partition's first manifest after a disaster hold the records
+    /// that it has inherited from the old cluster.
     pub(in crate::cluster) fn check_inherited_objects(&mut self, key: PartitionKey, head: Head) {
         self.allow_tier_compaction(key, head);
         let (world, history) = self.tier_and_history(key);

@@ -144,7 +144,7 @@ fn local_ends(process: &Process) -> Option<LogEnds> {
 }
 
 impl Simulation {
-    /// Requires that the process's tier driver has started.
+    /// Starts a process's backups of offsets. Its tier driver must have started already.
     pub(in crate::cluster) fn start_offset_backups(&mut self, id: MachineId) -> Option<()> {
         let process = self.process(id)?.id;
         let own_id = self.metadata(id)?.own_id;

@@ -99,7 +99,8 @@ impl Simulation {
                 let now_ms = simulation.store_now_ms();
                 let (world, history) = simulation.tier_and_history(key);
                 match &result {
-                    // After a loss, a transaction can be open below the tier's end.
+                    // Normally only finished transactions are uploaded. But after a loss of
+                    // records, one can be open below the tier's end.
                     Ok(slice) if limit <= from => {
                         assert!(slice.bytes.is_empty(), "{request:?} exceeds {limit}")
                     }

@@ -200,8 +200,8 @@ impl TierWorld {
         garbage.map_or(Ok(()), |object| Err(format!("{object} is not collected")))
     }
 
-    /// The deletion of a topic's objects does not wait for the writes of other brokers, so an object
-    /// may remain if it was written late.
+    /// Checks that deleted topics have left no objects. An object that was written after the
+    /// deletion may remain, because the deletion does not wait for other brokers' writes.
     fn check_deleted_topics(&self) {
         for (topic, deleted_ms) in &self.check.deleted_topics {
             let prefix = keys::topic_prefix(self.check.cluster, topic.0);

@@ -83,7 +83,7 @@ pub(super) fn flip_bit(runtime: &Runtime, bytes: &[u8]) -> Bytes {
     flip_bits(runtime, bytes, 0b1)
 }
 
-/// Flips the bits of `mask` at a random position within one byte.
+/// Returns a copy of `bytes` in which one random byte is XORed with a random rotation of `mask`.
 fn flip_bits(runtime: &Runtime, bytes: &[u8], mask: u8) -> Bytes {
     let mut bytes = BytesMut::from(bytes);
     let bit = runtime.random(|rng| rng.below(8 * bytes.len() as u64));
@@ -120,8 +120,8 @@ impl Store for StoreClient {
                 return Ok(bytes);
             }
             world.check.corrupted_in_transit.insert(key.to_owned());
-            // Flip two bits. A single flip could undo that of a corrupt write, which no
-            // verification can detect.
+            // Flip two bits, because a corrupt write flips one. A single flip here could undo that
+            // one, and no verification could then detect the damaged object.
             Ok(flip_bits(&world.runtime, &bytes, 0b11))
         })
         .await

@@ -1,4 +1,5 @@
-//! Jobs continue after a disaster. A copy may then repeat input, but must skip none.
+//! Checks the jobs that continue after a disaster. A job that copies a partition may then repeat
+//! input, but must skip none.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,8 @@ impl Simulation {
         }
     }
 
-    /// Checks that each input below a job's first position in this cluster has all its output.
+    /// Checks that no job has skipped input. All input below the position at which a job resumed in
+    /// the rebuilt cluster must have its output.
     pub(in crate::cluster) fn check_resumed_copies(&mut self) {
         if self.disasters.count == 0 {
             return;

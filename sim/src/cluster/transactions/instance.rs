@@ -437,9 +437,9 @@ impl Simulation {
                     instance.sent_count > 1,
                 );
                 let number = instance.transaction.expect("a transaction is open");
-                // With version 1, a late `AddPartitions` may have opened another transaction since
-                // the first attempt. An error of the retry, and an abort after it, would then
-                // concern that other transaction.
+                // With version 1 of the transaction protocol, a delayed `AddPartitions` may have
+                // opened another transaction since the first attempt. If the retry fails and the
+                // producer aborts, both then concern that other transaction.
                 let is_ambiguous = version == Version::V1 && is_retry;
                 if step_outcome.is_some() && !is_ambiguous {
                     self.check_outcome(number, TransactionOutcome::Abort, "an error");

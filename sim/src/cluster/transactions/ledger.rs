@@ -44,18 +44,18 @@ pub(super) struct Transaction {
 #[derive(Clone, Copy, Debug)]
 pub(in crate::cluster) struct CoordinatorRecords {
     partition: PartitionIdx,
-    /// The number of losses that precede the records.
+    /// The number of times that the log had lost records before these were written.
     earlier_losses: usize,
     /// The committed end once the last of the records was known to be committed.
     end: Offset,
 }
 
-/// The first marker that a coordinator has sent for a serial.
+/// The outcome in the first marker that a coordinator has sent for a transaction's serial number.
 #[derive(Clone, Copy)]
 struct SentDecision {
     outcome: TransactionOutcome,
     records: CoordinatorRecords,
-    /// The number of transactions that had started by then.
+    /// The number of transactions that had started when the marker was sent.
     transaction_count: usize,
 }
 
@@ -252,9 +252,10 @@ impl Simulation {
         );
     }
 
-    /// Whether a batch has become part of the previous transaction. A deposed leader that has
-    /// missed a marker adds the next batch of the same producer epoch to the open transaction. Only
-    /// the marker or its receipt could separate them, and both are lost.
+    /// Whether a batch has become part of its producer's previous transaction. That happens on a
+    /// deposed leader that has missed the previous transaction's marker: it adds the next batch of
+    /// the same producer epoch to the transaction that is still open there. Only the marker or its
+    /// receipt could separate the two, and both are lost.
     fn has_joined_predecessor(
         &mut self,
         key: PartitionKey,
@@ -282,8 +283,8 @@ impl Simulation {
             self.check
                 .counts
                 .count("transactions: batches that have lost their marker");
-            // A deleted batch may get any outcome: a leader cannot compare it with a receipt, and
-            // no reader sees it.
+            // A batch below the log start may get any outcome. The leader can no longer compare it
+            // with the receipt of a marker, and no reader sees it.
             let is_deleted = self.check.history(key).is_deleted(batch);
             if marker.outcome == TransactionOutcome::Abort || is_deleted {
                 return;
@@ -350,8 +351,9 @@ impl Simulation {
         self.may_be_lost(marker.copied().unwrap_or(written))
     }
 
-    /// Checks the copied ranges, and returns their end. Returns `None` if no commit follows the
-    /// last exempt transaction.
+    /// Checks the input ranges that a job's transactions have copied, and returns the end of the
+    /// last one. Some transactions are exempt, after a late request or a lost decision. If no
+    /// commit follows the last of those, the end is unknown and the result is `None`.
     fn check_copied_ranges(&mut self, start: Offset, numbers: &[usize]) -> Option<Offset> {
         let mut end = Some(start);
         for &number in numbers {

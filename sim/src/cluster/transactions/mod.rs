@@ -59,9 +59,10 @@ struct Job {
     spends_epochs: bool,
     /// The earlier instances have stopped, or are zombies.
     newest: usize,
-    /// The ledger's first transaction after the last disaster.
+    /// The number, in the ledger, of the first transaction after the last disaster.
     first_transaction: usize,
-    /// The offset from which it has copied since then. `None` until it is fetched.
+    /// The input offset at which the job started copying after the last disaster. `None` until the
+    /// job has fetched it.
     first_position: Option<Offset>,
 }
 

@@ -74,8 +74,8 @@ pub(in crate::cluster) enum Requester {
     /// The verification of an offset commit. The broker then stores the offset, also if the
     /// producer has moved on.
     OffsetCommit(Attempt, CommittedOffset),
-    /// Offsets that have reached their coordinator only after their transaction's marker, which is
-    /// located here.
+    /// Offsets that reached the group's coordinator only after their transaction's marker. The
+    /// `CoordinatorRecords` locate that marker in the coordinator's log.
     LateOffsets(Attempt, CoordinatorRecords),
     Broker(ProcessId, CallOrigin, Call),
 }
@@ -208,8 +208,8 @@ impl Simulation {
                 transaction::look_up(&image, name)
                     .is_ok_and(|route| self.prepare_route(id, &image, route))
             }
-            // Like a real broker, confirm the image through the quorum before returning stable
-            // offsets.
+            // Like a real broker, confirm through the quorum that the metadata is current before
+            // returning stable offsets.
             Target::Group(
                 group,
                 group::Request::FetchOffsets {

@@ -87,8 +87,9 @@ impl Simulation {
             let mut records = self.audit_replica(id, key, &state);
             let history = self.check.history(key);
             let mut table = history.table_of(records.iter().filter(|it| it.offset >= start));
-            // Ignore the keys that a loss affects. An elected copy may lack the values that lost
-            // records had replaced, while other replicas keep them.
+            // Ignore the keys that a loss of records affects. After an unclean election, the leader
+            // may lack old values because compaction removed them in favour of records that are now
+            // lost. Other replicas may still have those values.
             table.retain(|_, offset| !history.compaction.is_affected_by_loss(*offset));
             let expected = first_table.get_or_insert_with(|| table.clone());
             assert_eq!(table, *expected, "{id} has another table of {key:?}");
@@ -145,12 +146,14 @@ impl Simulation {
                     continue;
                 }
                 // A replica may rightly have forgotten the producer. Compaction and the snapshot at
-                // the local start keep only its last batches, and a loss may have removed those.
+                // the start of the local log keep only a producer's last batches, and an unclean
+                // election may have removed exactly those.
                 let mut lost = history.lost_batches().filter_map(|it| it.header().producer);
                 let removed_end = local_start.max(Some(history.compaction.first_dirty_offset));
                 let has_lost = header.base_offset < history.compaction.loss_end
                     && lost.any(|it| it.id == producer.id);
-                // With `acks=1`, even a clean election may have removed its last batches.
+                // With `acks=1`, even a clean election may have removed the producer's last
+                // batches.
                 let is_outrun = !known.contains_key(&producer.id)
                     && history.acknowledged_sequences.get(&producer.id).copied()
                         > header.last_sequence();

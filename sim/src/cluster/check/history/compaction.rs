@@ -19,7 +19,8 @@ pub(in crate::cluster) struct CompactionHistory {
     pub(in crate::cluster) delete_retention_ms_min: Option<u64>,
     /// No pass has reached this offset, so all copies of the later batches are equal.
     pub(in crate::cluster) first_dirty_offset: Offset,
-    /// The highest tombstone removal offset of a leader.
+    /// The highest tombstone removal offset that any leader has had for its local log. Compaction
+    /// may remove the tombstones below it.
     pub(in crate::cluster) disk_tombstone_removal_offset: Offset,
     pub(in crate::cluster) tier_tombstone_removal_offset: Offset,
     /// Below this offset, records may have been removed in favour of others that were then lost.
@@ -29,8 +30,9 @@ pub(in crate::cluster) struct CompactionHistory {
     unaffected: BTreeSet<Offset>,
     /// Brokers that may return with a log that no leader has counted for a while.
     pub(in crate::cluster) former_replicas: BTreeSet<BrokerId>,
-    /// The tombstone removal offset at the time when a former replica last became the leader. Below
-    /// it, other replicas may have copied values from that leader whose tombstones are gone.
+    /// The tombstone removal offset at the time when one of `former_replicas` last became the
+    /// leader. Such a leader may still have values whose tombstones are gone, and other replicas
+    /// may copy them. So deleted values may exist below this offset.
     pub(in crate::cluster) unerased_end: Offset,
     /// The latest epoch whose leader was observed.
     pub(in crate::cluster) leader_epoch: LeaderEpoch,

@@ -15,7 +15,8 @@ impl History {
         aborted.map(|(offset, _)| BatchId::of(&self.batches[offset]))
     }
 
-    /// Returns the end of the committed records that a log and the tier have.
+    /// Returns the offset up to which the log `view` and the tier together have all committed
+    /// records.
     pub(in crate::cluster) fn common_end(&self, view: &LogView, tier_end: Offset) -> Offset {
         let missing = self.first_missing(view, tier_end);
         missing.map_or(self.end, |batch| batch.header().base_offset)

@@ -1,4 +1,5 @@
-//! The committed records that a partition has lost. A loss exempts only these from the checks.
+//! Tracks the committed records that a partition has lost in unclean elections. Only these records
+//! are exempt from the checks.
 
 use std::ops::Range;
 
@@ -10,9 +11,9 @@ use super::History;
 /// The records that one election has discarded. Later records reuse their offsets.
 pub(in crate::cluster) struct Loss {
     pub(in crate::cluster) offsets: Range<Offset>,
-    /// For a coordinator's log, the first record whose effect may be lost. That can precede the
-    /// lost offsets: a follower can have its leader's log start, but not the rewrite that replaces
-    /// the deleted records.
+    /// For a coordinator's log, the first record whose effect on the state may be lost. It can
+    /// precede `offsets`: the elected follower may have deleted old records like its leader,
+    /// without having the rewrite of the state that replaces them.
     pub(in crate::cluster) state_start: Offset,
     pub(in crate::cluster) batches: Vec<Batch>,
 }
@@ -42,7 +43,8 @@ impl History {
         self.losses.iter().flat_map(|loss| &loss.batches)
     }
 
-    /// Whether a log reaches into lost offsets, and has no record from after the last loss.
+    /// Whether a log may still hold records that an election has discarded: it reaches into the
+    /// offsets of a loss, and has no record from after the last loss.
     pub(in crate::cluster) fn may_hold_lost_records(&self, view: &LogView) -> bool {
         view.last_epoch() < Some(self.loss_epoch)
             && self

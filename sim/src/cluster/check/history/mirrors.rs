@@ -1,4 +1,5 @@
-//! Mirrored batches, which can be fillers or have gaps without any local compaction.
+//! Tracks the batches that a mirror appends. Unlike produced batches, they can be fillers or have
+//! gaps in their offsets, even if the topic was never compacted locally.
 
 use headwater_record::{Batch, Offset};
 

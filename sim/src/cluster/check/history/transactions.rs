@@ -57,8 +57,8 @@ pub(in crate::cluster) struct TransactionHistory {
     open: BTreeMap<i64, Vec<Offset>>,
     /// The outcomes of the other transactional batches, by base offset.
     pub(super) outcomes: BTreeMap<Offset, TransactionOutcome>,
-    /// The outcomes of all markers so far, including lost ones, which compaction or an upload may
-    /// already have applied.
+    /// Each batch with every outcome that a marker has ever given it. Lost markers count too,
+    /// because compaction or an upload may have applied their outcome before the loss.
     marked: BTreeSet<(BatchId, TransactionOutcome)>,
     last_serials: BTreeMap<i64, u64>,
     /// Not yet compared with the clients' view.
@@ -85,8 +85,8 @@ impl History {
             for offset in offsets {
                 let ended = &self.batches[&offset];
                 let id = BatchId::of(ended);
-                // A batch keeps an earlier abort: compaction may have removed it before that abort
-                // marker was lost.
+                // If a lost marker has aborted this batch, it stays aborted. Compaction may have
+                // removed the batch before that marker was lost.
                 if marker.first_offset.is_none_or(|first| offset < first)
                     && state.marked.contains(&(id, TransactionOutcome::Abort))
                 {
@@ -137,7 +137,7 @@ impl History {
                 .iter()
                 .any(|outcome| self.may_have(&self.batches[offset], *outcome))
         };
-        // Each producer's offsets ascend.
+        // Each producer's offsets are sorted, so its first match is its lowest.
         let first_of = |offsets: &Vec<Offset>| {
             let mut offsets = offsets.iter().copied();
             offsets.find(|offset| *offset >= from && is_unmarked(offset))
@@ -145,7 +145,8 @@ impl History {
         self.transactions.open.values().filter_map(first_of).min()
     }
 
-    /// Whether the batch precedes a loss of its producer's markers, one of which may have been its own.
+    /// Whether the log has lost a marker of this producer that came after the batch. That marker
+    /// may have ended the batch's transaction.
     pub(in crate::cluster) fn may_have_lost_marker(
         &self,
         batch: BatchId,

@@ -37,7 +37,8 @@ enum Writer {
     /// Epochs fence its delayed requests, so its commits take effect in the order of their numbers.
     NativeMember,
     ClassicMember,
-    /// Nothing orders its requests, so only a commit's condition protects it from delayed ones.
+    /// A member that uses `Poll`. It has no stream that orders its requests, so only the condition
+    /// in a commit keeps a delayed commit from overwriting a newer one.
     PollMember,
     Admin,
 }
@@ -65,7 +66,8 @@ impl Write {
 #[derive(Debug, Default)]
 struct History {
     writes: BTreeMap<Sequence, Write>,
-    /// The time of each acknowledgement, its write's number, and the committed end of the log. All ascend.
+    /// For each acknowledgement: its own sequence number, that of its write, and the committed end
+    /// of the coordinator's log. All three ascend.
     acknowledged: Vec<(Sequence, Sequence, Offset)>,
 }
 

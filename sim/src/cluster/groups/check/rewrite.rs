@@ -77,8 +77,9 @@ fn committed_state(
     Some(responses).filter(|it| it.len() == 2)
 }
 
-/// Checks that replayed offsets do not count as received. If they did, a producer could wait for
-/// its old coordinator unnoticed.
+/// Checks that a coordinator does not report offsets that it has only replayed from its log as
+/// received from the producer. Otherwise the broker would not notice a producer that is still
+/// waiting for its old coordinator.
 fn check_no_offsets_received(replayed: &mut Coordinator, producer_id: i64, context: &StepContext) {
     let ticket = Ticket(2);
     let request = Request::HasReceivedOffsets(producer_id);

@@ -9,7 +9,8 @@ use crate::cluster::groups::check::Reader;
 
 const DEPOSED_MS: u64 = 1_000;
 
-/// Checks a successful request of a member whose partition another has taken at `replaced_ms`.
+/// Runs the checks on a request that a coordinator has accepted. The request arrived at
+/// `arrived_ms`, and another member took over the sender's partition at `replaced_ms`.
 fn accept(request: fn(Caller) -> Request, replaced_ms: u64, arrived_ms: u64) {
     let caller = |epoch: u64| Caller {
         member: MemberId::new(&format!("member-{epoch}")).unwrap(),

@@ -19,7 +19,8 @@ const RESPONSE_LOST_PER_MILLE: u64 = 120;
 /// A call that a broker is serving.
 struct Call {
     state: PollCall,
-    /// The client does not wait for its response.
+    /// Whether the call repeats an old request. The client does not wait for the response to such a
+    /// call.
     is_obsolete: bool,
     timeout_ms: u64,
     /// The time at which the coordinator sent the cursor's assignment.
@@ -203,14 +204,14 @@ impl Member for PollMember {
         }
     }
 
-    /// Leaves with its next call, and then starts as a new member.
+    /// Makes the member leave with its next call, and then start as a new member.
     fn rejoin(&mut self, _: &mut Context<'_>) {
         self.is_leaving |= self.call.is_none();
     }
 
     fn heartbeat(&mut self, _: &mut Context<'_>) {}
 
-    /// Delivers an old request again.
+    /// `Poll` has no separate commit, so this action delivers an old request again instead.
     fn commit(&mut self, context: &mut Context<'_>) {
         if self.call.is_none() {
             self.start_call(context, true);

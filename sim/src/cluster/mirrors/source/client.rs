@@ -170,7 +170,8 @@ impl Source for SourceClient {
 }
 
 impl Simulation {
-    /// The source is also unreachable while a rebuilt cluster is checked.
+    /// Fails if a fault keeps a request from reaching the source. It also fails while a cluster is
+    /// rebuilt and checked after a disaster.
     fn reach_source(&mut self) -> Result<(), SourceError> {
         let is_reset = self.injects_mirror_fault(MirrorFault::SourceConnectionReset);
         self.mirror_world().source.connection += u64::from(is_reset);

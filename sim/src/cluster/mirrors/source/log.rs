@@ -28,11 +28,11 @@ pub(in super::super) struct SourceLog {
     pub(in super::super) start: Offset,
     pub(in super::super) end: Offset,
     pub(super) epoch: LeaderEpoch,
-    /// By end offset.
+    /// The batches, by their end offsets.
     batches: BTreeMap<Offset, StoredBatch>,
     /// The records of each producer's open transaction.
     open: BTreeMap<i64, Vec<StoredRecord>>,
-    /// By the offset of the marker.
+    /// The aborted transactions, by the offsets of their markers.
     aborted: BTreeMap<Offset, AbortedTransaction>,
     /// The batch boundaries that no transaction spans.
     boundaries: Vec<Offset>,
@@ -45,10 +45,10 @@ pub(in super::super) struct SourceLog {
 
 #[derive(Clone)]
 struct StoredBatch {
-    /// As it was appended.
+    /// The batch as it was appended, before any cleaning.
     original: Batch,
     bytes: Bytes,
-    /// The time of the first pass that has covered it.
+    /// The time at which the cleaner first processed this batch.
     cleaned_ms: Option<u64>,
 }
 
@@ -223,7 +223,8 @@ impl SourceLog {
                 }
             }
             batch.bytes = filter(&batch.original, &kept, has_tombstone);
-            // Kafka keeps an empty batch for its producer's sequence.
+            // Sometimes keep a batch without records, as Kafka does to preserve its producer's
+            // sequence.
             !kept.is_empty() || rng.below(3) == 0
         });
     }

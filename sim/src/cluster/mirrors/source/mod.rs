@@ -17,12 +17,12 @@ use super::MirrorFault;
 use crate::cluster::scenario::Scenario;
 use crate::rng::Rng;
 
-/// The job uses the first partition of each topic.
+/// The source's job copies the first partition of this topic to the first partition of `OUTPUT`.
 pub(super) const INPUT: &str = "input";
 pub(super) const OUTPUT: &str = "output";
 pub(super) const JOB_GROUP: &str = "job";
-/// A group that has the job's offset at the source. Its consumer moves to this cluster before the
-/// promotion.
+/// A second group, which has the same offset at the source as the job's group. Its consumer moves
+/// to the Headwater cluster too early, before the promotion.
 pub(super) const EARLY_GROUP: &str = "early";
 
 const BROKER_COUNT: u64 = 2;
@@ -43,15 +43,16 @@ pub(super) struct SourceCluster {
     outage_until_ms: u64,
     /// Increases whenever the connections break.
     connection: u64,
-    /// Small in some runs, so that responses end within a batch.
+    /// Maximum size of a fetch response. It is small in some runs, so that responses end within a
+    /// batch.
     response_bytes_max: usize,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct JobOffset {
     pub(super) input: Offset,
-    /// The end of the job's output for all input below this offset. The job also stores it as the
-    /// offset's metadata.
+    /// The offset in the output topic up to which the job has written the results of all consumed
+    /// input. The job also stores it as the metadata of its committed offset.
     pub(super) output_end: Offset,
 }
 
@@ -60,7 +61,7 @@ pub(super) struct Topic {
     /// `None` for a source before Kafka 2.8.
     pub(super) id: Option<TopicId>,
     pub(super) logs: Vec<SourceLog>,
-    /// The leader of the first partition. The others follow in turn.
+    /// The leader of the first partition. The other partitions' leaders follow round-robin.
     first_leader: u64,
     /// `None` unless the topic is compacted.
     pub(super) delete_retention_ms: Option<u64>,
@@ -124,7 +125,7 @@ impl SourceCluster {
         self.former_topics.iter().filter(|it| it.0 == name).count()
     }
 
-    /// Returns `None` if the fault is not possible now.
+    /// Injects a fault into the source. Returns `None` if the fault is not possible now.
     pub(super) fn inject(&mut self, fault: MirrorFault, now_ms: u64) -> Option<()> {
         let rng = &mut self.rng;
         let name = *rng.choose(&[INPUT, OUTPUT]);
@@ -147,7 +148,8 @@ impl SourceCluster {
                 topic.logs[index] = log;
                 topic.elect(rng);
                 self.restart_job();
-                // The log may grow again before any fetch sees its shorter end.
+                // Append right away, so that the log may regrow before any fetch notices the
+                // truncation.
                 for _ in 0..self.rng.below(8) {
                     self.write(name, index, None, now_ms);
                 }
@@ -156,8 +158,9 @@ impl SourceCluster {
                 self.former_topics.push((name.to_owned(), topic.clone()));
                 topic.id = topic.id.map(|_| TopicId(rng.uuid()));
                 topic.logs = vec![SourceLog::default()];
-                // Without topic ids, break the connection. The resulting errors are the only sign
-                // that the epochs have started again.
+                // A source without topic ids cannot show that the topic is new. Break the
+                // connection, because the resulting errors are then the mirror's only sign that
+                // leader epochs may have restarted.
                 self.connection += u64::from(topic.id.is_none());
                 self.restart_job();
             }

@@ -22,9 +22,10 @@ const CODECS: [Compression; 4] = [
 pub(super) struct Workload {
     interval_ms_max: u64,
     record_count: u64,
-    /// The offset in the job's open transaction.
+    /// The input offset that the job's open transaction will commit.
     pub(super) pending: Option<JobOffset>,
-    /// The identity of a local producer's next batch. Both clusters count ids from 0.
+    /// The producer id, epoch and sequence that a producer of the Headwater cluster will use next.
+    /// Both clusters count producer ids from 0, so a producer of the source can have the same ones.
     colliding: Option<ProducerIdentity>,
 }
 
@@ -105,7 +106,8 @@ impl SourceCluster {
         }
     }
 
-    /// Writes one batch that stands for all new input, or commits it.
+    /// Takes the job's next step. It commits the open transaction, if there is one. Otherwise it
+    /// writes one output batch that stands for all new input.
     fn step_job(&mut self, now_ms: u64) {
         if let Some(pending) = self.workload.pending.take() {
             self.job = Some(pending);
@@ -163,7 +165,8 @@ impl SourceCluster {
             self.workload.record_count += 1;
             let value = Some(Bytes::from(self.workload.record_count.to_string()));
             let record = Record {
-                // Keys fall out of use, so that tombstones get old.
+                // Shift the range of keys over time. Old keys are then not written again, so their
+                // tombstones get old enough to be removed.
                 key: Some((now_ms / 2_000 + rng.below(4)).to_string().into()),
                 value: value.clone().filter(|_| rng.below(4) > 0),
                 headers: vec![Header {

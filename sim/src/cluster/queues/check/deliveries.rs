@@ -1,4 +1,5 @@
-//! The deliveries of one offset: one lock at a time, rising counts, delays, and none after the last.
+//! Checks the deliveries of one offset. Only one worker may hold its lock at a time, its delivery
+//! count must rise, retry delays must be kept, and a finished record must not be delivered again.
 
 use headwater_core::group::MemberId;
 use headwater_core::group::queue::{Holder, Outcome};
@@ -11,7 +12,8 @@ use super::order::{Arrival, Context, Stamp};
 pub(super) struct Delivery {
     pub(super) holder: Holder,
     pub(super) count: u32,
-    /// The epoch of the record's batch. It tells apart the records of a reused offset.
+    /// The leader epoch of the record's batch. After a loss, an offset is reused for another
+    /// record, and the epoch tells the two apart.
     pub(super) record: LeaderEpoch,
     /// The epoch of the leader that served the read.
     pub(super) leader_epoch: LeaderEpoch,
@@ -38,7 +40,7 @@ pub(super) struct Deliveries {
 }
 
 impl Deliveries {
-    /// Returns the last delivery by the same coordinator.
+    /// Returns the last delivery that the coordinator of `stamp` made before that request arrived.
     pub(super) fn before(&self, stamp: &Stamp) -> Option<&Delivery> {
         self.granted.iter().rfind(|it| {
             it.stamp.coordinator == stamp.coordinator && it.stamp.arrival < stamp.arrival
@@ -123,7 +125,8 @@ impl Deliveries {
         })
     }
 
-    /// Returns the number of deliveries that may count.
+    /// Returns an upper bound for the record's delivery count. A delivery whose `Return` was
+    /// confirmed does not count.
     pub(super) fn count_max(&self) -> usize {
         let returned = self
             .confirmed()
@@ -159,7 +162,8 @@ impl Deliveries {
 }
 
 impl Attempt {
-    /// Checks that `other`, a delivery of the same record, respects this acknowledgement of `own`.
+    /// This acknowledgement belongs to the delivery `own`. Checks that it permits `other`, another
+    /// delivery of the same record. For example, no delivery may follow a confirmed accept.
     pub(super) fn check_respected(
         &self,
         context: &Context,

@@ -7,17 +7,19 @@ use crate::cluster::queues::settings::Settings;
 /// Tolerance for the rounding errors of a drifting clock.
 const ROUNDING_MS: u64 = 2;
 
-/// One replay of a coordinator's log. A successor has a greater id.
+/// Identifies a coordinator from the time when it loads its log until it is unloaded. A successor
+/// has a greater id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(in super::super) struct CoordinatorId {
     /// The number of earlier disasters.
     pub(in super::super) cluster: usize,
     pub(in super::super) epoch: LeaderEpoch,
-    /// The number of earlier replays.
+    /// The number of times that a coordinator has loaded this log before.
     pub(in super::super) number: u64,
 }
 
-/// A coordinator applies requests in the order of their arrivals, but may respond in another.
+/// The moment at which a request reached its coordinator. A coordinator applies requests in the
+/// order of their arrivals, but may respond in another order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(in super::super) struct Arrival {
     pub(in super::super) sequence: u64,
@@ -43,7 +45,7 @@ pub(in super::super) struct Stamp {
 /// The facts that all partitions of a queue share.
 pub(super) struct Context {
     pub(super) settings: Settings,
-    /// In milliseconds per second.
+    /// The maximum drift of a clock, in milliseconds per second.
     pub(super) clock_drift_max: u64,
     /// The first offset of each loss in the coordinator's log.
     pub(super) loss_starts: Vec<Offset>,
@@ -51,7 +53,8 @@ pub(super) struct Context {
 }
 
 impl Context {
-    /// Whether the coordinator's log still has all that was committed at this response.
+    /// Whether the coordinator's log still has everything that was committed when the response
+    /// `stamp` was sent.
     pub(super) fn is_durable(&self, stamp: &Stamp) -> bool {
         !stamp.is_superseded
             && self
@@ -61,7 +64,7 @@ impl Context {
                 .all(|start| stamp.log_end <= *start)
     }
 
-    /// Whether the response `later` must reflect the change that the response `confirmed` has
+    /// Whether the response `later` must reflect a change that the response `confirmed` has
     /// reported as committed.
     pub(super) fn binds(&self, confirmed: &Stamp, later: &Stamp) -> bool {
         let first = confirmed.coordinator;

@@ -22,7 +22,8 @@ pub(super) struct PartitionCheck {
     /// The `Acquire` requests that have no successful response, and so may or may not have locked
     /// records. Each has its member and the offsets that it could have locked.
     in_doubt: BTreeMap<Arrival, (MemberId, Range<Offset>)>,
-    /// The requests that may have dropped state after an election with loss.
+    /// The `Align` requests so far. After an election has lost records, such a request may have
+    /// made the coordinator drop its state for those offsets.
     pub(super) truncations: Vec<Align>,
     pub(super) start: StartCheck,
 }
@@ -58,7 +59,8 @@ impl PartitionCheck {
         }
     }
 
-    /// Returns the truncations that cover an offset, and follow a delivery's read.
+    /// Returns the `Align` requests that report the record of `delivery` as lost, and come from a
+    /// later leader epoch than the delivery.
     fn truncations_after(
         &self,
         offset: Offset,
@@ -79,8 +81,8 @@ impl PartitionCheck {
             .any(|it| self.truncations_after(offset, it).next().is_some())
     }
 
-    /// Whether two deliveries are of the same record. One that an election loses and another brings
-    /// back counts as a new record.
+    /// Whether two deliveries at this offset are of the same record. If one election loses a record
+    /// and another brings it back, it counts as a new record.
     fn is_same_record(&self, offset: Offset, first: &Delivery, second: &Delivery) -> bool {
         first.record == second.record
             && self
@@ -211,7 +213,8 @@ impl PartitionCheck {
         })
     }
 
-    /// Checks the pairs of a confirmed acknowledgement and a delivery that the request of `arrival` has added.
+    /// Checks the deliveries of a record against its confirmed acknowledgements. Only the pairs
+    /// that involve the request `arrival` are new, so only those are checked.
     fn check_acknowledgements(
         &self,
         context: &Context,
@@ -265,8 +268,8 @@ impl PartitionCheck {
         }
     }
 
-    /// Handles the result of an acknowledgement. A refused entry is forgotten, so if it has had any
-    /// effect, a later check fails.
+    /// Handles the result of an acknowledgement. If the coordinator has refused it, the checks
+    /// forget it. So if it has had an effect anyway, a later check fails.
     pub(super) fn on_acknowledged(
         &mut self,
         context: &Context,

@@ -1,4 +1,5 @@
-//! The start offset passes only records that are finished, or that the log no longer has.
+//! Checks that a queue's start offset passes only records that are finished, or that the log no
+//! longer has.
 
 use std::collections::BTreeSet;
 
@@ -13,17 +14,20 @@ use crate::cluster::check::{Checker, History, Isolation, records_of};
 
 #[derive(Default)]
 pub(super) struct StartCheck {
-    /// The offsets that the reset policy has chosen, each with its leader's epoch.
+    /// The requests to set the first start offset. Each has the partition's leader epoch, and the
+    /// offset that the reset policy has chosen.
     pub(super) requests: Vec<(Arrival, LeaderEpoch, Offset)>,
     /// A response that proves that a start offset is committed. Later requests to set one have no
     /// effect.
     confirmed: Option<Stamp>,
     /// The log starts that workers have seen, each with its leader's epoch.
     pub(super) log_starts: BTreeSet<(LeaderEpoch, Offset)>,
-    /// The epoch of the last position, and the first response of its coordinator with that epoch.
+    /// The leader epoch in the newest position that a coordinator has returned, and that
+    /// coordinator's first response with this epoch.
     aligned: Option<(LeaderEpoch, Stamp)>,
     pub(super) current: Option<Offset>,
-    /// The records below this offset were checked when the partition had had `loss_count` losses.
+    /// The records below this offset have been checked. `loss_count` is the number of the
+    /// partition's losses at that time.
     checked_end: Offset,
     loss_count: usize,
 }
@@ -63,8 +67,8 @@ impl PartitionCheck {
         }
     }
 
-    /// Checks a described start offset. Between a loss and the next fetch it still refers to the
-    /// old log, and is not checked.
+    /// Checks the start offset in a description of the queue. After the partition has lost records,
+    /// the start offset refers to the old log until the next fetch, and is not checked meanwhile.
     pub(super) fn on_described(
         &mut self,
         context: &Context,
