@@ -1,7 +1,7 @@
 //! Sets `BUILD_COMMIT`, which `--version` prints.
 //!
-//! Only the topmost package may do this. Whenever a build script runs, cargo recompiles its package
-//! and everything that depends on it.
+//! Whenever a build script runs, cargo recompiles its package and everything that depends on it. So
+//! only this package, at the top of the dependency graph, may embed the commit.
 
 #![allow(clippy::print_stdout, reason = "cargo reads instructions from stdout")]
 

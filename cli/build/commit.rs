@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Fixed, because git's own abbreviation depends on the size of the clone.
+/// Length of the abbreviated commit hash. It is fixed, because the length of git's own abbreviation
+/// depends on the size of the clone.
 const HASH_DIGITS: usize = 12;
 
 pub(crate) struct Commit {
-    /// An abbreviated hash, the stated name, or `unknown`.
+    /// An abbreviated hash, the name that was passed to [`Commit::resolve`], or `unknown`.
     pub(crate) name: String,
     /// Paths that change with the commit. All must exist, because cargo treats a missing one as
     /// changed.
@@ -15,7 +16,8 @@ pub(crate) struct Commit {
 }
 
 impl Commit {
-    /// Takes the first word of `stated`. If there is none, reads the checkout at `root`.
+    /// Uses the first word of `stated` as the commit's name. If `stated` is blank, asks git about
+    /// the checkout at `root`.
     pub(crate) fn resolve(stated: &str, root: &Path) -> Commit {
         let named = |name: &str| Commit {
             name: name.to_owned(),

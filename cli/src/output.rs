@@ -14,7 +14,7 @@ use tokio::net::unix::pipe;
 use crate::failure::{Failure, Outcome};
 use crate::terminal::{self, inline};
 
-/// The pipe is polled, because no event reports that it has become empty.
+/// Interval between checks whether the reader has emptied the pipe. No event reports that.
 const PIPE_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Output format.
@@ -96,8 +96,8 @@ pub(crate) async fn stdout_closed() -> Failure {
 
 async fn reader_closed(pipe: &pipe::Sender) -> std::io::Result<()> {
     loop {
-        // Also wait for writability. Unlike epoll, kqueue reports a closed pipe only to such a
-        // caller.
+        // Only errors matter here, but also wait for writability. Unlike epoll, kqueue reports a
+        // closed pipe only to a caller that waits to write.
         let ready = pipe.ready(Interest::WRITABLE | Interest::ERROR).await?;
         if ready.is_write_closed() || ready.is_error() {
             return Ok(());
@@ -114,7 +114,7 @@ pub(crate) async fn stdout_delivered() -> Outcome {
     let kind = stdout.metadata()?.file_type();
     if kind.is_file() {
         return match stdout.sync_data() {
-            // The file system cannot sync.
+            // Some file systems do not support syncing, which is not a failure.
             Err(error)
                 if matches!(
                     error.kind(),

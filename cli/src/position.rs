@@ -110,14 +110,15 @@ impl FromStr for EndPosition {
     }
 }
 
-/// A time that starts with its date, as all printed ones do, needs no `@`.
+/// Whether `text` is a time. A time starts with `@`, or with a date, as all times that the CLI
+/// prints do.
 fn is_time(text: &str) -> bool {
     let is_date = |it: &str| it.contains('-') && it.parse::<Date>().is_ok();
     text.starts_with('@') || text.get(..10).is_some_and(is_date)
 }
 
-/// Returns our spelling of a position that is written as `tail` prints it, or as rpk or kcat takes
-/// it.
+/// Suggests this CLI's spelling for a position that is written as `tail` prints it, or as rpk or
+/// kcat accepts it.
 fn respelling(text: &str) -> Option<String> {
     let is_offset = |it: &str| parse_offset(it).is_some();
     let age = text.trim_start_matches('-');

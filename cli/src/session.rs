@@ -62,7 +62,7 @@ impl Session {
         }
     }
 
-    /// Replaces the environment's rack with that of a flag.
+    /// Returns a session that uses `rack`, if given, instead of the rack from the environment.
     pub(crate) fn with_rack(&self, rack: Option<&str>) -> Session {
         Session {
             rack: rack.or(self.rack.as_deref()).map(str::to_owned),
@@ -94,8 +94,8 @@ impl Session {
         Target::resolve(&self.flags, &env, &contexts)
     }
 
-    /// Adds this command's connection flags to each command in a remedy, which would otherwise act
-    /// on the default cluster.
+    /// Adds the current connection flags to each command that `remedy` suggests. Without them,
+    /// those commands would act on the default cluster.
     pub(crate) fn with_connection_flags(&self, remedy: &str) -> String {
         let ca_file = self.flags.ca_file.as_ref();
         let cluster = [

@@ -4,8 +4,8 @@
 use std::io::{self, IsTerminal, Write};
 use std::sync::OnceLock;
 
-/// A placeholder for ESC in the program's own control sequences, which must not be escaped. It is
-/// random, so no client can imitate it.
+/// ESC is escaped in all output, so the program's own control sequences use this placeholder for it
+/// until they are written. The placeholder is random, so no client can imitate it.
 static INTRODUCER: OnceLock<String> = OnceLock::new();
 
 /// Returns a control sequence, such as `1m` for bold, in a form that [`write()`] passes on.
@@ -42,7 +42,8 @@ fn render(bytes: &[u8], is_terminal: bool) -> Vec<u8> {
     rendered
 }
 
-/// Escapes line breaks and tabs too, for a value that must stay within its line.
+/// Escapes all control characters, including line breaks and tabs, for a value that must stay on
+/// one line.
 pub(crate) fn inline(text: &str) -> String {
     escape(text, |_| false)
 }
@@ -53,8 +54,8 @@ fn escape(text: &str, is_kept: impl Fn(char) -> bool) -> String {
         match character {
             _ if is_kept(character) => escaped.push(character),
             ..' ' => escaped.extend(character.escape_default()),
-            // C1 controls, separators and changes of direction. JSON output contains them
-            // unescaped, so use an escape that is also valid JSON.
+            // C1 controls, line separators, and characters that change the text direction. JSON
+            // output contains them unescaped, so use an escape that is also valid JSON.
             '\u{7f}'..='\u{9f}'
             | '\u{61c}'
             | '\u{200e}'

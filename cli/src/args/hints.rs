@@ -1,4 +1,5 @@
-//! Names our command for the spellings of rpk, kcat and Kafka's tools that we do not accept.
+//! Users of rpk, kcat and Kafka's tools may type commands and flags that this CLI does not accept.
+//! This module suggests the equivalent `headwater` command.
 
 use clap::error::{ContextKind, ErrorKind};
 use headwater_settings::shell_word;
@@ -6,8 +7,9 @@ use headwater_settings::shell_word;
 use crate::failure::Failure;
 use crate::records::template::from_percent_format;
 
-/// Commands, rejected spellings, and the remedy. `*` is any command, and `{}` the word after the
-/// spelling. The first match applies.
+/// Each entry has the commands that it applies to, the rejected spellings, and the hint to print.
+/// `*` matches any command. In a hint, `{}` stands for the word after the spelling. The first
+/// matching entry is used.
 #[rustfmt::skip]
 const HINTS: &[(&[&str], &str, &str)] = &[
     (&[""], "-C", "`headwater consume TOPIC`"),
@@ -40,7 +42,7 @@ const HINTS: &[(&[&str], &str, &str)] = &[
     (&["group"], "--describe", "`headwater group describe GROUP`"),
     (&["group"], "--delete", "`headwater group delete GROUP`"),
     (&["group"], "--reset-offsets", "`headwater group reset GROUP --to begin`"),
-    // To rpk, a bare number is a time. To us, it is an offset.
+    // Mention the `@`, because rpk reads a bare number as a time, while we read it as an offset.
     (&["group"], "seek", "`headwater group reset {} --to begin`; a time starts with @"),
     (&["group list"], "--lag", "`headwater group list` always shows the lag"),
     (&["group reset"], "--to-earliest", "`headwater group reset GROUP --to begin`"),

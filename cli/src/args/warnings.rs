@@ -26,7 +26,8 @@ const CLUSTER_WIDE: &[&str] = &[
     "user delete", "user password", "user quota", "user whoami", "mirror",
 ];
 
-/// A command, its ignored arguments, and the argument that overrides them.
+/// Each entry has a command, some of its arguments, and another argument that causes those to be
+/// ignored.
 #[rustfmt::skip]
 const OVERRIDDEN: &[(&str, &[&str], &str)] = &[
     ("", &["context"], "endpoint"),
@@ -37,7 +38,8 @@ const OVERRIDDEN: &[(&str, &[&str], &str)] = &[
     ("perf consume", &["count", "record_size", "batch_size", "linger", "compression", "acks"], "topic"),
 ];
 
-/// Arguments that `parse_count` reads. It drops commas and rounds fractions.
+/// The arguments that `parse_count` parses. It drops commas and rounds fractions, so the result may
+/// not be what the user meant.
 const COUNTS: &[&str] = &[
     "max",
     "skip",

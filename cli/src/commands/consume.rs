@@ -319,8 +319,8 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrint
     Ok((outcome.and(flushed), printer))
 }
 
-/// Adds a hint if `-n` got a number. In rpk and `tail` it is a count, but here it is the namespace,
-/// and the usual remedy would create a topic there.
+/// Adds a hint if `-n` got a number. In rpk and `tail`, `-n` is a count, but here it is the
+/// namespace. Without the hint, the error would only suggest creating the topic in that namespace.
 fn with_count_hint(failure: Failure, session: &Session) -> Failure {
     match session.namespace_flag().map(str::parse::<u64>) {
         Some(Ok(count)) if failure.exit == Exit::NotFound => failure.fix(format!(

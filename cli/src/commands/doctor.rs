@@ -227,7 +227,8 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
     report.record_step("clean up", started, deleted)
 }
 
-/// Runs the steps up to the first response.
+/// Runs the checks of TLS, the login and the first metadata request. Returns the client if all
+/// pass.
 async fn connect(config: &ClientConfig, server: SocketAddr, report: &mut Report) -> Option<Client> {
     if config.uses_tls() {
         tls::check(config, server, report).await?;

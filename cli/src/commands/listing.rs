@@ -4,7 +4,7 @@ use crate::contexts::Target;
 use crate::output::OutputArgs;
 use crate::session::Session;
 
-/// Bounds the load of a listing that needs a request for each row.
+/// Maximum number of requests in flight for a listing that needs one request per row.
 pub(crate) const CONCURRENT_REQUESTS_MAX: usize = 8;
 
 /// Scope and format of a listing.

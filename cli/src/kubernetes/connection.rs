@@ -60,8 +60,8 @@ impl PodConnection {
         })
     }
 
-    /// Checks that a broker responds on its gRPC port. A broker that offers TLS waits for the client's
-    /// first bytes, so this uses up the connection.
+    /// Checks that a broker responds on its gRPC port. A broker that offers TLS sends nothing until
+    /// the client does. So the probe must write to the connection, which cannot be used afterwards.
     pub(super) async fn probe_broker(mut self) -> Outcome {
         // Ignore a write error. If the tunnel is closed, the read reports that with a better
         // message.

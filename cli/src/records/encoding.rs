@@ -40,8 +40,8 @@ pub(crate) enum Charset {
     Passthrough,
     /// JSON's encodings: UTF-8, or UTF-16 if every other byte is zero.
     Json,
-    /// Like `Json`, but input that is not UTF-16 passes through unchanged, because it may be in a
-    /// code page.
+    /// Like `Json`, but input that is not UTF-16 passes through unchanged, because it may use a
+    /// legacy encoding such as Windows-1252.
     Csv,
     /// The encoding given with `--encoding`.
     Named(&'static Encoding),

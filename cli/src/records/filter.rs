@@ -17,7 +17,8 @@ pub(crate) struct RecordFilter {
 }
 
 impl RecordFilter {
-    /// A key or value with a schema is compared as it is printed.
+    /// Whether the record meets all conditions. A key or value with a schema is decoded first, and
+    /// compared in its printed form.
     pub(crate) fn matches(
         &self,
         record: &ConsumerRecord,

@@ -47,7 +47,8 @@ pub(crate) trait Sink {
     fn record(&mut self, record: &ConsumerRecord) -> Outcome<ControlFlow<()>>;
     /// Called when no more records are immediately available.
     fn flush(&mut self) -> Outcome;
-    /// Called if the positions probably select other records than intended.
+    /// Called if the start and end positions probably do not select the records that the user
+    /// intended.
     fn warn(&self, _warning: &str) {}
 }
 
@@ -377,8 +378,8 @@ impl OffsetResolver<'_> {
     /// Resolves the range to read from each partition.
     async fn ranges(&self, plan: &ReadPlan) -> Outcome<Vec<PartitionRange>> {
         let earliest = self.offsets(Position::Earliest).await?;
-        // Do not request the end if it is not needed. An isolated broker reports none, but still
-        // serves its records.
+        // Request the log end only if it is needed. An isolated broker refuses to report it, but
+        // still serves its records.
         let latest = match (plan.from, plan.until) {
             (StartPosition::Begin, None) if plan.follow => vec![u64::MAX; earliest.len()],
             _ => self.offsets(Position::Latest).await?,

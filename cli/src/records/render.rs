@@ -41,7 +41,8 @@ impl FromStr for RecordFormat {
             "ndjson" => Ok(RecordFormat::Ndjson),
             _ => match text.strip_prefix("template=") {
                 Some(template) => template.parse().map(RecordFormat::Template),
-                // In kcat and rpk, -o is the offset.
+                // The value looks like a position. In kcat and rpk, `-o` is the offset, so point to
+                // `--from`.
                 None if text.parse::<StartPosition>().is_ok() => {
                     Err(format!("-o is the output format; write --from {text}"))
                 }
@@ -106,7 +107,8 @@ impl Renderer {
         }
     }
 
-    /// With `-o json`, adds a queue's count to the record that was just appended.
+    /// With `-o json`, adds the field `delivery_count` to the record that was just appended to
+    /// `out`.
     pub(crate) fn add_delivery_count(&self, out: &mut Vec<u8>, count: u32) {
         if self.format == RecordFormat::Json {
             out.truncate(out.len() - "}\n".len());

@@ -1,4 +1,4 @@
-//! A kubeconfig as people paste it.
+//! Tests with a kubeconfig in the forms in which people paste it.
 
 use headwater_test_support::cli::{program, run_to_completion};
 

@@ -8,7 +8,8 @@ fn run_as(name: &str, arguments: &[&str]) -> (Option<i32>, String) {
     std::os::unix::fs::symlink(env!("CARGO_BIN_EXE_headwater"), &link).unwrap();
     let output = Command::new(link)
         .env_clear()
-        // The broker must not reject the variables of the build and the CLI as unknown settings.
+        // These variables belong to the build and the CLI. The broker must not reject them as
+        // unknown settings.
         .envs(
             ["COMMIT", "USER", "PASSWORD_FILE", "TOKEN_FILE"]
                 .map(|name| (format!("HEADWATER_{name}"), "other")),

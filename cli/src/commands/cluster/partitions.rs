@@ -35,8 +35,9 @@ struct PartitionArgs {
 }
 
 impl PartitionArgs {
-    /// Splits `namespace/name/partition`. All three parts are required, because `shop/0` would name
-    /// a topic.
+    /// Returns the topic and the partition, which may be given as one argument:
+    /// `namespace/name/partition`. That form needs all three parts, because `shop/0` would name a
+    /// topic.
     fn split(&self) -> Outcome<(&str, u32)> {
         let joined = || {
             let (topic, partition) = self.topic.rsplit_once('/')?;

@@ -1,4 +1,4 @@
-//! The end of `headwater consume -g --until`.
+//! Decides when `headwater consume -g --until` has read far enough.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,8 @@ use crate::records::read::{ReadPlan, resolve};
 pub(super) struct GroupEnd {
     admin: Admin,
     offsets: BTreeMap<GroupPartition, u64>,
-    /// The first record that was received but not printed. No commit may pass it.
+    /// For each partition, the offset of the first record that was received but not printed,
+    /// because it is beyond the end. No commit may pass it.
     withheld: BTreeMap<GroupPartition, u64>,
 }
 
@@ -38,8 +39,8 @@ impl GroupEnd {
         })
     }
 
-    /// Returns a partition's end. One that was added since the command started has only records
-    /// beyond the end.
+    /// Returns the offset at which to stop in a partition. It is 0 for a partition that was added
+    /// after the command started, because all its records are too new.
     fn offset(&self, partition: &GroupPartition) -> u64 {
         self.offsets.get(partition).copied().unwrap_or(0)
     }

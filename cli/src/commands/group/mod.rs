@@ -93,7 +93,8 @@ fn group_failure(action: &str, name: &str, error: &Error) -> Failure {
     Failure::from_client(&format!("{action} group {name}"), error)
 }
 
-/// Whether the group is a queue. The released `GroupKind` cannot gain a variant for that.
+/// Whether the group is a queue. `GroupKind` has no variant for queues, because adding one would
+/// break users of the released API.
 fn is_queue(group: &Group) -> bool {
     group.kind() == GroupKind::Unspecified && group.protocol == "share"
 }

@@ -14,12 +14,13 @@ use crate::records::read::{ReadPlan, Sink};
 use crate::session::Session;
 use crate::signal::interrupted;
 
-/// Equal to the SDK's default.
+/// Interval between commits. It equals the SDK's default.
 const COMMIT_INTERVAL: Duration = Duration::from_secs(5);
-/// The end is polled, because no event reports that a position has passed offsets without records,
-/// or that a group is stable.
+/// Interval between checks for the end of `--until`. Polling is needed because no event reports
+/// that a position has passed offsets without records, or that the group has become stable.
 const END_POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// Keeps a stalled reader or broker from blocking Ctrl-C.
+/// Time limit for the last commit, so that a stalled broker or a stalled reader of stdout cannot
+/// block Ctrl-C.
 const EXIT_COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Consumes topics as a group member until the sink is done, the end is reached, stdout is closed, or
@@ -84,8 +85,8 @@ pub(crate) async fn read(
     outcome.and(left)
 }
 
-/// It never awaits while a batch is partly written. So it can be cancelled at any point, and a
-/// commit afterwards is correct.
+/// Writes the group's batches to the sink. It never awaits while a batch is partly written. So it
+/// can be cancelled at any point, and a commit afterwards is correct.
 async fn consume_batches(
     consumer: &mut GroupConsumer,
     session: &Session,
@@ -119,7 +120,8 @@ async fn consume_batches(
                 }
                 for record in &batch.records {
                     if sink.record(record)?.is_break() {
-                        // The next consumer gets the rest of the batch.
+                        // Commit only up to this record, so that the group's next consumer gets the
+                        // rest of the batch.
                         consumer.mark(record);
                         sink.flush()?;
                         stdout_delivered().await?;
@@ -151,7 +153,8 @@ async fn consume_batches(
     }
 }
 
-/// Ignores errors: the command already has one, and a missed commit only repeats records.
+/// Tries a last commit. It ignores errors, because the command is already ending with one, and a
+/// missed commit only causes records to be read again.
 async fn commit_before_exit(consumer: &mut GroupConsumer) {
     let commit = async {
         if stdout_delivered().await.is_ok() {

@@ -61,7 +61,8 @@ fn parse_rate(text: &str) -> Result<u64, String> {
     parse_bytes(text.strip_suffix("/s").unwrap_or(text))
 }
 
-/// Splits at the last `=`, because the subject of a certificate contains others.
+/// Parses `SOURCE=LOCAL` pairs. Each is split at its last `=`, because the source principal may be
+/// a certificate's subject, such as `CN=shop`.
 fn parse_principals(pairs: &[String]) -> Outcome<BTreeMap<String, String>> {
     let mut principals = BTreeMap::new();
     for pair in pairs.iter().filter(|it| !it.is_empty()) {

@@ -1,4 +1,4 @@
-//! Waits for a mirror's first contact with its source, and for the end of its lag.
+//! Waits until a mirror has reached its source, or has caught up with it.
 
 use std::time::{Duration, Instant};
 
@@ -15,8 +15,8 @@ use crate::units::pluralize;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Minimum time between two lines of progress.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
-/// The broker's entry in [`Mirror::ignored`] starts with this while a topic is being adopted. The
-/// topic is not in [`Mirror::topics`] yet.
+/// While the mirror takes over an existing local topic, the topic is not in [`Mirror::topics`] yet.
+/// Instead, [`Mirror::ignored`] has an entry that starts with this text.
 const ADOPTION_NOTE_PREFIX: &str = "adoption in progress: ";
 
 /// Returns the mirror once `is_done` holds, it has a problem, or the timeout has expired.
@@ -57,7 +57,7 @@ pub(crate) fn contact_error(mirror: &Mirror) -> Option<String> {
     mirror.source_cluster_id.is_none().then(|| inline(cause))
 }
 
-/// Has no timeout, because a first copy can take days.
+/// Waits until all topics have caught up. There is no timeout, because a first copy can take days.
 pub(crate) async fn wait_until_caught_up(
     admin: &Admin,
     name: &str,
@@ -96,7 +96,8 @@ fn adoptions(mirror: &Mirror) -> impl Iterator<Item = &String> {
         .filter(|it| it.starts_with(ADOPTION_NOTE_PREFIX))
 }
 
-/// Retries for up to `timeout`, so that a broker's restart does not end the wait.
+/// Fetches the mirror's status after a pause. It retries transient errors for up to `timeout`, so
+/// that a broker's restart does not end the wait.
 async fn poll(admin: &Admin, name: &str, timeout: Duration) -> Outcome<Mirror> {
     let started = Instant::now();
     let is_transient = |it: &Error| it.retriable() || matches!(it, Error::Connection { .. });

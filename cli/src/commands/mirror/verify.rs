@@ -30,10 +30,10 @@ struct Report {
 
 #[derive(Default, Serialize)]
 struct PartitionView {
-    /// The name at the source.
+    /// The topic's name at the source.
     topic: String,
     partition: u32,
-    /// False after an error, and for a skipped partition.
+    /// Whether the partition was compared. False after an error, and if it was skipped.
     checked: bool,
     start_offset: Option<u64>,
     end_offset: Option<u64>,

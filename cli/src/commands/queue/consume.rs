@@ -17,9 +17,10 @@ use crate::signal::interruptible;
 use crate::ui::Ui;
 use crate::units::{parse_count, parse_duration, pluralize};
 
-/// The backlog is polled, because no event reports that it has become 0.
+/// Interval at which `--exit` checks the backlog. Polling is needed because no event reports that
+/// the backlog has become 0.
 const BACKLOG_POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// Keeps a stalled broker from blocking Ctrl-C.
+/// Time limit for closing the worker, so that a stalled broker cannot block Ctrl-C.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Records are printed together until their output reaches this size.
 const WRITE_BYTES_MAX: usize = 256 << 10;
@@ -119,7 +120,8 @@ impl JobPrinter {
         let shows_topic = args.output == RecordFormat::Pretty
             && get(&admin, "read", &name).await?.topics.len() > 1;
         if args.exit {
-            // List the brokers, so that the requests for the backlog can fall back to them.
+            // Listing the brokers tells the client their addresses. The requests for the backlog
+            // can then fall back to another broker.
             drop(admin.brokers().await);
         }
         let max = args.max.and_then(|max| max.try_into().ok());
@@ -140,7 +142,8 @@ impl JobPrinter {
         })
     }
 
-    /// A failure or a cancellation releases the jobs whose output may not have been delivered.
+    /// Prints and acknowledges jobs. If this fails or is cancelled, the jobs whose output may not
+    /// have been delivered are released for a retry.
     async fn run(&mut self) -> Outcome {
         let mut closed = pin!(stdout_closed());
         let mut remaining = self.args.max.unwrap_or(u64::MAX);
@@ -184,7 +187,7 @@ impl JobPrinter {
     }
 
     async fn acknowledge(&self, jobs: Vec<Job>) -> Outcome {
-        // Queue all outcomes before waiting for the first.
+        // Submit all acknowledgements before waiting for the first confirmation.
         let confirmations = Vec::from_iter(jobs.into_iter().map(|job| self.finish(job)));
         let mut lost = Vec::new();
         for confirmation in confirmations {

@@ -68,7 +68,7 @@ fn parse_start(text: &str) -> Result<String, String> {
     match text.parse() {
         Ok(StartPosition::Begin) => Ok("earliest".to_owned()),
         Ok(StartPosition::End) => Ok("latest".to_owned()),
-        // The form that `describe` prints.
+        // Also accept the form that `queue describe` prints.
         _ if text.starts_with("by_duration:") => Ok(text.to_owned()),
         _ => Err(
             "write begin, end or @-1h; `headwater group reset` moves a queue to any position"

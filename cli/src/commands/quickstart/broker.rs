@@ -52,8 +52,9 @@ impl LocalBroker {
         };
         let kafka = match args.kafka {
             Some(address) => address,
-            // Do not take port 9092 while mirroring. It may belong to the source even if it can be
-            // bound: Kafka may be restarting, or behind a container's port mapping.
+            // While mirroring, do not listen on port 9092, which may belong to the source. A
+            // successful bind does not rule that out: Kafka may be restarting, or be behind a
+            // container's port mapping.
             None if is_mirroring => SocketAddr::new(listen.ip(), 0),
             None => or_free_port(local::default_kafka(listen), "--kafka"),
         };

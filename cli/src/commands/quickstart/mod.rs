@@ -31,7 +31,7 @@ const TOPIC: &str = "flights";
 
 const PARTITIONS: u32 = 6;
 
-/// The next steps after a tour.
+/// The next steps that the quickstart suggests after its tour.
 struct Suggestions {
     /// Each command with its description.
     commands: &'static [(&'static str, &'static str)],

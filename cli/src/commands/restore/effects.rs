@@ -24,7 +24,8 @@ impl OffsetArgs {
     }
 }
 
-/// Returns one line for each item.
+/// Returns a line for each topic that is left out, each unreadable object and each group offset
+/// that was lowered.
 pub(crate) fn omissions(
     topics: &[VanishedTopic],
     objects: &[UnreadableObject],

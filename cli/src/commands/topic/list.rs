@@ -66,7 +66,8 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     coverage.print(session, format, &SizeList { topics })
 }
 
-/// The namespace counts only if the pattern has one.
+/// Whether a topic matches `pattern`. The topic's namespace is compared only if the pattern
+/// includes one.
 fn matches(pattern: &str, full_name: &str) -> bool {
     let name = match full_name.split_once('/') {
         Some((_, name)) if !pattern.contains('/') => name,
@@ -84,7 +85,8 @@ struct SizeList {
     topics: Vec<TopicSize>,
 }
 
-/// A sum is `None` unless every partition has reported.
+/// The totals of a topic's partitions. Each is `None` unless every partition has reported its
+/// value.
 #[derive(Serialize)]
 struct TopicSize {
     name: String,

@@ -260,8 +260,8 @@ async fn default_namespace(admin: &Admin) -> Outcome<String> {
         .default_namespace)
 }
 
-/// Requests the options only if a namespace is listed, because the call needs a permission on the
-/// cluster.
+/// Returns the cluster's security options. They are requested only if `principals` includes a
+/// namespace, because the call needs a permission on the cluster.
 async fn options_of(admin: &Admin, principals: &[Principal]) -> Outcome<SecurityOptions> {
     if !principals
         .iter()

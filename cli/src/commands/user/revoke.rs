@@ -47,8 +47,8 @@ pub(super) async fn run(
     apply(admin, "remove the rules", changes).await?;
     session.ui.note(format!("rules of {principal} removed"));
     for rule in rules.iter().filter(|it| !it.deny) {
-        // This check is best effort. It fails if the caller has just revoked its own permission, or
-        // for an empty prefix.
+        // Check whether other rules still grant the access, but ignore errors. The call fails if
+        // the caller has just revoked its own permission, or if the prefix is empty.
         let action = main_action(rule);
         let name = qualified_name(rule);
         if let Ok(remaining) = admin

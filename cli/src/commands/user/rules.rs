@@ -157,7 +157,8 @@ impl Grant {
     }
 }
 
-/// Returns the rule as Kafka clients spell it. A prefix in the default namespace has no such spelling.
+/// Returns the rule with its name as Kafka clients spell it. A prefix in the default namespace has
+/// no such spelling, so that rule is returned unchanged.
 pub(super) fn in_kafka_spelling(rule: &Rule, default_namespace: &str) -> Rule {
     let name = match rule.namespace.as_str() {
         namespace if namespace == default_namespace && rule.prefix => return rule.clone(),
@@ -171,8 +172,9 @@ pub(super) fn in_kafka_spelling(rule: &Rule, default_namespace: &str) -> Rule {
     }
 }
 
-/// Adds rules for Kafka's group ids and transactional ids. Those have no namespace, so a grant of
-/// `shop/*` also needs one for `shop.*`.
+/// Adds rules for Kafka's group ids and transactional ids. Those ids have no namespace, so Kafka
+/// clients use a prefix such as `shop.` instead. A grant of `shop/*` therefore also needs one for
+/// `shop.*`.
 pub(super) fn with_kafka_ids(rules: Vec<Rule>, default_namespace: &str) -> Vec<Rule> {
     let has_ids = |it: &&Rule| {
         it.kind() != ResourceKind::Topic

@@ -6,10 +6,11 @@ use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
 use super::Notes;
 use crate::records::input::InputError;
 
-/// Western words have at most this many non-ASCII letters in a row. Other scripts have more.
+/// Words of western languages have at most this many non-ASCII letters in a row. A longer run
+/// suggests another script, and so an encoding other than Windows-1252.
 const NON_ASCII_RUN_MAX: usize = 3;
 
-/// The first cell that is not ASCII decides the encoding.
+/// Decodes the cells of one file. The first cell that is not ASCII decides the encoding.
 #[derive(Default)]
 pub(super) struct CellDecoder {
     encoding: Option<&'static Encoding>,

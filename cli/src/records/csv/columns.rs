@@ -62,7 +62,8 @@ impl Columns {
         Ok(columns)
     }
 
-    /// Ignores case, unless that is ambiguous.
+    /// Returns the index of the column `name`. Without an exact match, case is ignored, unless that
+    /// is ambiguous.
     fn find(&self, name: &str) -> Option<usize> {
         let exact = self.columns.iter().position(|it| it.name == name);
         let mut similar = (0..self.columns.len())
@@ -108,7 +109,8 @@ impl Columns {
         Ok(())
     }
 
-    /// Omits the empty cells without a heading, with which spreadsheets pad rows.
+    /// Encodes a row as a JSON object. Empty cells without a heading are omitted, because
+    /// spreadsheets pad rows with them.
     pub(super) fn to_json<'a>(&self, cell: impl Fn(usize) -> Option<&'a str>) -> Vec<u8> {
         let mut json = vec![b'{'];
         for (index, column) in self.columns.iter().enumerate() {

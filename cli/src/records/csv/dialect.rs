@@ -11,15 +11,16 @@ use crate::records::input::{Input, InputError};
 const DELIMITERS: [u8; 4] = *b",;\t|";
 const SAMPLE_BYTES_MAX: usize = 256 << 10;
 
-/// Lines that are read to detect the format, enough to see past a title. From a slow pipe, the
-/// first record waits for all of them, unless flags give the delimiter and the header.
+/// Number of lines that are read to detect the format, enough to get past a title above the header.
+/// With a slow pipe, no record is produced until they have all arrived, unless flags give the
+/// delimiter and the header.
 const SAMPLE_LINES: usize = 20;
 
 type Sample = Vec<(u64, ByteRecord)>;
 
 pub(super) struct Dialect {
     pub(super) delimiter: u8,
-    /// The consumed input from the header on.
+    /// The input that the detection has already consumed, starting at the header.
     pub(super) sample: Vec<u8>,
     /// The line on which `sample` starts.
     pub(super) line: u64,
@@ -73,7 +74,8 @@ impl Dialect {
     }
 }
 
-/// Appends up to the next CR or LF that ends a line. Returns false at the end of the input or the sample.
+/// Appends one line of the input to `sample`, up to its CR or LF. Returns false if the input has
+/// ended or the sample is full.
 fn read_line(
     input: &mut Input<'_>,
     lines: &mut LineCounter,

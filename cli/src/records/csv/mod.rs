@@ -49,7 +49,7 @@ fn parse_delimiter(text: &str) -> Result<u8, &'static str> {
     }
 }
 
-/// Notes for the user. Each text is reported only for its first line.
+/// Notes for the user. A note that applies to several lines is reported only for the first.
 #[derive(Default)]
 struct Notes {
     pending: Vec<String>,

@@ -1,5 +1,5 @@
-//! Splits CSV into rows. The `csv` crate accepts any quoting, so that one stray quote would merge
-//! rows silently. Each row is therefore compared with its source.
+//! Splits CSV into rows. The `csv` crate accepts malformed quoting, so one stray quote would
+//! silently merge rows. To detect that, each parsed row is compared with its original bytes.
 
 use std::io::{self, Read};
 
@@ -7,7 +7,7 @@ use csv::{ByteRecord, Reader, ReaderBuilder};
 
 use crate::records::input::{ITEM_BYTES_MAX, InputError};
 
-/// Excel's limit.
+/// Maximum number of cells in a row, the same as in Excel.
 const CELLS_MAX: usize = 16_384;
 
 /// Keeps the bytes that were read since the end of the last row.

@@ -92,7 +92,7 @@ pub(super) async fn gather(kubernetes: &Kubernetes, clusters: Vec<Cluster>) -> S
         snapshot.claims.extend(claims);
         let events = snapshot.items_or_record_error(&named("events"), events);
         snapshot.events.extend(events);
-        // The charts of earlier releases lack this kind.
+        // Ignore "not found": the Helm charts of earlier releases do not install the Mirror CRD.
         if !mirrors.as_ref().is_err_and(|it| it.is_not_found) {
             let mirrors = snapshot.items_or_record_error(&named("Mirrors"), mirrors);
             snapshot.mirrors.extend(mirrors);

@@ -84,7 +84,8 @@ pub(super) struct MirrorView {
     pub(super) name: String,
     #[serde(flatten)]
     pub(super) readiness: Readiness,
-    /// In offsets. `None` if it is unknown, or the status is not current.
+    /// The number of offsets that remain to be copied. `None` if it is unknown, or the status is
+    /// not current.
     pub(super) lag: Option<i64>,
 }
 

@@ -74,7 +74,8 @@ pub(super) struct Finding {
     pub(super) subjects: BTreeSet<String>,
 }
 
-/// An empty subject stands for the whole source.
+/// The subjects, such as topics or brokers, of each distinct finding. An empty subject stands for
+/// the whole source.
 #[derive(Default)]
 pub(super) struct Findings(BTreeMap<(Severity, Check, String), BTreeSet<String>>);
 
@@ -117,7 +118,7 @@ impl Findings {
         Check::ALL.into_iter().filter(has_passed).collect()
     }
 
-    /// Blockers come first.
+    /// Returns the findings, blockers first.
     pub(super) fn into_list(self) -> Vec<Finding> {
         let finding = |((severity, check, message), subjects)| Finding {
             severity,

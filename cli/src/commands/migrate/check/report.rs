@@ -23,13 +23,13 @@ pub(super) struct Report {
     pub(super) brokers: BTreeMap<NodeId, String>,
     pub(super) topics: Vec<TopicSize>,
     pub(super) group_count: Option<usize>,
-    /// One replica of each partition.
+    /// The size of the topics, counting one replica of each partition.
     pub(super) bytes: Option<u64>,
     pub(super) assumed_bytes_per_second: u64,
     pub(super) copy_seconds: Option<u64>,
     pub(super) findings: Vec<Finding>,
     pub(super) passed: Vec<Check>,
-    /// A resource in YAML.
+    /// A `Mirror` resource for this source, as YAML.
     pub(super) mirror: Option<String>,
 }
 

@@ -1,4 +1,5 @@
-//! The `Mirror` resource for a source. It names Secrets, and contains none.
+//! Generates the `Mirror` resource for a source. It refers to Secrets by name, and contains no
+//! credentials.
 
 use headwater_kafka_client::SourceConfig;
 

@@ -16,9 +16,11 @@ use headwater_record::{RecordError, source_batches};
 
 use super::findings::{Check, Findings};
 
-/// Any namespace will do, because the limits on names are the same in all.
+/// The namespace in which topic names are validated. Any will do, because the limits on names are
+/// the same in all.
 const NAMESPACE: &str = "default";
-/// Kafka's default `transaction.timeout.ms`.
+/// An open transaction is reported if its last record is older than this. The value is Kafka's
+/// default `transaction.timeout.ms`.
 const TRANSACTION_IDLE_MS_MAX: i64 = 60_000;
 
 fn value<'a>(settings: &'a [SourceSetting], key: &str) -> &'a str {
@@ -89,8 +91,8 @@ pub(super) fn topic_settings(findings: &mut Findings, topic: &str, source: &[Sou
     }
 }
 
-/// Estimates the copy's time. All topics are copied at once, so each may take as long as the whole
-/// copy.
+/// Reports a topic whose retention is shorter than `time`, the estimated duration of the whole
+/// copy. All topics are copied at once, so any one of them may take that long.
 pub(super) fn copy_time(
     findings: &mut Findings,
     topic: &str,

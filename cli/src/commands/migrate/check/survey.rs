@@ -20,7 +20,7 @@ const PARALLEL_BROKERS_MAX: usize = 8;
 pub(super) struct Scope {
     pub(super) topics: NameFilter,
     pub(super) groups: NameFilter,
-    /// Above 0.
+    /// The assumed rate of the copy. Always above 0.
     pub(super) bytes_per_second: u64,
 }
 

@@ -10,7 +10,8 @@ use super::report::Report;
 use super::rules;
 use crate::output::Printable as _;
 
-/// Expects one part in each line of the text.
+/// Runs `rule`, and asserts that each line of the text output contains the corresponding string of
+/// `expected`.
 #[track_caller]
 fn check(rule: impl FnOnce(&mut Findings), expected: &[&str]) {
     let mut findings = Findings::default();

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::manifest::is_unprintable;
 use super::strimzi::{Acl, AclResource, Effect, Operation, PatternType, ResourceType};
 
-/// The limits in a User's schema.
+/// This and the next two limits come from the schema of the `User` resource.
 const GRANTS_MAX: usize = 64;
 const NAMES_PER_GRANT_MAX: usize = 64;
 const NAME_BYTES_MAX: usize = 255;
@@ -46,9 +46,9 @@ impl Rules {
         Ok(Rules(rules))
     }
 
-    /// Removes the rules that roles can express, and returns them as a User's `allow`. If there is
-    /// a deny rule it takes none, because a User cannot express that, and would allow too much on
-    /// its own.
+    /// Removes the rules that roles can express, and returns them as the `allow` field of a `User`.
+    /// If there is any deny rule, it removes none. A `User` cannot express denials, so its grants
+    /// alone would allow too much.
     pub(super) fn take_grants(&mut self) -> Vec<Value> {
         let mut patterns: BTreeMap<_, Vec<&String>> = BTreeMap::new();
         for ((effect, kind, pattern), operations) in &self.0 {

@@ -1,4 +1,5 @@
-//! The output: resources as YAML, after comments with the differences and the commands.
+//! The output of a conversion. It starts with YAML comments that list the differences from Strimzi
+//! and the commands to run. The resources follow.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -8,11 +9,12 @@ use serde_json::{Value, json};
 use super::strimzi::Resource;
 
 pub(super) struct Manifest {
-    /// The Cluster's namespace. In any other, a topic would get another Kafka name.
+    /// The Cluster's namespace, which all resources use. In any other namespace, a topic would have
+    /// a different name for Kafka clients.
     pub(super) namespace: String,
     cluster: String,
     pub(super) notes: Vec<String>,
-    /// Their words are quoted for a shell.
+    /// The commands that the user must run, already quoted for a shell.
     pub(super) commands: Vec<String>,
     documents: String,
     claimed: BTreeSet<String>,
@@ -34,7 +36,8 @@ impl Manifest {
         self.notes.push(format!("{resource}: {text}"));
     }
 
-    /// Fails if another resource has declared the same thing.
+    /// Records that the output declares this kind and name. Fails if another resource has already
+    /// declared them.
     pub(super) fn claim(&mut self, kind: &str, name: &str) -> Result<(), String> {
         if self.claimed.insert(format!("{kind} {name}")) {
             return Ok(());
@@ -83,7 +86,8 @@ impl fmt::Display for Manifest {
     }
 }
 
-/// Includes the line separators of Unicode, which end a YAML comment too.
+/// Whether a character is a control character, or one of Unicode's line separators. Those would end
+/// a YAML comment too.
 pub(super) fn is_unprintable(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{2028}' | '\u{2029}')
 }

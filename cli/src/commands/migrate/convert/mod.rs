@@ -48,7 +48,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let mut resources = Vec::new();
     for path in args.file {
         let summary = format!("cannot read {}", path.display());
-        // On another thread, so that Ctrl-C ends a wait for stdin.
+        // Read on another thread, so that Ctrl-C works while this waits for stdin.
         let parsed = tokio::task::spawn_blocking(move || strimzi::parse(&read(&path)?)).await;
         let parsed = parsed.unwrap_or_else(|error| Err(error.to_string()));
         resources.extend(parsed.map_err(|why| Failure::new(summary).why(why).fix(EXPORT))?);

@@ -151,7 +151,7 @@ pub(super) struct Acl {
     pub(super) effect: Effect,
     pub(super) resource: AclResource,
     pub(super) host: Option<String>,
-    /// Only `v1beta2` has it.
+    /// A single operation. Only `v1beta2` has this field.
     pub(super) operation: Option<Operation>,
     pub(super) operations: Option<Vec<Operation>>,
 }

@@ -1,4 +1,5 @@
-//! Tests from Strimzi's YAML to ours. A Kubernetes test applies the same example.
+//! Tests the conversion from Strimzi's YAML to Headwater's. A Kubernetes test applies the same
+//! example.
 
 use serde_json::{Value, json};
 
@@ -13,7 +14,8 @@ fn output(input: impl AsRef<[u8]>) -> Result<String, String> {
         .map_err(|it| it.to_string())
 }
 
-/// Fails unless the output has exactly one resource.
+/// Converts `input`, and returns the `spec` of the result. Fails unless there is exactly one
+/// resource.
 fn spec(input: &str) -> Value {
     serde_yaml::from_str::<Value>(&output(input).unwrap()).unwrap()["spec"].take()
 }

@@ -13,7 +13,7 @@ use super::manifest::Manifest;
 use super::strimzi::{Kafka, Resource, TopicSpec};
 
 const MIN_IN_SYNC: &str = "min.insync.replicas";
-/// The limit in a Topic's schema.
+/// The maximum number of replicas that the schema of the `Topic` resource allows.
 const REPLICAS_MAX: i64 = 15;
 const INTERNAL_PREFIXES: [&str; 4] = [
     "__consumer_offsets",
@@ -114,7 +114,8 @@ fn inherited<'a>(kafka: &Kafka) -> Result<BTreeMap<&'a str, String>, String> {
     Ok(values)
 }
 
-/// Returns a note for each value that a Topic cannot hold.
+/// Adds the settings in `values` to `spec`. Returns a note for each value that a `Topic` cannot
+/// hold.
 fn add_settings(
     spec: &mut Value,
     mut values: BTreeMap<&str, String>,

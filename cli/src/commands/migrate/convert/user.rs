@@ -8,9 +8,9 @@ use super::manifest::{Manifest, check_name};
 use super::strimzi::{Authentication, Config, Resource, UserSpec};
 
 struct ByteRate {
-    /// In a User's `quota`.
+    /// The name of the field in a User's `quota`.
     field: &'static str,
-    /// For `headwater user quota`.
+    /// The equivalent flag of `headwater user quota`.
     flag: &'static str,
     bytes: u64,
 }
@@ -64,8 +64,9 @@ pub(super) fn convert(resource: &Resource, manifest: &mut Manifest) -> Result<()
     Ok(())
 }
 
-/// Adds a User. Strimzi's Secret has the user's name and is deleted with the KafkaUser, so the User
-/// needs two Secrets with other names.
+/// Adds a `User`, which needs two Secrets: a copy of the password, and one that the operator
+/// generates. Neither can have the user's name, because Strimzi's Secret has that name, and is
+/// deleted with the KafkaUser.
 fn add_user(
     resource: &Resource,
     grants: &[Value],
