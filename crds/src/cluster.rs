@@ -159,8 +159,8 @@ pub struct ClusterSpec {
     /// Additional broker settings as keys and values, such as `limits.connections_max`. See the
     /// broker configuration reference. Changing them restarts the brokers.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    // No schema type covers booleans, numbers and strings, and CEL rules cannot read a map without
-    // one. The operator therefore checks the keys.
+    // The values may be booleans, numbers or strings, which no single schema type covers. CEL rules
+    // cannot read a map whose values have no type, so the operator checks the keys instead.
     #[schemars(extend("maxProperties" = CONFIG_KEYS_MAX, "additionalProperties" = {"x-kubernetes-preserve-unknown-fields": true}))]
     pub config: BTreeMap<String, ConfigText>,
 

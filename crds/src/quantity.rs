@@ -74,7 +74,8 @@ pub struct ConfigText(pub String);
 
 impl<'de> Deserialize<'de> for ConfigText {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<ConfigText, D::Error> {
-        // An error would break the watch of all resources. The broker rejects a wrong value.
+        // Accept any JSON value, because one resource that fails to deserialize would break the
+        // watch of all resources. The broker rejects a wrong value later.
         Ok(ConfigText(match Value::deserialize(deserializer)? {
             Value::String(text) => text,
             other => other.to_string(),

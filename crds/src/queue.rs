@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::limits::NAMES_PER_GRANT_MAX;
 use crate::settings::{AMOUNT_MAX, TIME};
 
-/// Has no slash, so it cannot name another namespace.
+/// The pattern of a topic name. It allows no slash, so a name cannot refer to another namespace.
 const TOPIC_NAME: &str = r"^[a-zA-Z0-9._-]+$";
 
 /// The topics and settings of a queue.

@@ -229,8 +229,9 @@ pub trait Brokers: Send + Sync + 'static {
     fn tier_url_in_use(&self, _endpoint: &BrokerEndpoint) -> ResponseFuture<Option<String>> {
         async { Ok(None) }.boxed()
     }
-    /// Returns whether the broker has the list of resources afterwards. The default implementation
-    /// wants none.
+    /// Tells a broker which topics and groups have a Kubernetes resource. Returns whether the
+    /// broker's list is up to date afterwards. The default implementation always reports that it
+    /// is.
     fn report_resources(
         &self,
         _endpoint: &BrokerEndpoint,
@@ -254,7 +255,8 @@ pub trait Brokers: Send + Sync + 'static {
         endpoint: &BrokerEndpoint,
         request: internal::RestoreClusterRequest,
     ) -> ResponseFuture<()>;
-    /// Records the cluster's name in its tier, and returns the restore that has created it, if any.
+    /// Records the Cluster's name in its tier, by which a later restore finds it. If the cluster
+    /// was itself created by a restore, returns that origin.
     fn name_cluster(
         &self,
         endpoint: &BrokerEndpoint,
@@ -670,7 +672,7 @@ impl Brokers for GrpcBrokers {
         let request = v1::ChangeSecurityRequest { changes, owner };
         self.call(endpoint, async move |connection| {
             let mut client = SecurityServiceClient::new(connection);
-            // Older brokers have only this call.
+            // Without options, use `ChangeSecurity`. Older brokers lack `ChangeSecurityOptions`.
             if options == v1::SecurityOptions::default() {
                 return Ok(client.change_security(request).await?.into_inner().changed);
             }

@@ -1,5 +1,5 @@
-//! Reports to each broker which topics and groups have a resource, so that its console leaves them
-//! alone. A broker keeps the list only in memory.
+//! Tells each broker which topics and groups are managed by a Kubernetes resource, so that its web
+//! console does not change them. A broker keeps the list only in memory.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -118,7 +118,8 @@ mod tests {
     use super::*;
     use crate::fake;
 
-    /// Returns an accepted resource, one of another Cluster, and one of a namespace that is not allowed.
+    /// Returns three resources: one that belongs in the list, one that refers to another Cluster,
+    /// and one in a namespace that is not allowed.
     fn candidates<K: DeserializeOwned>() -> [Arc<K>; 3] {
         [("headwater", "demo"), ("headwater", "other"), ("shop", "demo")].map(|(namespace, cluster)| {
             let resource = json!({

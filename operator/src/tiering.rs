@@ -2,8 +2,8 @@
 
 use headwater_crds::LocalRetention;
 
-/// Returns a field that cannot work without a tier. `tiering: false` is not one, because it holds
-/// there too.
+/// Returns the name of a field that is set and cannot work without a tier. `tiering: false` does
+/// not count, because a cluster without a tier satisfies it.
 pub(crate) fn field_needing_tier(
     tiering: Option<bool>,
     local_retention: Option<&LocalRetention>,

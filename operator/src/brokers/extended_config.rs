@@ -6,8 +6,8 @@ use tonic::Status;
 
 use super::{Connection, topic_client};
 
-/// Declares the extended settings. An older broker reports none, so the call fails on it only if
-/// the spec sets one.
+/// Sets a topic's extended settings, and returns whether they changed. An older broker counts as
+/// having none, so the call fails on it only if the spec sets one.
 pub(super) async fn declare(
     connection: Connection,
     name: String,

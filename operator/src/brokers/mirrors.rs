@@ -11,8 +11,8 @@ use super::{
     BrokerEndpoint, Connection, GrpcBrokers, RESPONSE_BYTES_MAX, ResponseFuture, with_deadline,
 };
 
-/// Long, because a planned promotion may compare whole topics with the source. Pings detect a dead
-/// broker meanwhile.
+/// The timeout is long because a planned promotion may compare whole topics with the source. Pings
+/// detect a dead broker meanwhile.
 const PLANNED_PROMOTION_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 /// A forced promotion waits only for this cluster's leaders.
 const FORCED_PROMOTION_TIMEOUT: Duration = Duration::from_secs(120);
@@ -28,7 +28,8 @@ pub(crate) enum MirrorChange {
 
 /// The calls that the Mirror controller makes. Every call has a deadline.
 pub(crate) trait MirrorService: Send + Sync + 'static {
-    /// Returns `None` also for brokers that predate mirrors.
+    /// Returns the mirror, or `None` if it does not exist or the brokers are too old to have
+    /// mirrors.
     fn get(&self, endpoint: &BrokerEndpoint, name: String) -> ResponseFuture<Option<v1::Mirror>>;
     fn change(
         &self,

@@ -6,7 +6,8 @@ use tonic::{Code, Status};
 
 use super::{BrokerEndpoint, Connection, GrpcBrokers, RESPONSE_BYTES_MAX, ResponseFuture};
 
-/// The calls for `spec.queue` of a ConsumerGroup. None deletes a queue or removes one of its topics.
+/// The calls for `spec.queue` of a ConsumerGroup. The operator never deletes a queue or removes a
+/// topic from it, so there are no calls for that.
 pub(crate) trait QueueService: Send + Sync + 'static {
     fn queue(
         &self,

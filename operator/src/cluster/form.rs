@@ -48,7 +48,8 @@ pub(super) async fn create_secret(
     Ok(InternalSecret::read(&created))
 }
 
-/// Reports a broker that rejects the Secret's value. The other brokers lose contact with it too.
+/// Reports a broker that rejects the cluster secret, which happens if the Secret has changed since
+/// the broker started. The other brokers then lose contact with that broker too.
 pub(super) fn report_changed_secret(cluster: &Cluster, slots: &[Slot]) -> Option<Readiness> {
     let is_rejection = |error: &BrokerError| error.has_reason(BrokerReason::SecretWrong);
     let slot = slots
@@ -133,7 +134,8 @@ pub(super) async fn reconcile_identity(
                     ),
                 }));
             };
-            // Wait for the current spec. An outdated pod would search the bucket of an earlier one.
+            // Wait until the pod has the current spec. An outdated pod would look for a cluster to
+            // restore in the bucket of an earlier `spec.tier`.
             if cluster.spec.tier.is_some() && restart::is_updated(set, slot) != Some(true) {
                 return forming(format!("waiting until pod {pod} has the current spec.tier"));
             }

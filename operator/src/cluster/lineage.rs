@@ -1,4 +1,5 @@
-//! Keeps a running cluster's name in its tier, and compares its origin with `spec.restoreFrom`.
+//! Records a running Cluster's name in its tier, so that a later restore can find it. Also checks
+//! that `spec.restoreFrom` matches how the cluster was really created.
 
 use std::time::Duration;
 
@@ -12,7 +13,8 @@ use crate::context::Context;
 /// Bounds how long a hanging object store delays a reconciliation.
 const NAME_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Returns a `Readiness` if the spec describes another origin than the cluster has.
+/// Records the name, and returns a `Readiness` if `spec.restoreFrom` does not match how the cluster
+/// was created.
 pub(super) async fn reconcile(
     context: &Context,
     cluster: &Cluster,
@@ -20,8 +22,8 @@ pub(super) async fn reconcile(
 ) -> Option<Readiness> {
     cluster.spec.tier.as_ref()?;
     let desired = restore::parameters(cluster).ok()?;
-    // Use the status as a fallback, because brokers before feature level 13 left no other record of
-    // their restore.
+    // Fall back to the Cluster's status to learn of a restore. Before feature level 13, brokers
+    // kept no lasting record that they had been restored.
     let restored = restore::status(observed).or_else(|| cluster.status.as_ref()?.restore.clone());
     let reported = restored.map(|restored| Origin {
         parent_cluster_id: restored.cluster_id,
@@ -57,8 +59,8 @@ pub(super) async fn reconcile(
     })
 }
 
-/// Describes the first field of `restoreFrom` that has had no effect. After the restore, the user
-/// may remove any field except `drill`.
+/// Describes the first field of `restoreFrom` that differs from the restore that created the
+/// cluster. Removing a field after the restore is allowed, except for `drill`.
 fn mismatch(desired: &RestoreClusterRequest, origin: Option<Origin>) -> Option<String> {
     let Some(Origin {
         parent_cluster_id: parent,

@@ -42,7 +42,8 @@ pub(super) enum Step<'a> {
 
 impl Step<'_> {
     /// Whether the step removes a broker that the stored status does not show as `joined` yet. Such
-    /// a step must wait: if the status update failed, the broker's claim could never be deleted.
+    /// a step must wait for the status update: the operator deletes a former member's volume claim
+    /// only if the status shows that it had joined.
     pub(super) fn removes_unrecorded_member(&self, slots: &[Slot]) -> bool {
         let removed = match self {
             Step::ScaleIn(members) => members.as_slice(),
@@ -131,8 +132,9 @@ pub(super) fn reclaimable_slots<'a>(
         return Vec::new();
     };
     let (remaining, surplus) = observed.split_slots_at(required_pod_count(cluster, observed));
-    // Delete a claim only after the StatefulSet has shrunk, or it would recreate the claim. An
-    // empty volume cannot wait for that, because only its running broker proves that it is empty.
+    // Delete the claim of a broker that has left only after the StatefulSet has shrunk, or the
+    // StatefulSet would recreate it. The claim of an empty volume is deleted at once, because only
+    // its running broker can prove that it is empty.
     let surplus = surplus.iter().filter(|slot| {
         has_left(slot, quorum) && !is_in_stateful_set(slot, observed) || is_empty(slot)
     });
@@ -148,8 +150,9 @@ pub(super) fn reclaimable_slots<'a>(
         .collect()
 }
 
-/// Requires that the broker was seen as a member while it used this claim. Otherwise the volume may
-/// have been restored manually, and may hold records that the cluster has declared lost.
+/// Whether the slot's broker has left the cluster. The status must also show that it was a member
+/// while it used this claim. Otherwise the volume may have been restored manually, and may hold
+/// records that the cluster has declared lost.
 fn has_left(slot: &Slot, quorum: &GetMembersResponse) -> bool {
     slot.last_status.joined && slot.is_retired(quorum)
 }

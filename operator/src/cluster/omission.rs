@@ -1,5 +1,6 @@
-//! Checks that omitting a topic default deletes no records. Only the retention time matters,
-//! because the built-in retention size is unlimited.
+//! If a topic default is removed from the spec, the built-in default applies. This module checks
+//! that no records are deleted as a result. Only the retention time matters, because the built-in
+//! retention size is unlimited.
 
 use headwater_crds::{Cluster, ClusterSpec, Readiness, Reason};
 use headwater_settings::TOPIC_SETTINGS;
@@ -16,7 +17,8 @@ pub(super) fn default_retention(spec: &ClusterSpec) -> Option<&String> {
         .as_ref()
 }
 
-/// Rejects a spec without a default retention, if the one in effect exceeds the built-in one.
+/// Rejects a spec that omits the default retention while the current default is longer than the
+/// built-in one.
 pub(super) fn rejection(cluster: &Cluster, observed: &ObservedState) -> Option<Readiness> {
     if default_retention(&cluster.spec).is_some() {
         return None;

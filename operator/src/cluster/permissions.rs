@@ -15,8 +15,9 @@ use crate::context::{ALL_NAMESPACES, Context};
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 const WATCH_RETRY_AFTER: Duration = Duration::from_secs(2);
 
-/// A constant delay after a watch error. The default backoff grows to a minute per error, and all
-/// watches of a namespace share it. That would delay a restore long after the Role has returned.
+/// A backoff policy that retries a failed watch after a constant delay. The default policy grows to
+/// a minute per error, and all watches of a namespace share it. That would delay a restore long
+/// after the Role has returned.
 pub(super) struct WatchBackoff;
 
 impl Iterator for WatchBackoff {
@@ -31,8 +32,8 @@ impl Backoff for WatchBackoff {
     fn reset(&mut self) {}
 }
 
-/// Returns a `Readiness` if the Role is missing. It tests with a read, because a quota or an
-/// admission rule can reject a write with the same status code.
+/// Returns a `Readiness` if the operator's Role is missing. It probes with a read, because a write
+/// can also be forbidden by a quota or an admission rule, with the same status code.
 pub(super) async fn check(context: &Context, namespace: &str) -> Option<Readiness> {
     let pods: Api<Pod> = Api::namespaced(context.client.clone(), namespace);
     let listed = pods.list_metadata(&ListParams::default().limit(1)).await;
@@ -46,7 +47,8 @@ pub(super) async fn check(context: &Context, namespace: &str) -> Option<Readines
     })
 }
 
-/// Polls, because without the Role no watch reveals a new Cluster.
+/// Reports on the Clusters in namespaces where the operator has no Role. It must poll, because
+/// without the Role no watch reveals a new Cluster.
 pub(crate) async fn report_forbidden_namespaces(context: &Context) {
     let settings = &context.settings;
     loop {

@@ -1,4 +1,5 @@
-//! Forms a cluster from the tier, unless this is its first start. The first broker does the work.
+//! Restores a new Cluster from the tier, unless the bucket has no earlier cluster for it. The first
+//! broker carries out the restore.
 
 use headwater_crds::{Cluster, Readiness, Reason, RestoreSpec, RestoreStatus};
 use headwater_proto::internal::v1::{GetBrokerResponse, RestoreClusterRequest};
@@ -37,7 +38,7 @@ pub(super) fn name(cluster: &Cluster) -> String {
     )
 }
 
-/// Returns the part of a request that the resource determines.
+/// Returns the fields of a restore request that come from the Cluster resource.
 pub(super) fn parameters(cluster: &Cluster) -> Result<RestoreClusterRequest, String> {
     let spec = cluster.spec.restore_from.clone().unwrap_or_default();
     Ok(RestoreClusterRequest {
@@ -52,8 +53,8 @@ pub(super) fn parameters(cluster: &Cluster) -> Result<RestoreClusterRequest, Str
     })
 }
 
-/// Asks an empty broker to restore the new cluster `cluster_id`, and reports its progress. Returns
-/// `None` once the cluster may start empty.
+/// Asks an empty broker to create the cluster `cluster_id` from the tier, and reports the progress.
+/// Returns `None` if there is nothing to restore, so that the cluster may start empty.
 pub(super) async fn request(
     context: &Context,
     cluster: &Cluster,

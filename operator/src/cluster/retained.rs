@@ -20,11 +20,12 @@ pub(super) const RETENTION_ANNOTATION: &str = "headwater.dev/default-retention";
 
 /// Annotation with the fingerprints of the first CAs that clients trust, separated by commas.
 pub(super) const CA_ANNOTATION: &str = "headwater.dev/ca";
-/// Only the first CAs are recorded, because a provided bundle may have hundreds. The operator's own
-/// CAs are among the first.
+/// Maximum number of CAs in [`CA_ANNOTATION`]. A bundle that the user provides may have hundreds.
+/// The operator's own CAs are among the first, so they are always recorded.
 const RECORDED_CAS_MAX: usize = 8;
 
-/// Returns the values of an annotation on the claims, where a recreated Cluster finds them too.
+/// Returns the values of an annotation on the volume claims. The claims outlive their Cluster, so a
+/// recreated Cluster finds these values too.
 pub(super) fn recorded<'a>(
     observed: &'a ObservedState,
     annotation: &'a str,

@@ -71,8 +71,8 @@ pub(super) struct ValidCluster {
     /// operator get it only with their next image change, because upgrading the operator must not
     /// restart brokers.
     pub(super) omits_anti_affinity: bool,
-    /// Whether to leave out the volume with the sources of mirrors. As with the anti-affinity,
-    /// older pods get it only with their next image change.
+    /// Whether to leave out the volume with the sources of mirrors. Adding it restarts the brokers,
+    /// so pods from an older operator get it only with their next image change.
     pub(super) omits_mirror_sources: bool,
     /// `None` without `spec.security`, and until the brokers can take its first step.
     pub(super) security: Option<PodSecurity>,
@@ -303,7 +303,8 @@ fn check_security(
     Err(problem.to_owned())
 }
 
-/// Returns whether the template or a pod has `image` in the spec of an older operator.
+/// Returns whether the StatefulSet's template or one of its pods runs `image` with a spec from an
+/// older operator. `is_older` recognises such a spec.
 fn runs_older_pod(
     observed: &ObservedState,
     image: &str,

@@ -1,7 +1,8 @@
 //! Applies `spec.queue`.
 //!
-//! All topics of the queue must be in the resource's own namespace. The brokers allow the operator
-//! everything, so dead letters could otherwise copy records between namespaces.
+//! All topics of the queue must be in the resource's own namespace. The operator has every
+//! permission on the brokers, so a tenant could otherwise use dead letters to copy records between
+//! namespaces.
 
 #[cfg(test)]
 mod tests;
@@ -20,7 +21,7 @@ use crate::events;
 const LOCK_DURATION: Form = Form::Time(1_000, 3_600_000);
 const BACKOFF: Form = Form::Time(0, 24 * 3_600_000);
 
-/// Returns `None` if the resource declares no queue.
+/// Creates or updates the queue. Returns `None` if the resource declares no queue.
 pub(super) async fn converge(
     context: &Context,
     service: &dyn QueueService,
@@ -46,8 +47,8 @@ pub(super) async fn converge(
             check_namespaces(group, &actual)?;
             let has_topics = desired.topics.iter().all(|it| actual.topics.contains(it));
             if has_topics && actual.settings == desired.settings {
-                // Declare again if dead letters fail, because that recreates a deleted dead-letter
-                // topic.
+                // If dead letters cannot be written, declare the queue again. That recreates the
+                // dead-letter topic if it was deleted.
                 if actual
                     .partitions
                     .iter()
@@ -72,9 +73,9 @@ pub(super) async fn converge(
     Ok(Some(declared))
 }
 
-/// Builds the declaration. It sets every setting, so that a comparison finds all drift. That
-/// includes the dead-letter topic: for a `kafkaGroupId`, the brokers' default would be in the
-/// Cluster's namespace.
+/// Builds the request that declares the queue. It states every setting, so that a comparison with
+/// the actual queue finds all drift. It also names the dead-letter topic: for a `kafkaGroupId`, the
+/// brokers' default would be in the Cluster's namespace instead of the resource's.
 fn request(
     group: &ConsumerGroup,
     spec: &QueueSpec,
@@ -170,8 +171,8 @@ fn check_conflict(
         other.spec.queue.is_some()
             && other.cluster() == group.cluster()
             && other.status.as_ref().is_some_and(|it| it.group_name == name)
-            // Count only resources in this namespace or the queue's. A status in any other cannot
-            // claim the queue.
+            // Only a resource in the same namespace as this one, or as the queue, can conflict.
+            // Otherwise a status in an unrelated namespace could claim the queue.
             && [group.namespace(), Some(target.namespace.clone())].contains(&other.namespace())
             && rank(other) < rank(group)
     });

@@ -45,7 +45,7 @@ pub(super) fn check_deadline(reset: &OffsetReset, now: &Time) -> Result<(), Read
     })
 }
 
-/// Returns `None` if no reset is due.
+/// Applies `spec.reset`. Returns `None` if no reset is due.
 pub(super) async fn apply(
     context: &Context,
     group: &ConsumerGroup,

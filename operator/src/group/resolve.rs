@@ -7,7 +7,8 @@ use headwater_proto::v1;
 use super::{Target, describe, invalid};
 use crate::context::Context;
 
-/// Returns the Kafka clients' counterpart of a group outside the Cluster's namespace.
+/// For a resource outside the Cluster's namespace, returns the group that Kafka clients would use
+/// in place of `native`, such as `shop.billing` for `shop/billing`.
 pub(super) fn kafka_counterpart(group: &ConsumerGroup, native: &Target) -> Option<Target> {
     let (cluster_namespace, _) = group.cluster();
     let prefix = format!("{}.", native.namespace);
@@ -19,7 +20,8 @@ pub(super) fn kafka_counterpart(group: &ConsumerGroup, native: &Target) -> Optio
     })
 }
 
-/// Returns the group that exists, unless the spec names one.
+/// Chooses between `native` and its Kafka counterpart, whichever exists, and fails if both do.
+/// Returns `native` if neither exists, or if the spec names the group.
 pub(super) async fn resolve(
     context: &Context,
     group: &ConsumerGroup,
@@ -42,7 +44,8 @@ pub(super) async fn resolve(
     )))
 }
 
-/// Points to the counterpart of a group without members, which may be the intended one.
+/// If the group has no members, the user may have meant its Kafka counterpart. Returns a hint that
+/// says how to select that one.
 pub(super) fn hint(
     group: &ConsumerGroup,
     target: &Target,

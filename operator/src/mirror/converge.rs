@@ -25,7 +25,7 @@ pub(super) struct Outcome {
     pub(super) actual: Result<v1::Mirror, Readiness>,
     /// The reason why a part of the spec is not applied.
     pub(super) unapplied: Option<Readiness>,
-    /// `None` keeps the result that the status has.
+    /// The result of a promotion. If `None`, the status keeps its current result.
     pub(super) promotion: Option<PromotionStatus>,
 }
 
@@ -190,8 +190,8 @@ impl Target<'_> {
     }
 }
 
-/// Whether a resource has created the mirror. Such a mirror has the same name as its source; any
-/// other was created through the API.
+/// Whether a Mirror resource has created this mirror. The operator gives a mirror the same name as
+/// its source, so one with another name was created through the API.
 fn has_own_source(actual: &v1::Mirror) -> bool {
     actual
         .config

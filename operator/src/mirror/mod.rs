@@ -1,5 +1,6 @@
-//! The Mirror controller. The Mirrors of a Cluster share one Secret, so they are reconciled together.
-//! That Secret also records which mirrors have had a resource, so a Mirror needs no finalizer.
+//! The Mirror controller. The Mirrors of a Cluster share one Secret, so they are reconciled
+//! together. The Secret has an entry for each Mirror, which also shows when a Mirror has been
+//! deleted. So no finalizer is needed.
 
 mod converge;
 mod promotion;
@@ -75,9 +76,9 @@ async fn schedule(context: &Context, store: Store<Mirror>) {
     }
 }
 
-/// Groups the Mirrors by Cluster. Clusters without Mirrors are included, because their last one may
-/// just have been deleted. A Mirror is listed under its own namespace, even if it refers to
-/// another.
+/// Groups the Mirrors by Cluster. Clusters without Mirrors are included, because their last Mirror
+/// may just have been deleted. A Mirror is listed under its own namespace, even if it refers to a
+/// Cluster in another one.
 fn mirrors_by_cluster(
     context: &Context,
     store: &Store<Mirror>,

@@ -11,13 +11,14 @@ use tokio::task::JoinSet;
 
 use crate::brokers::{BrokerError, ResponseFuture};
 
-/// Pause after a blocked attempt. Each one sends requests to all brokers of the source.
+/// Pause after an attempt that a check has blocked. Each attempt sends requests to all brokers of
+/// the source.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 
 /// The state of a promotion. Dropping it cancels the attempt in flight.
 pub(super) struct Promotion {
     request: Option<Promote>,
-    /// Has at most one task.
+    /// The attempt in flight, if any. The set never has more than one task.
     attempt: JoinSet<Result<v1::PromoteMirrorResponse, BrokerError>>,
     result: Option<PromotionStatus>,
     retry_at: Instant,

@@ -18,8 +18,8 @@ use crate::brokers::MirrorService;
 use crate::context::{ClusterLookup, Context, cluster_not_ready};
 use crate::directory::{ClusterKey, Endpoints};
 
-/// Polling is needed because brokers do not publish changes of the lag, and Secrets are not
-/// watched.
+/// Interval between reconciliations. Polling is needed because brokers do not publish changes of
+/// the lag, and Secrets are not watched.
 const POLL_INTERVAL: Duration = Duration::from_secs(15);
 const RETRY_AFTER: Duration = Duration::from_secs(3);
 
@@ -30,10 +30,10 @@ pub(super) struct Reconciler {
     cluster: ClusterKey,
     service: Arc<dyn MirrorService>,
     versions: Versions,
-    /// `None` while there is nothing to do: the Cluster has no Mirrors, and none is left to clean
-    /// up.
+    /// The time of the next reconciliation. `None` if the Cluster has no Mirrors, and no deleted
+    /// one is left to clean up.
     due_at: Option<Instant>,
-    /// By the UID of the Mirror.
+    /// The promotion of each Mirror, by the Mirror's UID.
     promotions: BTreeMap<Option<String>, Promotion>,
 }
 
@@ -48,7 +48,7 @@ impl Reconciler {
         }
     }
 
-    /// Also collects the responses of promotions.
+    /// Whether a reconciliation is due. Also collects the results of finished promotion attempts.
     pub(super) fn is_due(&mut self, mirrors: &[Arc<Mirror>]) -> bool {
         self.promotions.values_mut().any(Promotion::poll)
             || self.versions != versions(mirrors)
@@ -111,8 +111,8 @@ impl Reconciler {
         let mut accepted = Vec::new();
         for mirror in mirrors {
             match foreign_namespace(mirror).or(serving.as_ref().err().cloned()) {
-                // Leave an existing status alone. Another operator may manage the namespace, and
-                // have written it.
+                // This operator does not manage the namespace. Another operator may, so do not
+                // overwrite an existing status.
                 Some(_) if !is_managed && mirror.status.is_some() => {}
                 Some(cause) => drop(status::report(context, mirror, Outcome::from(cause)).await?),
                 None => accepted.push(&**mirror),

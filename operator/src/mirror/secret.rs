@@ -14,12 +14,13 @@ use crate::context::Context;
 /// The suffix of the key that holds the UID of a source's Mirror.
 const UID_SUFFIX: &str = ".uid";
 
-/// Each key starts with the name of its Mirror and a dot. That name has no dot itself.
+/// The contents of the Secret. Each key starts with the name of its Mirror and a dot. A Mirror's
+/// name cannot contain a dot.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(super) struct SourcesSecret(BTreeMap<String, String>);
 
 impl SourcesSecret {
-    /// A Secret of another owner counts as empty.
+    /// Reads the Cluster's Secret. A Secret that has another owner counts as empty.
     pub(super) async fn read(
         context: &Context,
         cluster: &Cluster,

@@ -60,7 +60,7 @@ fn property(key: &str, value: &str) -> String {
     format!("{key}={}\n", escape_property(value).replace(' ', "\\u0020"))
 }
 
-/// A missing Secret has no keys.
+/// Reads a Secret. If it does not exist, returns an empty one.
 async fn get(api: &Api<Secret>, name: &str) -> Result<Secret, Readiness> {
     let secret = api.get_opt(name).await;
     Ok(secret
@@ -129,7 +129,8 @@ fn parse_key(
         })
 }
 
-/// The brokers validate the contents, and report a problem in the mirror's status.
+/// Checks only the size and that the bytes look like PEM. The brokers validate the contents, and
+/// report any problem in the mirror's status.
 fn parse_pem(bytes: &[u8]) -> Result<String, String> {
     match str::from_utf8(bytes) {
         Ok(text) if text.len() <= PEM_BYTES_MAX && text.contains("-----BEGIN ") => {

@@ -149,7 +149,7 @@ fn bounded(messages: impl IntoIterator<Item = String>) -> Vec<String> {
         .collect()
 }
 
-/// Returns `None` once the promotion is complete.
+/// Describes a promotion that is in progress or blocked. Returns `None` once it is complete.
 fn pending_promotion(result: Option<&PromotionStatus>) -> Option<Readiness> {
     let (reason, message) = match result {
         None => (
@@ -173,8 +173,8 @@ fn readiness(mirror: &Mirror, status: &MirrorStatus, counts: TopicCounts) -> Rea
     let share = |count: i32| format!("{count} of {} topics", counts.total);
     let problem = status.problems.first();
     if counts.total > 0 && counts.promoted == counts.total {
-        // A problem no longer affects readiness: the source is not needed any more, and may be
-        // gone.
+        // After the promotion, a problem no longer affects readiness. The source is not needed any
+        // more, and may be gone.
         let problem = problem.map(|it| format!("; {it}")).unwrap_or_default();
         Readiness::Ready {
             message: format!("all topics are promoted{problem}"),

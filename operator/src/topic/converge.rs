@@ -174,7 +174,8 @@ async fn apply(
     Ok(updated)
 }
 
-/// Applies `spec.replicationTransport`. Returns it as skipped if the cluster rejects it.
+/// Applies `spec.replicationTransport`. If the cluster rejects the value, returns the field as
+/// skipped.
 async fn apply_transport(
     context: &Context,
     topic: &Topic,

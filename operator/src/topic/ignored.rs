@@ -1,4 +1,5 @@
-//! Finds the fields of a Topic that have no effect in its Cluster. They hold back no other field.
+//! Finds the fields of a Topic that have no effect in its Cluster. Such a field does not keep the
+//! other fields from being applied.
 
 use headwater_crds::{Readiness, Reason, Topic};
 
@@ -6,8 +7,8 @@ use super::dereference::ObservedState;
 use crate::context::{ClusterLookup, cluster_not_ready};
 use crate::tiering::field_needing_tier;
 
-/// Replaces `Ready` if a field is ignored. Any other state is kept, because it decides when to
-/// retry.
+/// If the Topic has an ignored field, reports that instead of `Ready`. Any other state is kept,
+/// because the state determines when to retry.
 pub(super) fn check(topic: &Topic, observed: &ObservedState, applied: Readiness) -> Readiness {
     match (&applied, first_cause(topic, observed)) {
         (Readiness::Ready { message }, Some(cause)) => {

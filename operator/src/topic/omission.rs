@@ -1,5 +1,6 @@
-//! Finds the omitted fields whose defaults would delete records. An omission may be an oversight,
-//! so only a value that the spec states may delete records.
+//! An omitted field of a Topic is reset to its default. This module finds the fields for which that
+//! would delete records. An omission may be an oversight, so only a value that the spec states may
+//! delete records.
 
 use headwater_crds::{Readiness, Reason};
 use headwater_proto::v1;
@@ -56,7 +57,7 @@ pub(super) async fn check(
 }
 
 /// Describes the records that resetting `setting` would delete. It compares the update with one
-/// that keeps `setting`, so that deletions caused by the specified fields do not count.
+/// that leaves `setting` unchanged, so that deletions caused by fields in the spec do not count.
 fn describe_deletion(
     setting: &Setting,
     before: &v1::TopicConfig,

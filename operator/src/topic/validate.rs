@@ -30,8 +30,8 @@ pub(super) struct ValidTopic {
     pub(super) declares_compaction: bool,
     /// Whether the cluster has a tier.
     pub(super) has_tier: bool,
-    /// The mirror that owns the partition count and the copied settings. It is set after the
-    /// brokers have been queried.
+    /// The mirror that copies this topic, if any. It controls the partition count and the copied
+    /// settings. The field is filled in after the brokers have been queried.
     pub(super) mirror: Option<String>,
     /// The fields that an existing topic does not get.
     pub(super) skipped: Vec<SkippedFields>,

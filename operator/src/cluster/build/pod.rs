@@ -242,8 +242,8 @@ fn volumes(valid: &ValidCluster) -> Vec<Volume> {
             secret_name: Some(mirror_secret_name(&valid.name)),
             items: None,
             default_mode: Some(0o440),
-            // Optional, because only the first Mirror creates the Secret, and that must not restart
-            // any broker.
+            // The Secret does not exist until the first Mirror is created. Mount it anyway, as
+            // optional, because adding the volume later would restart the brokers.
             optional: Some(true),
         }),
         ..Volume::default()

@@ -151,8 +151,9 @@ fn variable(setting: &str, value: &str) -> EnvVar {
     }
 }
 
-/// Makes a new cluster require authentication before it serves. It comes from the ConfigMap, so
-/// that a change of `spec.security.login` restarts no broker.
+/// Returns the environment variable that makes a new cluster require authentication before it
+/// serves. Its value comes from the ConfigMap, so that a change of `spec.security.login` restarts
+/// no broker.
 fn login_variable(cluster: &Cluster) -> EnvVar {
     let key = ConfigMapKeySelector {
         name: cluster.name_any(),

@@ -61,7 +61,7 @@ pub(super) fn read_pem(secret: &Secret, key: &str) -> Result<Pem, TlsError> {
     Pem::new(origin, secrets::bytes(secret, key).unwrap_or_default())
 }
 
-/// Drops everything else, such as a key in the same file.
+/// Returns only the certificates in `pem`, without anything else, such as a private key.
 pub(super) fn only_certificates(pem: &Pem) -> String {
     let blocks = pem.text().split_inclusive(PEM_END);
     blocks

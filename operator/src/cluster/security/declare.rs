@@ -65,8 +65,8 @@ pub(super) async fn declare(
     built_in.and(declared).and(tokens)
 }
 
-/// Returns the rules of the administrator, and the switch. Only the literal `Optional` lifts the
-/// requirement to log in.
+/// Returns the changes that give the administrator its rules, and that switch the login requirement
+/// on or off. Only an explicit `login: Optional` switches it off.
 fn built_in(valid: &ValidCluster, spec: &SecuritySpec) -> Vec<SecurityChange> {
     let mut changes = changes::of_cluster_grant(&ClusterGrant {
         principal: format!("sa:{}/{}", valid.namespace, admin_account_name(&valid.name)),

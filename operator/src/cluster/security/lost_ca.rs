@@ -11,11 +11,12 @@ use crate::cluster::dereference::ObservedState;
 use crate::cluster::retained::{self, CA_ANNOTATION};
 use crate::secrets;
 
-/// A new CA may not sign yet while its Secret has this key, which holds its fingerprint.
+/// A key in the CA's Secret that marks a new CA as pending, and holds its fingerprint. A pending CA
+/// may not sign certificates yet.
 pub(super) const PENDING_KEY: &str = "pending";
 
 pub(super) enum Step {
-    /// Clients trust the CA in the Secret, or none yet.
+    /// Sign as usual. Clients trust the CA in the Secret, or do not trust any CA yet.
     Sign,
     /// Change nothing.
     Stall(Readiness),
@@ -23,7 +24,7 @@ pub(super) enum Step {
     Stage,
     /// Let clients trust the pending CA, and keep the brokers' certificate.
     Publish(Readiness),
-    /// Remove the mark, and sign.
+    /// Remove the pending mark, and start signing with the new CA.
     Activate,
 }
 

@@ -259,7 +259,8 @@ async fn a_lost_certificate_is_issued_again_by_the_same_ca() {
     assert_eq!(status_of(&world).ca, ca);
 }
 
-/// Sets the annotation of the command in the status.
+/// Confirms a step as a user would: sets the annotation from the command that the status message
+/// suggests.
 fn confirm(world: &mut World) {
     let message = message(world);
     let (_, argument) = message.split('`').nth(1).unwrap().rsplit_once(' ').unwrap();

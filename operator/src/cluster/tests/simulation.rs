@@ -98,9 +98,9 @@ fn is_only_fault(world: &World, pod: &str) -> bool {
     is_known && world.quorum.image.brokers().all(is_sound)
 }
 
-/// Applies the remedy of `UNUSED_CLAIM`. The operator must keep the claim of a broker that is down
-/// and has never joined, because it cannot inspect that volume. It must not leave the claim of a
-/// former member.
+/// Deletes the claims that the finding `UNUSED_CLAIM` lists, as its remedy says. The operator
+/// cannot inspect the volume of a broker that is down and has never joined, so it must keep that
+/// claim. But it must have deleted the claims of former members itself.
 fn delete_reported_claims(world: &mut World) {
     let quorum = world.quorum.members();
     for claim in world.reported_claims() {

@@ -49,7 +49,8 @@ impl FakeQueues {
         edit(self.0.lock().unwrap().get_or_insert_default());
     }
 
-    /// Returns the reason of the event, which is empty if nothing was declared.
+    /// Converges a resource with this spec. Returns the reason of the resulting Kubernetes event,
+    /// or an empty string if the queue was not declared.
     async fn apply(&self, spec: &Value) -> Result<String, Readiness> {
         let (context, log) = fake::context(Vec::new());
         let group = group("shop", spec.clone());

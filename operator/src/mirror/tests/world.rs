@@ -28,7 +28,7 @@ type Objects = BTreeMap<String, Value>;
 pub(super) struct FakeBrokers {
     pub(super) mirrors: BTreeMap<String, v1::Mirror>,
     pub(super) changes: Vec<MirrorChange>,
-    /// Fails every change.
+    /// If set, every change fails with this error.
     pub(super) error: Option<BrokerError>,
     /// The calls that await a response.
     pub(super) promotions: Vec<(
@@ -131,7 +131,7 @@ impl World {
         }
     }
 
-    /// Has the Mirror `old`, whose one topic has caught up.
+    /// Returns a world with the Mirror `old`, whose one topic has caught up.
     pub(super) async fn mirroring() -> World {
         let mut world = World::new();
         world.apply("old", json!({})).await;
@@ -155,7 +155,7 @@ impl World {
         self.brokers.lock().unwrap()
     }
 
-    /// Replaces a Mirror's spec, reconciles, and returns the reason.
+    /// Replaces a Mirror's spec, reconciles, and returns the reason in the Mirror's status.
     pub(super) async fn apply(&mut self, name: &str, mut spec: Value) -> String {
         let fields = spec.as_object_mut().unwrap();
         fields
