@@ -34,8 +34,9 @@ struct Job {
 struct Worker {
     started_at: u64,
     last_line: u64,
-    /// For each of the worker's next jobs, the number of a line that was written before the job was
-    /// requested. Empty without a bounded prefetch.
+    /// With a bounded prefetch, a job cannot be requested before a certain earlier event. This
+    /// holds that event's line number for each of the worker's next jobs. Empty if the prefetch is
+    /// unbounded.
     requested_after: VecDeque<u64>,
     confirmed: usize,
 }
@@ -135,8 +136,8 @@ impl History {
         workers.map(|(_, it)| it.confirmed).sum()
     }
 
-    /// Checks the history. The queue must have no backlog, because only that proves that the
-    /// accepts in doubt have taken effect.
+    /// Checks the history. The queue must have no backlog by now, because only that proves that the
+    /// unconfirmed accepts have taken effect.
     pub fn check(&self) -> Result<Totals, Vec<String>> {
         let mut totals = Totals::default();
         let mut violations = self.violations.clone();

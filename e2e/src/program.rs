@@ -70,8 +70,8 @@ static PROGRAMS_DIR: LazyLock<PathBuf> = LazyLock::new(|| {
     // Select the same packages as the workspace tests or the image build. A different selection
     // changes dependency features and causes a rebuild.
     let build_as: &[&str] = if cfg!(debug_assertions) {
-        // Also build an example. That makes cargo enable the features of dev-dependencies, as it
-        // does for tests.
+        // Also build an example. Cargo then enables the features of dev-dependencies, as it does
+        // for tests, and so reuses their build.
         &[
             "build",
             "--workspace",

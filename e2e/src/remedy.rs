@@ -9,8 +9,8 @@ use headwater_wait::{Wait, observe};
 
 use crate::{Program, headwater};
 
-/// Long enough for the slowest finding, `TIER_HELD`, which is refreshed once a minute. Only those
-/// of groups are slower.
+/// The wait for a finding. It is long enough for `TIER_HELD`, which is refreshed once a minute.
+/// Only the findings about groups take longer.
 const WAIT: Wait = Wait::seconds(150).every_ms(200);
 
 /// The health report of one cluster.
@@ -39,13 +39,15 @@ impl Remedies {
         Remedies { wait, ..self }
     }
 
-    /// Waits for a finding, runs its commands named `command`, and waits until it clears.
+    /// Waits for the finding `reason`, runs the `headwater` commands in its remedy that start with
+    /// `command`, and waits until the finding clears.
     #[track_caller]
     pub fn apply(&self, reason: &str, command: &str) {
         self.printed(reason, command).apply();
     }
 
-    /// Waits until a finding prints commands named `command`. For remedies with manual steps.
+    /// Waits until the remedy of the finding `reason` has `headwater` commands that start with
+    /// `command`, and returns them. Use it if the remedy also has manual steps.
     #[track_caller]
     pub fn printed<'a>(&'a self, reason: &'a str, command: &str) -> Printed<'a> {
         let start = format!("headwater {command}");
@@ -72,7 +74,8 @@ impl Remedies {
         }
     }
 
-    /// Fails if there is no report. Otherwise every finding would seem to have cleared.
+    /// Returns the output of `cluster health`. Fails if it is empty, because every finding would
+    /// then seem to have cleared.
     fn report(&self) -> Result<String, String> {
         let mut arguments = vec!["cluster", "health"];
         arguments.extend(self.flags.iter().map(String::as_str));
@@ -106,8 +109,8 @@ impl Printed<'_> {
         self.wait_until_cleared();
     }
 
-    /// Runs each command in a shell, and returns their output. Adds `--yes` only to a command that
-    /// asks for it, because there is no terminal.
+    /// Runs each command in a shell, and returns their output. There is no terminal, so a command
+    /// that asks for confirmation gets `--yes`.
     #[track_caller]
     pub fn run(&self, exit_code: i32) -> String {
         let mut text = String::new();

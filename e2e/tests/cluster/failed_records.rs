@@ -1,4 +1,4 @@
-//! A group receives again the records whose processing has failed.
+//! If a member fails to process records, its group receives them again.
 
 use std::fs::File;
 use std::io::Read as _;

@@ -25,7 +25,8 @@ pub(crate) fn names() -> [String; 2] {
     std::array::from_fn(|_| names.next().unwrap())
 }
 
-/// Returns the directory of that partition. Only the groups topic has a partition 15.
+/// Returns the directory of partition 0 of the groups topic. It recognises that topic as the only
+/// one with a partition 15.
 fn replica(broker: &Broker) -> PathBuf {
     let topics = fs::read_dir(broker.data_dir().join("topics")).unwrap();
     let mut topics = topics.map(|entry| entry.unwrap().path());
@@ -58,7 +59,7 @@ fn committed(broker: &Broker, group: &str) -> Value {
     lag["partitions"][0]["committed_offset"].clone()
 }
 
-/// Commits 7 for the first group, and then 1 to 3 for the second.
+/// Commits offset 7 for the first group of [`names`], and then the offsets 1 to 3 for the second.
 pub(crate) fn commit_both(broker: &Broker) {
     run(broker, "topic create t --partitions 1");
     produce(broker, "one", 10, "");

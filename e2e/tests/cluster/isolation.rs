@@ -31,12 +31,12 @@ pub(crate) fn kcat(port: u16) -> Command {
 
 /// The addresses and the secret of a cluster whose third broker can be isolated.
 pub(crate) struct Network {
-    /// The other brokers reach the third through it.
+    /// The proxy through which the other brokers reach the third.
     pub(crate) peers: Proxy,
     /// The third broker's Kafka port.
     pub(crate) kafka: u16,
-    /// Serves the third broker's advertised address for clients. That has the same host as its
-    /// address for peers.
+    /// The third broker advertises the same host to clients as to its peers, which is the proxies'
+    /// host. So its client port needs a proxy too.
     _clients: Proxy,
     _secret: tempfile::TempDir,
 }

@@ -1,4 +1,4 @@
-//! A lag is never 0 while it is unknown, and its time counts from the append.
+//! An unknown lag is never reported as 0, and the age of a lag counts from the time of the append.
 
 use std::time::Instant;
 
@@ -46,7 +46,8 @@ fn records_without_a_committed_offset_are_an_unknown_lag() {
     });
 }
 
-/// Checks that each partition's first unread record is dated between the two instants.
+/// Checks that the reported age of each partition's first unread record puts its append between
+/// `started` and `produced`.
 fn check_ages(broker: &Broker, (started, produced): (Instant, Instant)) {
     let age_ms_min = produced.elapsed().as_millis() as u64;
     let ages = WAIT.until_blocking("each partition has an age", || {
@@ -79,7 +80,7 @@ fn ages_count_from_the_append_on_the_disk_in_the_tier_and_after_a_failover() {
         ("local", "--tiering false"),
         ("tiered", "--local-retention 0"),
     ] {
-        // With two replicas, each broker lacks a partition.
+        // Use two replicas on three brokers, so that no broker has all partitions locally.
         brokers[0].run(&format!("topic create {topic} --partitions 3 --replication-factor 2 --segment-bytes 64KiB {flags}"));
         produce_flights(&brokers[0], topic);
         brokers[0].run(&format!("group reset g --topic {topic} --to begin --yes"));

@@ -1,4 +1,5 @@
-//! An exactly-once job rewinds to its stable offsets, so a coordinator that may be deposed must report none.
+//! An exactly-once job rewinds to the stable offsets that its coordinator reports. A deposed
+//! coordinator's offsets may be outdated, so one that may be deposed must report none.
 
 use headwater_wait::observe;
 use kafka_protocol::ResponseError;

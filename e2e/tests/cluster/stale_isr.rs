@@ -1,4 +1,5 @@
-//! Neither a stale ISR nor an accepted loss deletes the best copy of a partition.
+//! The most complete copy of a partition is never deleted, whether the ISR is stale or an operator
+//! accepts a loss.
 
 use headwater_e2e::Broker;
 use headwater_wait::observe;

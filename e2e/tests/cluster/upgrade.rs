@@ -94,7 +94,7 @@ async fn upgrade(released_dir: PathBuf) {
 }
 
 /// Moves replicas between old and upgraded brokers in both directions. Only the busy topic is
-/// moved, because of a bug in `cef6a7d`: its leader loses the records of an idle partition
+/// moved, because of a bug in release `cef6a7d`: a leader loses the records of an idle partition
 /// whose replica is moved away and back.
 async fn move_replicas_and_drain(fleet: &mut Fleet, records: &mut Records, upgraded: i32) {
     let ids: Vec<i32> = fleet.brokers.keys().copied().collect();

@@ -47,7 +47,7 @@ async fn keep_busy(client: Client) {
                     .unwrap(),
             );
         }
-        // It fails while the walk moves the coordinator.
+        // Ignore errors. The reset fails while the browser test moves the group's coordinator.
         drop(
             admin
                 .reset_offsets("catching-up", &[], ResetTo::Shift(1), false)

@@ -36,7 +36,8 @@ pub(crate) fn url(broker: &Broker) -> String {
     format!("http://{}", broker.setting("listen.web"))
 }
 
-/// Does the operator's part for a Topic and a ConsumerGroup of each name.
+/// Tells the broker, as the operator would, that a Topic and a ConsumerGroup resource exist for
+/// each name.
 pub(crate) async fn report_resources(broker: &Broker, names: &[&str]) {
     let managed = names.iter().map(|name| ManagedName {
         name: format!("default/{name}"),

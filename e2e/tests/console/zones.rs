@@ -60,8 +60,8 @@ async fn bytes_between_zones_are_counted_once_by_cause() {
     }
     assert_eq!(counts(&brokers, "cross"), [0, 0, 0, 1, 0]);
 
-    // In the first read, only the record of partition 1 crosses racks. The second read comes from
-    // an unknown rack.
+    // Read twice. The first reader is in rack `a`, so only the record of partition 1 crosses racks.
+    // The second reader's rack is unknown.
     for rack in ["a", ""] {
         let consumer = client_in(first, rack)
             .await

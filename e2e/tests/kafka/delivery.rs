@@ -74,10 +74,11 @@ impl Topic {
             // @platformatic/kafka delivers it (platformatic/kafka#137).
             ("a=1, b=1, b=2, c=1, roll, d=1", "0:a=1 2:b=2 3:c=1 4:d=1"),
             (&many, &live),
-            // Faust's recovery and Java 2.1 need the last record to reach the end.
+            // The last record stays although it is a tombstone. Without it, Faust's recovery and
+            // the Java client 2.1 would never reach the end of the log.
             ("a=1, b=1, roll, b", "0:a=1 1:b=1? 2:b"),
-            // Once the first tombstone is gone, we know that the delete retention time has passed
-            // for the second too.
+            // Two tombstones of the same age. Once `x` is gone, the delete retention time has
+            // passed for `y` too, which stays only because it is the last record.
             ("a=1, roll, x y", "0:a=1 1:x? 2:y"),
         ];
         Topic {
@@ -197,7 +198,8 @@ async fn check_clients(server: Server, bootstrap: &str) {
     let cases = CLIENTS
         .into_iter()
         .flat_map(|name| reads.map(|read| (name, read)));
-    // Without `exactly_once`, Faust waits for a record at the last marker's offset, also on Kafka.
+    // Skip Faust for uncommitted reads of the transactional topic. Without `exactly_once`, it waits
+    // for a record at the last marker's offset, also on Kafka.
     let cases = cases.filter(|(name, (topic, is_committed))| {
         *name != "faust" || *is_committed || topic.name == compacted.name
     });

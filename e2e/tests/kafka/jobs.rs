@@ -1,6 +1,6 @@
-//! Workers of both protocols share a queue while they and the brokers are killed, and 1% of the jobs
-//! always fail. Every job is accepted or is a dead letter, and none is delivered after its confirmed
-//! accept. [`headwater_e2e::job_history`] defines both.
+//! gRPC and Kafka workers share a queue while workers and brokers are killed, and 1% of the jobs
+//! always fail. Every job must be accepted or become a dead letter, and none may be delivered after
+//! its accept was confirmed. [`headwater_e2e::job_history`] defines both checks.
 #![allow(clippy::print_stderr, reason = "the tests print their totals")]
 
 mod workers;
@@ -21,7 +21,8 @@ use crate::fixture::TOPIC;
 const WAIT: Wait = Wait::seconds(300);
 const PARTITIONS: u32 = 3;
 const DELIVERY_LIMIT: &str = "5";
-/// Keeps batches small, because Kafka's client locks whole ones.
+/// Maximum number of jobs that are being produced at once. It keeps batches small, because Kafka's
+/// share consumer locks whole batches.
 const JOBS_IN_FLIGHT_MAX: usize = 300;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -38,7 +39,8 @@ mod long {
     }
 }
 
-/// Each round produces its share of the jobs, and kills a team of workers and a broker in their midst.
+/// Runs the test in `rounds` rounds. Each produces its share of the jobs, and meanwhile kills a
+/// team of workers and a broker.
 async fn run(jobs: usize, worker_count: usize, rounds: usize) {
     let mut rng = StdRng::seed_from_u64(seed());
     let mut cluster = Cluster::start().await;
@@ -59,7 +61,8 @@ async fn run(jobs: usize, worker_count: usize, rounds: usize) {
             .map_err(|error| error.to_string())
     };
     let mut workers = Workers::new(History::new(jobs));
-    // Many JVMs that start at once would starve the brokers.
+    // Start one team at a time, because many JVMs that start at once would starve the brokers of
+    // CPU.
     for started in 1..=teams {
         workers.start_team(&cluster);
         let joined = async || observe(queue().await?, |it| it.members as usize == started);
@@ -126,7 +129,7 @@ async fn produce(client: Client, jobs: Range<usize>) {
     }
 }
 
-/// Waits for as many jobs as succeed among the first `jobs`.
+/// Waits until the workers have processed 99% of `jobs`. The other 1% always fail.
 async fn wait_until_processed(workers: &Workers, jobs: usize) {
     let expected = jobs - jobs / 100;
     let progress = async || observe(workers.history().processed, |it| *it >= expected);

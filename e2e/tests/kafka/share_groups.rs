@@ -45,7 +45,7 @@ pub(crate) async fn a_share_group_delivers_a_released_record_again(client: &Kafk
     );
     assert_eq!(consume("--max-messages 1 --release"), "Delivery:1 value 0");
     assert_eq!(consume("--max-messages 1"), "Delivery:2 value 0");
-    // The partition, the start offset and the lag.
+    // The numbers are the partition, the start offset and the lag.
     administer("--describe", "workers orders 0 1 0");
     administer("--delete", "was successful");
 }

@@ -8,7 +8,8 @@ use crate::client::{ClientProcess, KafkaClient};
 use crate::cluster::{Cluster, WAIT};
 use crate::fixture::{PARTITIONS, TOPIC};
 
-/// The step `transact` names its group after the source topic.
+/// The source topic. It is also the group's name, because the clients' step `transact` names its
+/// group after that topic.
 const SOURCE: &str = "g";
 
 async fn run(job: &mut ClientProcess, command: &str) {

@@ -111,7 +111,7 @@ fn topics_arrive_with_their_records_and_settings() {
     assert_eq!(source.len(), SETTINGS.len());
     assert_eq!(mirrored, source);
 
-    // This includes MirrorMaker's own topics.
+    // Check the replicas of all partitions, including those of MirrorMaker's own topics.
     let listed = headwater.brokers[0].run("cluster partitions -o json");
     let listed: serde_json::Value = serde_json::from_str(&listed).unwrap();
     let partitions = listed["partitions"].as_array().unwrap();
@@ -131,7 +131,7 @@ fn documented_settings() -> String {
         .split("```")
         .filter_map(|block| block.strip_prefix("properties"))
         .find(|block| block.contains("clusters ="));
-    // The page shows the way back to Kafka.
+    // The page shows a move from Headwater back to Kafka, so reverse the direction.
     let file = file.expect("the page has the file");
     file.replace("headwater->kafka", "kafka->headwater")
 }

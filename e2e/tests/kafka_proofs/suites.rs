@@ -224,8 +224,8 @@ fn run_librdkafka_completely(tests: &[&str], group_protocol: &str) {
     });
 }
 
-/// Whether a line of the log reports a skip. A test that skips a part still passes, so only the log
-/// shows it.
+/// Whether a line of a test's log reports a skip. A test that skips some of its cases still passes,
+/// so only the log shows the skip.
 fn reports_skip(line: &str) -> bool {
     // `-L` filters out a test's variant for a mock broker, which has the same number.
     let is_filtered = line.contains("Filtered due to negative test flags");

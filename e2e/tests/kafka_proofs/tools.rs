@@ -43,8 +43,8 @@ const STEPS: [(&str, &str, &str); 15] = [
 #[ignore = "needs e2e/clients/kafka/install and e2e/clients/kafka/install-proofs"]
 fn against_headwater() {
     crate::require_installed();
-    // The tool guesses a version from the APIs. A higher guess would need APIs that only Kafka's
-    // brokers call.
+    // The tool guesses the Kafka version from the supported APIs. For a higher guess, Headwater
+    // would need APIs that only Kafka's own brokers call.
     check(&Headwater::start(&[]).bootstrap, "between v3.5 and v3.6");
 }
 

@@ -195,8 +195,9 @@ fn run_case(
     {
         observation.extend(share::observe_group(&mut fixture, client));
     } else if let Some(group) = group.filter(|_| api.spec.changes_group) {
-        // Kafka responds to a first JoinGroup before the group is committed, and describes only
-        // committed state. A fetch of stable offsets waits for the commit, so it goes first.
+        // Kafka responds to a first JoinGroup before it has committed the group's state, but
+        // describes only committed state. So fetch stable offsets first, which waits for that
+        // commit.
         let all = json!({"GroupId": group, "Topics": null, "RequireStable": true});
         let offsets = client.call(owner, "OffsetFetch", 7, &all);
         let offsets = normalize(Api::named("OffsetFetch"), 7, &offsets);

@@ -58,7 +58,7 @@ pub(crate) fn prepare(fixture: &mut Fixture, client: &mut Client, coordinator: i
 /// Gives the group its settings, and a topic whose later batches have headers.
 fn configure(fixture: &mut Fixture, client: &mut Client, state: State) {
     let group = text(fixture, "$group");
-    // Kafka requires this prefix.
+    // Kafka requires the prefix `dlq.` for a dead-letter topic.
     let topic = format!("jobs-{group}");
     let target = format!("dlq.{group}");
     fixture.bind("$topic_id", client.create_topic(&topic, &[]));
@@ -132,14 +132,16 @@ fn acquire_some(fixture: &mut Fixture, connection: &mut Connection, member: &str
     })
 }
 
-/// Returns the records that another member gets after `request`, and the dead letter.
+/// Observes the effect of `request`: the records that another member can acquire afterwards, and
+/// the dead letter, if any.
 pub(crate) fn observe_records(
     fixture: &mut Fixture,
     client: &mut Client,
     state: State,
     request: &Value,
 ) -> Observation {
-    // Kafka releases a closed session's locks after its response.
+    // If the request closed the session, wait for records. Kafka releases the session's locks only
+    // after it has responded.
     let acquire = if request["ShareSessionEpoch"] == FINAL_EPOCH {
         acquire_some
     } else {

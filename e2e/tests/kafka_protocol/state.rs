@@ -32,7 +32,8 @@ pub(crate) enum State {
     AppendTimeTopic,
     /// The same with `max.decompressed.message.bytes=1000`.
     SmallRecordsTopic,
-    /// A group that has a session timeout and a heartbeat interval, and does not exist.
+    /// A group that does not exist, but has settings for its session timeout and heartbeat
+    /// interval.
     GroupSettings,
     MissingTopic,
     /// The request goes to a broker that does not lead the written topic.
@@ -74,13 +75,13 @@ pub(crate) enum State {
     ReconcilingConsumerGroup,
     /// A share group without members, which starts at offset 0.
     EmptyShareGroup,
-    /// The same with a member.
+    /// Like `EmptyShareGroup`, with one member.
     ShareGroup,
     /// The request goes to a broker that does not lead the share group's topic.
     WrongBrokerShareGroup,
     /// The connection's session holds the offsets 0 to 2.
     ShareSession,
-    /// The same after their release.
+    /// Like `ShareSession`, after those offsets were released.
     ReleasedShareSession,
     /// The session holds 100 offsets from 3 on, which is the group's limit. More follow.
     FullShareSession,
@@ -88,7 +89,7 @@ pub(crate) enum State {
     DeadLetterShareSession,
     /// Like `DeadLetterShareSession`, and each dead letter includes a copy of its record.
     CopiedDeadLetterShareSession,
-    /// The same in the last delivery of offset 3.
+    /// Like `DeadLetterShareSession`, and offset 3 is in its last allowed delivery.
     RetriedDeadLetterShareSession,
     /// The dead-letter topic is created only after the request.
     MissingDeadLetterShareSession,
@@ -184,7 +185,7 @@ pub(crate) struct Fixture {
     /// The connections of members that wait for a rebalance. They must stay open, because Headwater
     /// removes a new member that disconnects.
     pub(crate) waiting_members: Vec<Connection>,
-    /// A share session ends with its connection.
+    /// The connection of the share session. It must stay open, because the session ends with it.
     pub(crate) share_connection: Option<Connection>,
 }
 

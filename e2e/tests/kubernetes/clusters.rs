@@ -30,7 +30,8 @@ async fn assert_intact(kube: &Kubernetes, name: &str, history: &History) {
     expect_intact(&forward.client().await, &full_name(name), history).await;
 }
 
-/// Waits for a whole reconciliation that starts after this call, by changing a field that no pod has.
+/// Triggers a reconciliation and waits for its end. The trigger is a change of a field that does
+/// not affect the pods.
 async fn reconcile_again(kube: &Kubernetes, name: &str) {
     let before: Cluster = kube.get(NAMESPACE, name).await;
     let seconds = before.spec.replace_after_seconds.unwrap_or(900) + 1;

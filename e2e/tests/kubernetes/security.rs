@@ -423,8 +423,8 @@ async fn a_user_reports_its_deleted_cluster_before_the_next_resync() {
     .await
     .unwrap();
     kube.await_ready::<User>(NAMESPACE, "orphan").await;
-    // The User's own status update triggers one more reconciliation. That has ended once a later
-    // User is reconciled.
+    // The status update of `orphan` triggers one more reconciliation of it. Wait for that to end,
+    // by creating a second User and waiting until it is ready.
     kube.apply(
         NAMESPACE,
         &user("later", "{clusterRef: {name: fleeting}, allow: []}"),

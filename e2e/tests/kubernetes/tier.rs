@@ -71,8 +71,8 @@ async fn reports_tier_unavailable(kube: &Kubernetes) {
             "the Cluster reports that its tier is unavailable",
             async || {
                 let cluster: Cluster = kube.get(NAMESPACE, "tiered").await;
-                // Skip `TIER_BACKLOG`, which can appear first, while the failures are still
-                // tolerated.
+                // Skip `TIER_BACKLOG`. It can appear first, before the store has failed for long
+                // enough to be reported.
                 let first = cluster.status?.findings.into_iter().next();
                 first.filter(|it| it.reason != "TIER_BACKLOG")
             },

@@ -49,7 +49,8 @@ async fn restarts_do_not_postpone_an_upload() {
     let mut broker = start_on(tier.path(), 3 * RECOVERY_POINT);
     broker.run("topic create t --partitions 1");
     produce(&broker, 0);
-    // Restart more often than a segment rolls, so that its age must survive the restarts.
+    // Restart before a segment is old enough to roll. It then rolls only if its age survives the
+    // restarts.
     let lifetime = Wait::seconds(4).every_ms(200);
     WAIT.until_blocking("an upload between restarts", || {
         broker.kill();

@@ -46,8 +46,8 @@ pub async fn start_with(dirs: Vec<TempDir>, extra_settings: &[(&str, &str)]) -> 
     let is_new = !dirs[0].path().join("metadata").exists();
     let mut starts = dirs.into_iter().enumerate().map(start);
     let mut brokers = Vec::new();
-    // Start the first broker alone. One that tried to join before the cluster is formed would wait
-    // a second for its retry.
+    // Start the first broker alone. Another broker that tried to join before the cluster is formed
+    // would wait a second before it retries.
     if is_new {
         brokers.push(starts.next().unwrap().await);
     }

@@ -1,9 +1,11 @@
-//! Keeps enough CPU time for the clusters of all test programs that run at once.
+//! Limits the number of clusters that all test programs run at once, so that each gets enough CPU
+//! time.
 //!
 //! Leases and elections run on real time. Three unoptimised brokers that share a few percent of a
 //! core cannot exchange heartbeats in time, and then rightly reject requests.
 //!
-//! A slot is a lock on a file beside the test programs, so it is also released if a program is killed.
+//! A test needs a slot to run a cluster. A slot is a lock on a file beside the test programs, so it
+//! is also released if a program is killed.
 
 use std::fs::{File, TryLockError};
 use std::time::Duration;
@@ -25,7 +27,8 @@ pub(crate) fn reserve_for_cluster() {
 }
 
 fn acquire_slot() -> File {
-    // Only the holder of this lock polls, so a new test does not overtake those that wait.
+    // Tests queue up on this lock, and only its holder polls for a free slot. So a new test cannot
+    // overtake those that are waiting.
     let queue = lock_file("queue");
     queue.lock().unwrap();
     let count = CLUSTERS_PER_CORE * std::thread::available_parallelism().unwrap().get();

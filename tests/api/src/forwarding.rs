@@ -1,4 +1,5 @@
-//! A cluster in which the test's broker is drained, so that it forwards to the other one.
+//! A cluster of two brokers. The one that the test talks to is drained, so it leads no partition
+//! and forwards requests to the other.
 
 use headwater_proto::v1;
 use headwater_wait::Wait;
@@ -51,7 +52,8 @@ async fn start_on(dirs: [TempDir; 2], settings: &[(&str, &str)]) -> Harness {
     }
 }
 
-/// Waits until the other broker serves all partitions, and both know it. A single broker does so at once.
+/// Waits until the other broker leads all partitions, and both brokers know it. Returns at once if
+/// the harness has a single broker.
 pub async fn wait_for_leader(harness: &Harness) {
     let Some(leader) = &harness.leader else {
         return;

@@ -20,7 +20,8 @@ pub struct Member {
     pub responses: Streaming<v1::ConsumeResponse>,
     pub opened: v1::ConsumeOpened,
     pub epoch: i64,
-    /// The credit that the received messages have used, and whether the last one had none left.
+    /// The flow-control credit that the received messages have used, and whether the last message
+    /// reported that none was left.
     pub credit: (i64, bool),
     /// The assigned partitions, with the next offset in each.
     pub positions: BTreeMap<(String, i32), i64>,

@@ -103,7 +103,8 @@ impl Harness {
         let topic = v1::Topic {
             name: name.to_owned(),
             partitions,
-            // As on a single broker. Otherwise the default applies.
+            // If this broker forwards, use one replica, as a single broker would. Otherwise 0
+            // selects the default.
             replication_factor: self.leader.is_some().into(),
             config: Some(config),
             ..v1::Topic::default()

@@ -14,8 +14,8 @@ use tonic::transport::Channel;
 use crate::cluster::has_finding;
 use crate::{Harness, earliest, offset, record};
 
-/// The timers of each broker in these tests. The quiet period must be long enough on a busy
-/// machine, because a planned promotion needs the copy to catch up within it.
+/// The mirror timers for these tests. A planned promotion needs the copy to catch up within the
+/// quiet period, so that period must be long enough for a busy machine.
 pub(crate) fn short_timers() -> Timers {
     Timers {
         checkpoint_interval_ms: 500,
@@ -179,7 +179,8 @@ impl Harness {
         Ok(self.producer.produce(request).await?.into_inner().acks[0].base_offset)
     }
 
-    /// Returns the error's reason, if there is one.
+    /// Deletes the records of `t` below `before_offset`. Returns the reason of the error, if there
+    /// is one.
     pub async fn delete_before(&mut self, before_offset: i64) -> Option<String> {
         let partitions = [message!(DeleteRecordsPartition { before_offset })];
         let request = message!(DeleteRecordsRequest {
@@ -195,7 +196,8 @@ impl Harness {
         Some(response.partitions.remove(0).error?.reason)
     }
 
-    /// Sets one field of `t`: three partitions, or a day as a time limit.
+    /// Updates the field `path` of the topic `t`. The new value is 3 for the partition count, and
+    /// one day for a time limit.
     pub async fn change_field(&mut self, path: &str) -> Result<(), Status> {
         let config = message!(TopicConfig {
             retention_ms: 86_400_000_i64,

@@ -61,7 +61,8 @@ impl Harness {
         deliveries
     }
 
-    /// Returns the reasons of the failures.
+    /// Acknowledges the deliveries with `outcome`. Returns the reason for each acknowledgement that
+    /// has failed.
     pub async fn acknowledge(
         &self,
         queue: &str,
@@ -110,7 +111,7 @@ impl Harness {
     }
 }
 
-/// For the queue `q`, which usually reads the topic `t`.
+/// Helpers for the queue `q`, which usually reads the topic `t`.
 impl Harness {
     /// Declares `q` without a backoff, and with locks that outlast the test.
     pub async fn declare_q(&self) {
@@ -153,7 +154,8 @@ impl Harness {
         self.topics.delete_records(request).await.unwrap();
     }
 
-    /// Waits until fetches have passed the offsets without a record.
+    /// Pulls until the backlog is 0, and asserts that nothing is delivered. Use it if the remaining
+    /// offsets have no records.
     pub async fn await_only_gaps(&self) {
         WAIT.until("the backlog is empty", async || {
             assert_eq!(self.pull_now(1).await.deliveries, []);
@@ -202,7 +204,8 @@ pub fn acknowledge_request(
     })
 }
 
-/// Returns both ends of a stream's requests.
+/// Returns the sender and the stream for the requests of a `Receive` call. The first request is
+/// already queued.
 pub fn receive_requests(
     queue: &str,
     credit: i32,

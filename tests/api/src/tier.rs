@@ -122,8 +122,8 @@ impl Harness {
         self.settle_if(topic, |_| true).await
     }
 
-    /// Tiers a new topic, and returns its id. By the time it returns, any upload that was due
-    /// earlier has had its turn.
+    /// Creates a control topic, waits until it is in the tier, and returns its id. By then, any
+    /// upload of another topic that was due earlier has had its turn.
     pub async fn tier_control_topic(&mut self) -> String {
         let topic = self.create_with("control", 1, small_segments()).await;
         self.fill("control", 0, 0..100).await;
@@ -131,8 +131,8 @@ impl Harness {
         topic.unwrap().topic_id
     }
 
-    /// Waits until retention has run on every shard. To see that, it creates a topic with a
-    /// partition on each, and waits for records to be deleted.
+    /// Waits until retention has run on every shard. To detect that, it creates a topic with a
+    /// partition on each shard, and waits until retention deletes records from them.
     pub async fn await_retention_check(&mut self) {
         let config = v1::TopicConfig {
             segment_bytes: Some(SEGMENT_BYTES),

@@ -83,7 +83,8 @@ impl Proxy {
         self.address
     }
 
-    /// Returns the sum of both directions. The handler of [`Proxy::start_with`] is not counted.
+    /// Returns the bytes forwarded in both directions. Those of a [`Proxy::start_with`] handler are
+    /// not counted.
     pub fn forwarded_bytes(&self) -> u64 {
         self.forwarded_bytes.load(Ordering::Relaxed)
     }
@@ -141,7 +142,8 @@ async fn serve<F: Future<Output = io::Result<()>>>(
     while !is_exiting {
         tokio::select! {
             accepted = listener.accept() => {
-                // An error concerns one connection, such as one that its client has reset.
+                // Ignore an error of `accept`. It concerns only one connection, such as one that
+                // its client has reset.
                 connections.extend(accepted.map(|(client, _)| handler(client)));
             }
             Some(_) = connections.next(), if !is_stalled => {}

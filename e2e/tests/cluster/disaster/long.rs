@@ -154,7 +154,8 @@ async fn check_records(site: &Site, expected: &Acknowledged) {
     assert!(!output.contains(&ABORTED));
 }
 
-/// Checks that each input gets an output, and returns the number that get two.
+/// Lets the copy job finish. Checks that each input record has an output, and returns the number of
+/// those that have two.
 async fn finish_job(site: &Site) -> usize {
     let client = site.client().await;
     let input = numbers(&client, "in").await;

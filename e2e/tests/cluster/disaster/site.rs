@@ -11,7 +11,8 @@ use tempfile::TempDir;
 use crate::fixture::{WAIT, json, start};
 
 pub(super) struct Site {
-    /// Commands go to the last broker, so that the first can become a stale survivor.
+    /// The tests send their commands to the last broker. So they can stop the first one early, and
+    /// later recover from its stale disk.
     pub(super) brokers: Vec<Broker>,
     /// The settings of every broker. A restored broker gets only these.
     tier_settings: Vec<String>,
@@ -81,7 +82,7 @@ impl Site {
         self.run_restore(&self.directory.path().join("preview"), &["--dry-run"])
     }
 
-    /// Waits until a restore would give this report.
+    /// Waits until the report of a restore from the bucket would satisfy `condition`.
     pub(super) fn wait_for_bucket(&self, awaited: &str, condition: impl Fn(&Value) -> bool) {
         let cluster = json(self.broker(), "cluster info")["cluster_id"].clone();
         let snapshots = self

@@ -1,4 +1,4 @@
-//! A survivor that has 30 records, while the tier has at least 40.
+//! Recoveries from a surviving broker that has only 30 records, while the tier has at least 40.
 
 use std::fs;
 

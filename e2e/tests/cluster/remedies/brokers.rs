@@ -67,7 +67,8 @@ fn a_removal_that_has_stopped_continues() {
     let remedies = remedies(&brokers[0]);
     create_on(&brokers[0], "1,4");
     brokers[0].run("topic create everywhere --partitions 4 --replication-factor 2");
-    // There is no empty broker to replace it, so the command only marks the old one as leaving.
+    // No empty broker exists to take over from broker 4, so `broker replace` only marks it as
+    // leaving.
     brokers[3].stop();
     wait_until_live(&brokers[0], 3);
     brokers[0].run("broker replace 4 --yes");

@@ -54,7 +54,8 @@ fn a_restart_clears_a_lost_log_start_without_a_deletion() {
 fn a_restart_clears_a_damaged_journal() {
     let mut broker = Broker::start();
     broker.run("topic create t --partitions 1");
-    // Repeat until it works: a checkpoint just before the kill makes the damaged frame obsolete.
+    // Repeat until the damage matters. If a checkpoint happens just before the kill, recovery no
+    // longer needs the damaged frame.
     WAIT.until_blocking("a needed frame is damaged", || {
         for prefix in ["one", "two", "two"] {
             produce(&broker, prefix, 1, "");

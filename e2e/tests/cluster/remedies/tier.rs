@@ -153,8 +153,8 @@ fn another_replica_uploads_a_segment_that_the_leader_cannot_read() {
     let (mut brokers, _secret) = start(2, &[&url, "tier.commit_interval=250ms"]);
     brokers[0].run(&format!("{CREATE} --tiering false"));
     fill(&brokers[0]);
-    // Restart so that the file is closed. Opening it again then fails with an I/O error, which
-    // starts no repair.
+    // Restart the broker, so that it no longer has the segment file open. Its next attempt to open
+    // the file will fail with an I/O error, which does not start a repair.
     restart(&mut brokers[1]);
     crate::no_loss::wait_for_isr(&brokers[0], &[1, 2]);
     brokers[0].run("cluster move t 0 --to 2,1 --yes --wait");

@@ -13,7 +13,7 @@ use rustix::process::Signal;
 use crate::cluster::{Cluster, GROUP};
 use crate::fixture::TOPIC;
 
-/// Each team has one of Kafka's share consumers. Its other workers use the Rust SDK.
+/// Number of workers in a team. One is Kafka's share consumer, and the others use the Rust SDK.
 pub(super) const TEAM_SIZE: usize = 5;
 
 pub(super) struct Workers {

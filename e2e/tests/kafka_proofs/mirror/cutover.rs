@@ -41,8 +41,8 @@ fn a_group_a_streams_store_and_a_flink_savepoint_skip_and_repeat_nothing() {
     write(new, 200..300);
     consume(new, 70..300);
     count_words(new, directory, 300);
-    // Give the sink a new uid. Under its old one, it would commit its last transaction on Kafka
-    // again, which is unknown here.
+    // Give the Flink sink a new uid. With its old one, it would try again to commit its last
+    // transaction from Kafka, which Headwater does not know.
     run_flink(new, directory, "new-sink", savepoint.trim(), 300);
 
     // The next instance restores its store from the changelog.
@@ -51,8 +51,8 @@ fn a_group_a_streams_store_and_a_flink_savepoint_skip_and_repeat_nothing() {
     count_words(new, directory, 400);
 }
 
-/// The words of the first records recur only in the last ones. So their counts are right only if
-/// the state from Kafka was carried over.
+/// Returns the word for a record. The words of the first records recur only in the last ones, so
+/// their counts are right only if the state from Kafka was carried over.
 fn word(number: u32) -> String {
     match number {
         0..50 | 350.. => format!("rare{}", number % 5),

@@ -1,4 +1,5 @@
-//! kcat prints the same from both sides, although brokers of both are killed during the copy.
+//! kcat reads the same records from the source and from the copy, although brokers of both clusters
+//! are killed while the mirror runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
@@ -13,7 +14,7 @@ use crate::job::{Job, kcat, try_kcat};
 use crate::servers::{Headwater, ThreeBrokers};
 
 const FLIGHTS: usize = 336_776;
-/// Each compresses an equal share of the flights.
+/// Each codec compresses an equal share of the sample flights.
 const CODECS: [&str; 4] = ["gzip", "snappy", "lz4", "zstd"];
 /// Turns retention off, because the flights have timestamps of 2013.
 const PROPERTIES: &str = "log.retention.ms=-1\nlog.cleaner.backoff.ms=2000";
@@ -78,7 +79,8 @@ fn check(mut kafka: ApacheKafka, brokers: &mut [Broker], new: &str) {
     // Count distinct values, because a source that is killed can store a batch twice.
     let values = kcat(new, "-C -e -t flights", "");
     assert_eq!(BTreeSet::from_iter(values.lines()).len(), FLIGHTS);
-    // Each side compacts at its own time.
+    // Compare only the last record of each key, because the two clusters compact at different
+    // times.
     assert!(compare([old, new], "planes", last_of_each_key) > 4_000);
     let committed = compare([old, new], "bookings", |it| it);
     let all = kcat(

@@ -33,7 +33,7 @@ fn a_user_with_the_least_permissions_copies_records_offsets_and_acls() {
             cluster.path("tls/ca.crt")
         )
     };
-    // Kafka 4 rejects the SCRAM login of a kcat with an older librdkafka.
+    // Use PLAIN, because Kafka 4 rejects the SCRAM login of a kcat with an older librdkafka.
     let [alice, bob] =
         ["alice", "bob"].map(|user| cluster.write(user, &login("PLAIN", user, PASSWORD)));
     let readable = |bootstrap: &str, file: &str| {

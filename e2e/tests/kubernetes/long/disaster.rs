@@ -145,7 +145,8 @@ async fn the_guide_restores_a_namespace_that_is_lost_twice() {
         kube.await_ready::<Topic>(namespace, "orders").await;
         let first: Cluster = kube.await_ready(namespace, "shop").await;
         let first = first.status.unwrap().cluster_id.unwrap();
-        // Its CA and its password must work until the end.
+        // These credentials, with their CA and password, must keep working until the end of the
+        // test.
         let admin = Credentials::of(&kube, namespace, "admin").await;
         admin
             .with_password(&["user", "create", "billing", "--new-password-file", password])

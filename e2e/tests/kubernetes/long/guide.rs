@@ -9,7 +9,8 @@ use tempfile::TempDir;
 const PAGE: &str = "docs/operations/disaster-recovery.md";
 const EXAMPLE: &str = "examples/kubernetes/restore.yaml";
 
-/// A reader's working directory, with the chart and a manifest in place of the example.
+/// The working directory of someone who follows the guide. It has the chart, and the test's
+/// manifest in place of the guide's example.
 pub(super) struct Guide {
     directory: TempDir,
     namespace: String,

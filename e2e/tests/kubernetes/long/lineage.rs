@@ -1,4 +1,4 @@
-//! A manifest that stays in Git while its cluster is lost again and again.
+//! The same manifest, as if kept in Git, is applied again each time that its cluster is lost.
 
 use headwater_crds::{Cluster, ClusterStatus, Reason, Topic};
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, produce, topic};

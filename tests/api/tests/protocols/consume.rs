@@ -87,7 +87,8 @@ async fn positions_resolve_offsets_timestamps_bounds_and_last_n(mut harness: Har
     }
 }
 
-/// Returns a fetch that still waits after a later one with a short wait has returned.
+/// Starts a long-polling fetch. Returns once a second fetch with a short wait has completed, and
+/// the first is still waiting.
 async fn start_long_poll(
     harness: &mut Harness,
     request: v1::FetchRequest,
@@ -444,7 +445,8 @@ async fn a_response_holds_its_memory_until_the_client_has_received_it() {
         .await
         .unwrap()
         .into_inner();
-    // The headers have arrived, so the handler has returned the response.
+    // The headers have arrived, so the handler has returned. The unread response must still hold
+    // its memory.
     assert!(harness.fetch_in_flight_bytes() as usize >= BATCH_BYTES);
     assert_eq!(response.next().await.unwrap().unwrap().partitions.len(), 1);
     WAIT.until("the memory is released", async || {

@@ -36,7 +36,7 @@ impl Member {
         }))
     }
 
-    /// Polls as a client whose response is lost.
+    /// Polls without updating the member's state, as if the response were lost.
     async fn peek(&self, harness: &Harness) -> Result<v1::PollResponse, Status> {
         Ok(harness
             .consumer

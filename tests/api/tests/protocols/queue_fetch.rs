@@ -98,7 +98,7 @@ async fn a_redelivery_shares_a_response_with_new_records(mut harness: Harness) {
         [2, 1, 1]
     );
 
-    // From half the delivery limit on, the record is delivered alone.
+    // Once a record has used half of its delivery limit, it is delivered without other records.
     harness.finish(&next[..1], Release).await;
     assert_offsets(&harness.process("q", 1, Release).await, 3..4);
     assert_offsets(

@@ -38,7 +38,7 @@ fn a_source_passes_until_it_is_unreachable() {
         let passed = report["passed"].as_array().unwrap();
         assert!(passed.contains(&json!(name)), "{report:#}");
     }
-    // The quickstart has a tier, which the sizes leave out.
+    // The source's sizes do not include its tier, so the copy time cannot be checked.
     let last = report["findings"].as_array().unwrap().last().unwrap();
     assert_eq!(last["check"], "copy_time");
     assert_eq!(last["severity"], "not_checked");

@@ -23,7 +23,8 @@ async fn a_held_job_outlasts_its_first_lock_and_its_worker() {
     let held = worker.next().await.unwrap();
     worker.close().await.unwrap();
 
-    // The control case: a later lock, which is never renewed.
+    // As a control, lock the second record and never renew it. Once that later lock has expired,
+    // the first would have too without its renewals.
     let service = QueueServiceClient::connect(format!("http://{}", broker.endpoint));
     let request = PullRequest {
         queue: "jobs".to_owned(),

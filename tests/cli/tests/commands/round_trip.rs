@@ -391,7 +391,7 @@ fn doctor_waits_for_a_broker_that_is_still_starting() {
         let endpoint = endpoint.clone();
         std::thread::spawn(move || run(&["doctor", "--wait", "1m", "--endpoint", &endpoint]))
     };
-    // The doctor's first attempt finds no broker.
+    // Close the doctor's first connection, so that it finds no broker and must retry.
     drop(placeholder.accept().expect("the doctor connects"));
     drop(placeholder);
     let dir = tempfile::tempdir().expect("a directory");

@@ -238,7 +238,7 @@ async fn a_member_stops_at_its_end_and_leaves_the_rest_to_the_group() {
         ["0", "10", "5", "end", "end"].map(|end| count(&format!("flights -g g --until {end}")));
     assert_eq!(counts, [0, 60, 0, 782, 0]);
 
-    // The log ends with a marker, which no batch delivers.
+    // The log will end with a transaction marker, so no record is delivered at its last offset.
     sh.out("headwater topic create t -p 2");
     let client = Client::connect(ClientConfig::new(&broker.endpoint))
         .await
@@ -258,7 +258,8 @@ async fn a_member_stops_at_its_end_and_leaves_the_rest_to_the_group() {
     Wait::seconds(60).until_blocking("the markers are written", || count("t") == 2);
     assert_eq!(count("t -g alone -e"), 2);
 
-    // Another member has both partitions, and must first release one.
+    // Let another member own both partitions. The command must then wait until that member releases
+    // one.
     let other = client
         .group("shared")
         .topic("t")

@@ -8,7 +8,7 @@ use std::ptr::null_mut;
 use headwater_test_support::cli::{Broker, program};
 use headwater_wait::Wait;
 
-/// Returns the user's end and the program's end.
+/// Opens a pseudo-terminal. Returns the user's end and the program's end.
 #[expect(unsafe_code, reason = "the standard library cannot open a terminal")]
 fn open_terminal() -> (File, File) {
     let mut user = 0;

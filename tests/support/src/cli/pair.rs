@@ -4,7 +4,8 @@ use std::fs;
 
 use super::{Broker, Shell};
 
-/// Two brokers that have each other's source file. Both have a context of that name too.
+/// Two brokers, each with a mirror source file for the other. The CLI has a context for each, with
+/// the same name as its source.
 pub struct Pair {
     pub primary: Broker,
     _standby: Broker,

@@ -13,8 +13,8 @@ pub struct Run {
     pub code: Option<i32>,
 }
 
-/// Returns the binary of the running test program's package, which cargo has built along with it.
-/// Its file name is `headwater`, and its directory can be used as `PATH`.
+/// Returns the path of the CLI binary that cargo has built along with the running test program. Its
+/// file name is `headwater`, so its directory can be used as `PATH`.
 pub fn program_path() -> &'static Path {
     static PATH: LazyLock<PathBuf> = LazyLock::new(|| {
         // <profile>/deps/<test program>-<hash>

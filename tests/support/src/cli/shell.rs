@@ -36,7 +36,7 @@ impl Shell {
         self.run(line).exits(0).stdout
     }
 
-    /// Ignores the padding of columns.
+    /// Asserts that the output of `line` contains `expected`, ignoring the padding of columns.
     #[track_caller]
     pub fn prints(&self, line: &str, expected: &str) {
         let words = Vec::from_iter(self.out(line).split_whitespace().map(str::to_owned)).join(" ");

@@ -3,8 +3,8 @@ use std::net::{Shutdown, TcpListener, TcpStream};
 
 use super::Proxy;
 
-/// The tests repeat each fault this often, because one that takes effect late would fail them only
-/// sometimes.
+/// Number of times that a test repeats its fault. If a fault could take effect late, a single round
+/// would only sometimes show that.
 const ROUNDS: usize = 300;
 
 struct Fixture {

@@ -13,7 +13,8 @@ pub enum FaultKind {
     Denied,
     /// The given S3 error code. The operation is not executed.
     ErrorCode(&'static str),
-    /// 200 with an error document, as when a completion fails after its headers were sent.
+    /// Responds with 200 and an error document, as S3 does if completing a multipart upload fails
+    /// after the headers were sent.
     ErrorInBody,
     /// Swaps the first two parts of each upload, and then executes the operation.
     SwappedParts,

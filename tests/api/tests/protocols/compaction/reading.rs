@@ -29,7 +29,8 @@ const ABORTED: Range<i64> = 33..39;
 
 const END: i64 = 40;
 
-/// The record at offset 29 deletes the key of all records that are not live.
+/// Returns the record for an offset. Those in `LIVE` have unique keys. All others share one key,
+/// which the tombstone at offset 29 deletes.
 fn record_at(offset: i64) -> v1::Record {
     let key = if LIVE.contains(&offset) { offset } else { -1 };
     v1::Record {

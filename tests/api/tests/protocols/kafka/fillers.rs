@@ -71,7 +71,7 @@ impl Reader {
     async fn read(&mut self, end: i64) -> String {
         let mut position = 0;
         let mut read = Vec::new();
-        // Each fetch passes at least one stored batch.
+        // Each fetch must advance by at least one stored batch, so `end` fetches are enough.
         for _ in 0..end {
             for (offset, kind) in self.fetch(position).await {
                 if kind != "empty" {

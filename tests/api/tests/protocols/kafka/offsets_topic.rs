@@ -20,7 +20,7 @@ fn join() -> ConsumerGroupHeartbeatRequest {
         .with_topic_partitions(Some(Vec::new()))
 }
 
-/// The first group creates the groups topic.
+/// Starts a broker and joins a group, because the groups topic exists only once there is a group.
 async fn start_with_group() -> (Harness, Client, Uuid) {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("orders", 1).await;

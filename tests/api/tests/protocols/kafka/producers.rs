@@ -160,7 +160,7 @@ async fn an_upgraded_cluster_raises_its_feature_level_for_the_1001st_producer() 
     assert_eq!(harness.broker.image().feature_level(), KAFKA_LEVEL);
 }
 
-/// The client learns the new topic's id between two batches.
+/// The topic is recreated, and the client learns its new id between two batches.
 #[tokio::test]
 async fn a_batch_does_not_overtake_one_that_was_sent_to_the_deleted_topics_id() {
     let (mut harness, mut kafka) = start(&[]).await;

@@ -20,7 +20,7 @@ async fn start_with_job() -> (Harness, Client, Uuid) {
     (harness, kafka, topic)
 }
 
-/// Returns the delivery count.
+/// Acquires a record of the group `jobs`, and returns its delivery count.
 async fn acquire(kafka: &mut Client, member: &'static str, topic: Uuid) -> i16 {
     let response = kafka.call(1, &share_fetch("jobs", member, topic)).await;
     response.responses[0].partitions[0].acquired_records[0].delivery_count

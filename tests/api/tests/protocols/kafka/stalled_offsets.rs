@@ -1,4 +1,5 @@
-//! The broker disconnects librdkafka, and no other client, if its transaction's offsets do not arrive.
+//! If a transaction's offsets do not reach the group's coordinator, the broker disconnects the
+//! producer. It does so only for librdkafka.
 
 use std::time::{Duration, Instant};
 
@@ -72,8 +73,8 @@ async fn only_a_librdkafka_producer_whose_offsets_are_missing_is_disconnected() 
         .with_key("stalled".into());
     let started = Instant::now();
     assert_eq!(searching.call(2, &find).await.error_code, 0);
-    // The lookup must have been delayed, because librdkafka would ignore an earlier connection to
-    // the coordinator.
+    // The broker must have delayed the FindCoordinator response. If librdkafka connected to the
+    // coordinator any earlier, it would ignore that connection.
     assert!(started.elapsed() > Duration::from_secs(1));
 
     let stored = kafka.call(3, &offsets).await;

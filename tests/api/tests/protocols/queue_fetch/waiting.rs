@@ -48,7 +48,8 @@ async fn each_record_wakes_one_idle_worker(mut harness: Harness) {
     })
     .await;
 
-    // The broker of the workers learns of the deletion by itself.
+    // Delete the queue through the other broker, if there is one. The workers' broker must notice
+    // the deletion by itself.
     let mut queues = harness.leader.as_deref().unwrap_or(&harness).queues();
     queues
         .delete_queue(message!(DeleteQueueRequest { queue: "q" }))

@@ -213,7 +213,8 @@ async fn a_copy_is_tiered_and_is_verified_and_continued_from_its_tier() {
     ]
     .concat();
     let mut copy = Harness::start_with(&settings).await;
-    // The mirror adopts an empty topic with its local settings. Even its last segment leaves the disk.
+    // The mirror adopts an existing empty topic, and keeps its local settings. With those, even the
+    // last segment is moved from the disk to the tier.
     let config = tier::small_segments();
     copy.create_with("t", 1, config).await.unwrap();
     copy.create_mirror(everything()).await.unwrap();
@@ -270,7 +271,7 @@ async fn three_brokers_continue_without_the_quorums_leader() {
         for partition in 0..3 {
             source.produce("t", partition, &["a"]).await;
         }
-        // These have several coordinators.
+        // Use several groups, so that they have different coordinators.
         let groups = ["a", "b", "c", "d"];
         for group in groups {
             source.commit_at(group, "t", count).await;

@@ -1,4 +1,4 @@
-//! Copies that compaction has made differ from their sources, although their ends are equal.
+//! Copies that have the same end offset as their source, but differ from it because of compaction.
 
 use std::process::Command;
 
@@ -96,8 +96,8 @@ async fn a_divergence_that_compaction_hides_blocks_a_planned_promotion() {
     copy.await_state(MirrorState::Mirroring).await;
     source.broker.stop().await.unwrap();
 
-    // While the mirror cannot reach it, the restored source reuses two offsets, and compacts away
-    // the record at the copy's last one.
+    // While the mirror cannot reach it, the restored source writes other records at two offsets
+    // that were already copied. Compaction then removes its record at the copy's last offset.
     let mut source = Harness::start_on(backup, &COMPACTS).await;
     write_keys(&mut source, &["other", "plum", "plum"]).await;
     await_offsets(&mut source, &[0, 1, 3]).await;

@@ -4,7 +4,7 @@ use super::*;
 
 const TIMEOUT_MS: i32 = 900_000;
 
-/// The source has a record on each side of an open transaction's record.
+/// Starts a mirror whose source has three records. The second belongs to an open transaction.
 async fn start_blocked(change: impl FnOnce(&mut Settings)) -> (Harness, Harness, Till, Sources) {
     let (mut source, sources) = start_source(&[]).await;
     source.create("t", 1).await;

@@ -83,7 +83,8 @@ async fn after_a_failover_a_source_with_a_tail_must_be_copied_again() {
         forward: _forward,
         back,
     } = start_pair().await;
-    // The source loses its Kafka listener, and still takes a record.
+    // Restart the source without its Kafka listener, so that the mirror cannot reach it. It then
+    // accepts a record that is never copied.
     let mut old = old.restart(&[back.setting()]).await;
     old.produce("t", 0, &["lost"]).await;
     new.await_mirror("the lag is unknown", |it| it.topics[0].lag.is_none())

@@ -4,7 +4,7 @@ use super::*;
 
 const POLICY_VIOLATION: i16 = 44;
 
-/// Returns the message of the gRPC error.
+/// Asserts that writes to the read-only topic are rejected. Returns the message of the gRPC error.
 async fn assert_rejects_writes(harness: &mut Harness) -> String {
     let error = harness.try_produce(0, "x").await.unwrap_err();
     assert_eq!(reason(&error), "TOPIC_READ_ONLY");

@@ -156,7 +156,7 @@ async fn the_bucket_shrinks_and_both_protocols_read_the_latest_values() {
     put(&mut harness, (0..5).map(|n| (key(n), None))).await;
     seal(&mut harness).await;
     let mut expected = latest(985..1_000);
-    // The tier keeps its last record.
+    // This tombstone stays, because compaction never removes the last record in the tier.
     expected.insert(key(4), vec![(1_004, None)]);
     wait_for_records(&mut harness, &expected).await;
     assert_eq!(kafka_records(&harness,).await, expected);
