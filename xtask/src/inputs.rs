@@ -1,7 +1,7 @@
-//! `cargo xtask inputs`: one hash over everything that a check depends on.
+//! `cargo xtask inputs`: computes one hash over everything that a check depends on.
 //!
-//! The proofs and CI reuse a pass only for an equal hash. Too many inputs cost a needless run, but
-//! too few hide a failure. So when in doubt, a file counts as an input.
+//! The proofs and CI skip a check that has already passed with the same hash. Too many inputs cost
+//! a needless run, but too few hide a failure. So when in doubt, a file counts as an input.
 
 mod checkout;
 mod references;
@@ -40,7 +40,7 @@ pub(crate) struct Arguments {
 #[derive(Clone, Default)]
 pub(crate) struct Inputs {
     pub(crate) packages: Vec<(String, Part)>,
-    /// Files, and directories without their Markdown.
+    /// Files and directories. Markdown files in these directories do not count.
     pub(crate) sources: Vec<PathBuf>,
     /// Files, and directories with everything in them.
     pub(crate) paths: Vec<PathBuf>,
@@ -56,7 +56,7 @@ pub(crate) enum Part {
     UnitTests,
     /// The code, and one test program.
     Test(String),
-    /// Also all tests, benchmarks and examples.
+    /// The code with all its tests, benchmarks and examples.
     Everything,
 }
 

@@ -96,7 +96,7 @@ fn select(arguments: &Prove, root: &Path, checkout: &Checkout) -> Result<Vec<Uni
     let mut selected = Vec::new();
     for unit in units {
         let is_implied = match &changed {
-            // A change of the catalog selects every unit, because it holds their commands.
+            // The catalog holds the commands of all units, so a change to it selects every unit.
             Some(paths) if paths.iter().any(|it| it.starts_with(CATALOG_DIRECTORY)) => true,
             Some(paths) => checkout.affects(paths, &unit.inputs())?,
             None => arguments.proofs.is_empty(),

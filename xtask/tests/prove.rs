@@ -13,7 +13,7 @@ use std::process::{Command, Stdio};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-/// Builds nothing, and reports one test program.
+/// A fake `cargo`, which builds nothing and reports one test program.
 const CARGO: &str = r#"#!/bin/sh
 case "$1" in
   metadata) exec "$REAL_CARGO" "$@" ;;
@@ -21,7 +21,7 @@ case "$1" in
 esac
 "#;
 
-/// Logs its call, and then runs the test's code in `ACTION`.
+/// A fake test program. It logs its call, and then runs the shell code in the variable `ACTION`.
 const PROGRAM: &str = r#"#!/bin/sh
 cd "$ROOT"
 case "$*" in *--list) echo "$LISTING" && exit ;; esac
@@ -89,8 +89,9 @@ impl Repository {
     fn write(&self, file: &str, content: &str) {
         let path = self.root().join(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
-        // Write the script through a shell. If this process opened it, a child that another test is
-        // starting could inherit the descriptor, and the script could not be executed meanwhile.
+        // Write the script through a shell. If this process opened the file, a child that another
+        // test is starting could inherit the descriptor. Linux refuses to execute a file that is
+        // open for writing.
         let mut shell = Command::new("sh");
         shell
             .args(["-c", r#"printf %s "$1" >"$0""#])
@@ -262,7 +263,7 @@ fn a_named_proof_that_a_flag_excludes_is_an_error() {
 #[test]
 fn a_unit_without_its_prerequisite_is_blocked() {
     let repository = Repository::new();
-    // The unit `soak` needs root, and this `id` denies it.
+    // The unit `soak` needs root. This fake `id` reports an ordinary user.
     repository.write("target/bin/id", "#!/bin/sh\necho 1000");
     let path = format!(
         "{}/target/bin:{}",

@@ -11,7 +11,8 @@ use crate::progress::log_progress;
 static IS_DEFERRED: AtomicBool = AtomicBool::new(false);
 static IS_INTERRUPTED: AtomicBool = AtomicBool::new(false);
 
-/// Calls `work`. Until it returns, SIGINT, SIGTERM and SIGHUP only make [`check`] fail.
+/// Calls `work`. Meanwhile SIGINT, SIGTERM and SIGHUP do not end the process, and only make
+/// [`check`] fail.
 pub(crate) fn defer(work: impl FnOnce() -> Result<()>) -> Result<()> {
     for kind in [
         SignalKind::interrupt(),

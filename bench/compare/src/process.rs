@@ -51,7 +51,7 @@ pub(crate) fn move_to_load_cpu(pid: u32) -> Result<()> {
     output(taskset.arg(pid.to_string())).map(drop)
 }
 
-/// Moves only the calling thread to the load core.
+/// Pins the calling thread, and no other, to the core that generates the load.
 pub(crate) fn move_thread_to_load_cpu() -> Result<()> {
     let thread = fs::read_link("/proc/thread-self")?;
     let mut taskset = Command::new("taskset");

@@ -1,5 +1,5 @@
 //! A TCP relay that adds a delay. It does not limit the bandwidth: the relay acknowledges data at
-//! once, so the peers' TCP windows do not feel the delay.
+//! once, so the peers' TCP windows are not affected by the delay.
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -16,10 +16,11 @@ use tokio::time::{Instant, sleep_until};
 use crate::process::move_thread_to_load_cpu;
 
 const CHUNK_BYTES: usize = 256 << 10;
-/// Chunks in flight per direction. Together they hold several of the largest fetch responses.
+/// Maximum number of chunks in flight per direction. That is enough for several of the largest
+/// fetch responses.
 const CHUNKS_MAX: usize = 1_024;
 
-/// Runs on the load core until it is dropped.
+/// A relay, which runs on the load generator's core until it is dropped.
 pub(crate) struct SlowLink {
     _runtime: Runtime,
 }

@@ -29,7 +29,7 @@ const PLAIN_CONNECTIONS: usize = 8;
 const PLAIN_REQUESTS: usize = 16;
 const PLAIN_MIB: usize = 4;
 
-/// Stops on drop.
+/// A running server, which stops when it is dropped.
 pub(crate) struct SlowStore {
     address: SocketAddr,
     shared: Arc<Shared>,

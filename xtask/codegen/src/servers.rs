@@ -21,7 +21,8 @@ pub(crate) fn add_default_methods(code: &str) -> Result<String> {
     Ok(output)
 }
 
-/// Takes the name from the request's type, which is `{call}Request`.
+/// Returns the name of a method's call. It is taken from the request's type, which is named
+/// `{call}Request`.
 fn call_name(signature: &str) -> Option<&str> {
     let (_, request) = signature.split_once("super::")?;
     Some(request.split_once("Request")?.0)

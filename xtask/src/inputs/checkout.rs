@@ -16,10 +16,11 @@ use super::references::{self, Reference};
 use super::scope::Scope;
 use super::{Inputs, RESULTS_FILE};
 
-/// 128 bits.
+/// Length of a hash in hex digits, which is 128 bits.
 const HASH_DIGITS: usize = 32;
 
-/// Reads each file at most once. To notice a change, read the checkout again.
+/// The files and packages of a working tree. Each file is read at most once, so only a new
+/// `Checkout` notices a later change.
 pub(crate) struct Checkout {
     root: PathBuf,
     pub(crate) workspace: Metadata,
@@ -66,7 +67,8 @@ impl Checkout {
         })
     }
 
-    /// Hashes relative paths and contents, so that two clones agree.
+    /// Hashes the paths and contents of the inputs. The paths are relative, so that two clones get
+    /// the same hash.
     pub(crate) fn hash(&self, inputs: &Inputs) -> Result<String> {
         let mut hash = Sha256::new();
         for file in self.files_of(inputs)? {

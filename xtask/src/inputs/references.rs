@@ -22,8 +22,8 @@ pub(super) fn find(checkout: &Checkout, file: &Path, content: &[u8]) -> Vec<Refe
     let directory = file.parent().unwrap_or(file);
     let bases = [directory, checkout.owner(file), Path::new("")];
     let content = String::from_utf8_lossy(content);
-    // Treat the text between any two quotes as a possible literal. Pairing the quotes would let one
-    // in a comment hide a real literal.
+    // Treat the text between any two consecutive quotes as a possible literal. If quotes were
+    // paired as opening and closing ones, a stray quote in a comment could hide a real literal.
     let pieces: Vec<&str> = content.split('"').collect();
     let mut references = Vec::new();
     for pair in pieces.windows(2) {

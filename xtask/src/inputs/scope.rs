@@ -1,4 +1,4 @@
-//! Derives the files that count from the inputs that a check declares.
+//! Expands the inputs that a check declares to the full set of files that it depends on.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -23,17 +23,18 @@ const DEVELOPMENT_DIRECTORIES: [&str; 3] = ["tests", "benches", "examples"];
 /// The libraries in these directories serve tests, so they may read the repository at run time.
 const HARNESS_DIRECTORIES: [&str; 2] = ["e2e", "tests"];
 
-/// Harnesses, and the packages whose programs they start without depending on them.
+/// Test harnesses, each with the packages whose programs it starts. Cargo does not know of these
+/// dependencies.
 pub(super) const STARTED_PROGRAMS: [(&str, &[&str]); 1] =
     [("headwater-e2e", &["headwater-broker", "headwater-cli"])];
 
-/// Tests that walk through the repository, and therefore name no file. All files count for them.
+/// Tests that walk the whole repository instead of naming files. Every file is an input for them.
 pub(super) const WALKERS: [&str; 2] = ["xtask/src/tidy.rs", "cli/tests/cli/documents.rs"];
 
 pub(super) struct Scope<'a> {
     checkout: &'a Checkout,
     members: Vec<Member>,
-    /// Directories count without their Markdown.
+    /// Files and directories. Markdown files in these directories do not count.
     sources: BTreeSet<PathBuf>,
     paths: BTreeSet<PathBuf>,
 }

@@ -10,7 +10,8 @@ mod tests;
 use super::suite::{Suite, Target};
 use super::unit::{Features, Unit};
 
-/// The proofs, in the order in which they run. The first ones need only the smaller build.
+/// The proofs, in the order in which they run. Those that need only the smaller of the optimised
+/// builds come first.
 const PROOFS: [(&str, &str); 37] = [
     (
         "cluster-simulation",

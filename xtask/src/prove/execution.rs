@@ -15,7 +15,8 @@ use crate::inputs::Checkout;
 use crate::programs::{self, static_cargo};
 
 /// The `HEADWATER_` variables that a unit inherits, because they locate prerequisites. All others
-/// are removed: they could shorten a test or replace a program without changing the hash.
+/// are removed: they could shorten a test or replace a program without changing the hash of the
+/// unit's inputs.
 const INHERITED_VARIABLES: [&str; 7] = [
     "HEADWATER_COMMIT",
     "HEADWATER_E2E_API_START",
@@ -66,8 +67,8 @@ pub(super) fn prepare(
             }
         });
     }
-    // `cargo test` may write programs of the same names. Run these builds last, so that their
-    // programs are the ones tested.
+    // Building the tests may overwrite programs of the same names. So run the unit's own builds
+    // last, to make sure that their programs are the ones tested.
     for build in &unit.builds {
         execute(&mut execution.command(build))?;
     }
@@ -112,9 +113,9 @@ impl Execution<'_> {
         command.env("PATH", &self.path);
     }
 
-    /// Builds a test program, and returns a command that starts it directly. Through cargo, it
-    /// would run the targets of that name in all selected packages, and a narrower selection has
-    /// other features.
+    /// Builds a test program, and returns a command that starts it directly. `cargo test` would run
+    /// every target of that name in the selected packages, and selecting fewer packages would
+    /// change the features.
     fn build_tests(&self, tests: &Tests) -> Result<Command> {
         let manifest = &self.checkout.package(tests.package)?.manifest_path;
         let messages = output(&mut self.command(&tests.build()))?;

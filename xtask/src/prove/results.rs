@@ -11,7 +11,8 @@ use serde::{Deserialize, Serialize};
 use super::unit::{SECONDS_MAX, Unit};
 use crate::inputs::RESULTS_FILE;
 
-/// Sorted by unit and written with a line per field, so that git merges the results of different units.
+/// The record of each unit. The file is sorted by unit and has one line per field, so that git can
+/// merge changes to different units.
 #[derive(Default, Deserialize, Serialize)]
 pub(super) struct Results(BTreeMap<String, Record>);
 
@@ -20,7 +21,7 @@ pub(super) struct Results(BTreeMap<String, Record>);
 pub(super) struct Record {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) pass: Option<Run>,
-    /// Seeds that have passed, but are too few so far.
+    /// The seeds that have passed so far, while they are still too few for the unit to pass.
     #[serde(skip_serializing_if = "Option::is_none")]
     partial: Option<Run>,
     /// The latest failure. Only a pass with the same inputs and seeds clears it.
@@ -28,15 +29,16 @@ pub(super) struct Record {
     failure: Option<Run>,
 }
 
-/// One run, or the sum of several runs of seeds.
+/// One run of a unit, or the sum of several runs with different seeds.
 #[derive(Clone, Default, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Run {
     pub(super) inputs: String,
-    /// Ends with `-dirty` if the working tree differed from it.
+    /// The commit that was tested. It ends with `-dirty` if the working tree had uncommitted
+    /// changes.
     pub(super) commit: String,
     pub(super) date: String,
-    /// Without the build.
+    /// The duration of the run, without the build.
     pub(super) seconds: u64,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) seeds: Vec<Seeds>,

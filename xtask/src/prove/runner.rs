@@ -1,4 +1,4 @@
-//! Runs the units that are not current, and records each result at once.
+//! Runs the units that have not passed with their current inputs, and records each result at once.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::path::Path;
@@ -21,7 +21,7 @@ pub(super) struct Runner<'a> {
     root: &'a Path,
     arguments: &'a Prove,
     started: Instant,
-    /// The rest of `--seeds`.
+    /// The number of seeds that `--seeds` still allows.
     seeds_left: u64,
 }
 
@@ -34,7 +34,7 @@ enum Outcome {
     Advanced {
         seed_count: u64,
     },
-    /// The unit does not fit into this flag's limit.
+    /// The unit was not run, because it would exceed the limit of this flag.
     Deferred(&'static str),
     /// The unit lacks these prerequisites.
     Blocked(String),
@@ -51,7 +51,7 @@ impl<'a> Runner<'a> {
         }
     }
 
-    /// Continues after a unit has failed, and ends with a table.
+    /// Runs the units, even after one has failed, and prints a table of the results.
     pub(super) fn run(mut self, units: &[Unit]) -> Result<()> {
         let mut table = format!("\n{:<34} RESULT\n", "UNIT");
         let mut current = 0;
@@ -117,7 +117,7 @@ impl<'a> Runner<'a> {
         self.run_and_record(unit, &checkout, inputs, seeds)
     }
 
-    /// Returns `None` if `--seeds` leaves too few.
+    /// Chooses the seeds for a unit's next run. Returns `None` if `--seeds` allows too few.
     fn choose_seeds(&self, goal: SeedGoal, record: &Record, inputs: &str) -> Option<Seeds> {
         // Repeat the seeds that have failed. The simulator is deterministic and most seeds pass, so
         // new ones would hide the failure.

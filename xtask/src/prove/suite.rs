@@ -15,7 +15,8 @@ pub(super) enum Target {
 /// The tests of a program that no unit has taken yet.
 pub(super) struct Suite(Tests);
 
-/// The tests of a program that match a filter and no skip. Without filters, all match.
+/// A selection of a program's tests: those that match one of the filters and none of the skip
+/// patterns. Without filters, all tests match.
 #[derive(Clone)]
 pub(super) struct Tests {
     features: Features,
@@ -51,7 +52,8 @@ impl Suite {
         tests
     }
 
-    /// Takes all remaining tests, and so every new one that no filter matches.
+    /// Takes all remaining tests. That includes any test that is added later and matches no other
+    /// unit's filter.
     pub(super) fn rest(self) -> Tests {
         self.0
     }

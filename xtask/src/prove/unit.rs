@@ -9,14 +9,14 @@ use crate::programs::{PACKAGES, static_cargo};
 /// The time that a unit may take besides its build.
 pub(super) const SECONDS_MAX: u64 = 20 * 60;
 
-/// In a command, the directory with the release programs.
+/// A placeholder in a unit's commands for the directory with the optimised programs.
 pub(super) const PROGRAMS: &str = "{programs}";
 
-/// The selection of packages for a build. Each selection has its own features, and so its own
-/// optimised build of `core`.
+/// The selection of packages for a build. Cargo resolves different features for each selection, so
+/// each needs its own build of `core`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Features {
-    /// Those of the image.
+    /// The features of the released container image.
     Shipped,
     /// With the planted bugs and the model's access to private state.
     Planted,
@@ -25,12 +25,13 @@ pub(super) enum Features {
     Workspace,
 }
 
-/// Commands are words between spaces. The first word is `cargo`, `xtask` or a path.
+/// A part of a proof, with the commands that build and check it. A command is split at spaces, and
+/// its first word is `cargo`, `xtask` or a path.
 #[derive(Clone, Default)]
 pub(super) struct Unit {
     /// `PROOF` or `PROOF/PART`.
     pub(super) name: String,
-    /// An estimate, which is used until the unit has passed.
+    /// The estimated duration. Once the unit has passed, the measured one is used instead.
     pub(super) minutes: u64,
     pub(super) needs: Vec<Need>,
     /// Arguments for `.ci/install`.
@@ -38,7 +39,7 @@ pub(super) struct Unit {
     /// Commands that run before the clock starts.
     pub(super) builds: Vec<String>,
     pub(super) release: Option<Release>,
-    /// `NAME=VALUE`, for the checks.
+    /// Environment variables for the checks, as `NAME=VALUE`.
     pub(super) variables: Vec<&'static str>,
     pub(super) checks: Vec<Check>,
     /// The packages of the programs that the commands run.
@@ -58,7 +59,8 @@ pub(super) enum Check {
 #[derive(Clone, Copy)]
 pub(super) struct SeedGoal {
     pub(super) count: u64,
-    /// Whether the seeds of several runs add up. The simulator checks coverage only within one run.
+    /// Whether the seeds may be spread over several runs. A unit that checks coverage cannot do
+    /// that, because the simulator checks it only within one run.
     pub(super) is_divisible: bool,
 }
 

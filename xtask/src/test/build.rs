@@ -23,8 +23,8 @@ impl Built {
         command
             .current_dir(&self.program.directory)
             .env("CARGO_MANIFEST_DIR", &self.program.directory)
-            // End-to-end tests build the broker themselves. With the same setting, they reuse this
-            // build.
+            // End-to-end tests run cargo to build the broker. With the same incremental setting,
+            // that build reuses this one.
             .env("CARGO_INCREMENTAL", "1");
         command
     }

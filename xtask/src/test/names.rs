@@ -8,10 +8,12 @@ use anyhow::{Context as _, Result};
 
 use super::program::{Kind, Program};
 
-/// The modules that `direct_and_forwarded!` of `tests/api` declares. The programs that use it do not contain its text.
+/// The names of the modules that the macro `direct_and_forwarded!` declares. It is defined in
+/// `tests/api`, so these names do not occur in the source of the programs that use it.
 const MODULES_OF_IMPORTED_MACROS: [&str; 2] = ["direct", "forwarded"];
 
-/// The names that can occur in the paths of tests. It errs on the side of too many.
+/// For each program, the names that can occur in the paths of its tests. When in doubt, a name is
+/// included.
 pub(super) struct Names {
     by_root: BTreeMap<PathBuf, BTreeSet<String>>,
 }
@@ -50,8 +52,8 @@ fn names_in(program: &Program) -> Result<BTreeSet<String>> {
         let text = read(&path)?;
         names.extend(declared(&text, "mod"));
         names.extend(macro_arguments(&text));
-        // Take only the functions from a file's first test on. Those before it are production code,
-        // and would match too many filters.
+        // Collect function names only from the file's first test on. The functions before it are
+        // production code, and would match too many filters.
         if let Some(start) = first_test(&text) {
             names.extend(declared(&text[start..], "fn"));
         }
@@ -72,7 +74,8 @@ fn is_identifier(character: char) -> bool {
     character.is_alphanumeric() || character == '_'
 }
 
-/// Returns the words in top-level macro calls and definitions, which can turn them into tests or modules.
+/// Returns the words in top-level macro calls and definitions, because a macro can turn any of them
+/// into the name of a test or a module.
 fn macro_arguments(text: &str) -> Vec<String> {
     let mut words = Vec::new();
     let mut is_inside = false;

@@ -42,7 +42,8 @@ struct Outcome {
     is_success: bool,
 }
 
-/// Starts the longest programs first. The file `durations` keeps their times between runs.
+/// Runs the programs, starting with the slowest. The file `durations` stores their times from
+/// earlier runs.
 pub(super) fn run(
     programs: &[Built],
     options: &[&str],
@@ -81,7 +82,8 @@ pub(super) fn run(
     summarize(&outcomes)
 }
 
-/// A program that runs alone prints as it goes. Otherwise its output appears at its end, if it fails.
+/// Runs one program. If it is the only one, its output is printed as it arrives. Otherwise the
+/// output is printed at the end, and only if the program fails.
 fn run_one(name: String, mut command: Command, is_alone: bool) -> Result<Outcome> {
     let start = Instant::now();
     let (reader, writer) = std::io::pipe()?;

@@ -27,7 +27,7 @@ const OBJECT_MIB: f64 = 4.0;
 const SWEEP_INTERVAL_SECONDS: f64 = 10.0;
 const OBJECT_PRICE: f64 = PUT + FOLLOWERS * GET;
 
-/// Each setup includes the earlier ones.
+/// The setups that are compared. Each adds one feature to the previous one.
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
 enum Setup {
     Disks,
@@ -45,7 +45,7 @@ const SETUPS: [(Setup, &str); 5] = [
     (Setup::Bucket, "+ replication through the bucket"),
 ];
 
-/// All rates are in MiB/s.
+/// Returns the GiB that are written in `hours`. Like all rates in this file, `rate` is in MiB/s.
 fn gib(rate: f64, hours: f64) -> f64 {
     rate * hours * 3600.0 / 1024.0
 }
@@ -61,7 +61,8 @@ fn transfers(rate: f64) -> f64 {
     (objects * OBJECT_PRICE + PUT / SWEEP_INTERVAL_SECONDS) * MONTH_SECONDS
 }
 
-/// The rate of one leader at which an object costs as much as the traffic that it saves.
+/// The write rate of one leader at which its transfer objects cost as much as the cross-zone
+/// traffic that they save.
 fn break_even_rate() -> f64 {
     1000.0 / FLUSH_INTERVAL_MS * OBJECT_PRICE * MONTH_SECONDS / crossing(FOLLOWERS)
 }

@@ -23,7 +23,8 @@ fn the_core_has_no_import_cycle() {
     expect_none("import cycles in broker/core/src", &findings(&read));
 }
 
-/// Returns the shortest cycle through each module, and the imports that could hide one.
+/// Reports the shortest import cycle through each module, and any import that could hide a cycle
+/// from this check.
 fn findings(read: &dyn Fn(&str) -> Option<String>) -> Vec<String> {
     let (modules, imports) = imports(read);
     let mut findings = Vec::new();

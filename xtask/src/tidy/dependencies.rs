@@ -341,7 +341,7 @@ const TABLE: &[Rule] = &[
         ],
         external: AnyBut(WIRE),
     },
-    // No crate of the product, so that the tests of every crate can use it.
+    // Depends on no crate of the product, so that the tests of every crate can use it.
     Rule {
         krate: "headwater-test-support",
         internal: &["headwater-wait"],

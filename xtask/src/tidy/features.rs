@@ -1,5 +1,5 @@
-//! Commands that are meant to share a build must resolve the same features. Otherwise cargo silently
-//! builds a library twice, and with it every crate above.
+//! Commands that are meant to share a build must resolve the same features. Otherwise cargo
+//! silently builds a library twice, and with it every crate that depends on it.
 
 use std::collections::BTreeSet;
 
@@ -23,7 +23,7 @@ fn crates(arguments: &[&str]) -> BTreeSet<String> {
         .collect()
 }
 
-/// Describes each crate of `build` that `other` has only with other features.
+/// Describes each crate that both builds contain, but with different features.
 fn differences(build: &BTreeSet<String>, other: &BTreeSet<String>) -> Vec<String> {
     let describe = |line: &String| {
         let (package, _) = line.rsplit_once('[')?;

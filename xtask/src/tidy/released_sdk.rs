@@ -1,5 +1,6 @@
-//! Checks that the SDK's compatibility tests are unchanged, and that every public type that they do
-//! not name can grow (ADR 44).
+//! Checks that the SDK stays compatible with its releases (ADR 44). The frozen compatibility tests
+//! must be unchanged, and every public type that they do not name must be able to gain fields or
+//! variants.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -107,7 +108,8 @@ fn read(path: impl AsRef<Path>) -> String {
     fs::read_to_string(crate::repository().join(path)).unwrap()
 }
 
-/// Omits the lines that add a release to `main.rs`.
+/// Returns the checksum of a frozen file. It ignores `mod release_*` lines, because each release
+/// adds one to `main.rs`.
 fn checksum(text: &str) -> String {
     let lines = text.split_inclusive('\n');
     let frozen: String = lines
@@ -179,7 +181,8 @@ impl<'a> Item<'a> {
     }
 }
 
-/// Relies on rustfmt, which starts each item and each attribute on a new line.
+/// Lists the public items in `source`. The parsing relies on rustfmt, which starts each item and
+/// each attribute on a new line.
 fn public_items(source: &str) -> Vec<Item<'_>> {
     let mut items = Vec::new();
     let mut start = 0;

@@ -21,7 +21,7 @@ enum Producer {
     Java { settings: &'static str },
 }
 
-/// The subjects, each with its transport.
+/// The configurations to measure, each with its name, its replication transport and its producer.
 const SUBJECTS: [(&str, &str, Producer); 5] = [
     (DIRECT, "direct", Producer::Sdk),
     (BUCKET, "bucket", Producer::Sdk),

@@ -166,8 +166,8 @@ fn run_on_disks(bench: &mut Bench, rounds: &mut Rounds) -> Result<()> {
     Ok(())
 }
 
-/// Starts a cluster and warms it up. That also keeps the first use of Headwater's journal out of
-/// the measurements.
+/// Starts a cluster and warms it up. The warm-up also keeps the first use of Headwater's journal
+/// out of the measurements.
 fn start_warm<'a>(
     bench: &mut Bench,
     throttle: &'a Throttle,

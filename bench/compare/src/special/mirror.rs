@@ -118,12 +118,13 @@ impl Source {
     }
 }
 
-/// A subject, with its own topic and its own broker.
+/// One of the two systems under test, the mirror or MirrorMaker 2. Each has its own topic and its
+/// own broker.
 struct Copier {
     topic: String,
     mirror_maker: Option<Process>,
     headwater: Headwater,
-    /// The same for all partitions.
+    /// The end offset that every partition of the copy must reach.
     end_offset: u64,
     _directory: TempDir,
 }
@@ -163,8 +164,8 @@ impl Copier {
         Ok(copier)
     }
 
-    /// Writes a backlog, and measures its copy. Both subjects read only committed records, so they
-    /// cannot start before the whole backlog is written.
+    /// Writes a backlog in one transaction, and measures its copy. Both copiers read only committed
+    /// records, so they cannot start before the whole backlog is written.
     #[tokio::main(flavor = "current_thread")]
     async fn measure(&mut self, source: &mut Source) -> Outcome {
         let records = source.records_per_partition * u64::from(source.partitions);
@@ -178,8 +179,8 @@ impl Copier {
             .load("write-backlog", &self.topic, &arguments)?;
         // Flush Kafka's dirty pages now, or they would delay the broker's syncs.
         rustix::fs::sync();
-        // A mirror keeps the source's offsets, so the commit marker takes one. MirrorMaker 2
-        // renumbers the records.
+        // A mirror keeps the source's offsets, including that of the commit marker. MirrorMaker 2
+        // renumbers the records, so its copy has no offset for the marker.
         self.end_offset += source.records_per_partition + u64::from(self.mirror_maker.is_none());
         let admin = self.headwater.broker.client().await.admin();
         let mut pids = self.headwater.pids();
@@ -252,7 +253,7 @@ fn start_mirror_maker(directory: &Path, [old, new]: [&str; 2], topic: &str) -> R
     );
     fs::write(&file, properties)?;
     let mut java = on_server_cpu("java");
-    // The heap and the collector of connect-mirror-maker.sh.
+    // Use the same heap size and garbage collector as `connect-mirror-maker.sh`.
     java.args([
         "-Xms256M",
         "-Xmx2G",

@@ -34,7 +34,7 @@ impl Nats {
         Nats::start_with(class, "")
     }
 
-    /// Starts unsynced servers, which form a cluster if there are several.
+    /// Starts servers that do not sync their writes. If there are several, they form a cluster.
     pub(crate) fn start_servers(count: usize) -> Result<Vec<Nats>> {
         let addresses: Vec<_> = (0..count)
             .map(|_| format!("127.0.0.1:{}", free_port()))

@@ -112,7 +112,8 @@ fn cluster() -> Vec<Unit> {
     units
 }
 
-/// The other tests of this program are short, and `cargo test --workspace` runs them.
+/// Returns the units for the long tests of the program `security`. Its other tests are short, and
+/// `cargo test --workspace` runs them.
 fn tenants() -> Vec<Unit> {
     let mut suite = Suite::new(
         Features::Shipped,

@@ -29,7 +29,7 @@ fn simulations() -> Vec<Unit> {
         unit
     };
     vec![
-        // Fewer seeds may miss a rare fault.
+        // Checking coverage needs 2,000 seeds, because fewer may miss a rare fault.
         seeds("cluster-simulation/coverage", 16, 2_000, true),
         seeds("cluster-simulation/1", 8, 1_000, false),
         seeds("cluster-simulation/2", 8, 1_000, false),

@@ -76,8 +76,8 @@ fn every_package_program_feature_and_path_of_a_unit_exists() {
     }
 }
 
-/// A unit without filters takes all tests that the other units leave. So it is enough that every
-/// test it skips is run by another.
+/// A unit without filters runs all tests of its program, except those that it skips. So it is
+/// enough to check that another unit runs each skipped test.
 #[test]
 fn every_end_to_end_test_and_every_test_of_the_storage_and_the_model_has_a_unit() {
     let checkout = checkout();

@@ -59,7 +59,8 @@ impl Walk<'_> {
                     }
                     after
                 }
-                // Only in the root does a path without a prefix reach a top-level module.
+                // A `use` without `crate::` or `super::` can reach a top-level module only from the
+                // crate root.
                 ["use", tree @ ..] if module.is_empty() => self.tree(file, module, &[], tree),
                 ["crate" | "super", ..] => self.tree(file, module, module, rest),
                 [_, after @ ..] => after,

@@ -26,7 +26,7 @@ pub(super) struct Racks {
 impl Racks {
     pub(super) const TOPIC: &str = "t";
 
-    /// Also creates the topic.
+    /// Starts the store and the brokers, and creates the topic with this replication transport.
     pub(super) fn start(transport: &str) -> Result<Racks> {
         let store = SlowStore::start()?;
         let credentials = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"];

@@ -73,7 +73,7 @@ impl TieredBroker {
         Ok(bytes / RECORD_BYTES + sealing_records)
     }
 
-    /// Returns the size of the tier.
+    /// Turns on tiering for `topic`, waits for the uploads, and returns the size of the tier.
     pub(super) fn upload(&self, topic: &str) -> Result<u64> {
         self.headwater
             .command(&["topic", "edit", topic, "--tiering=true"])?;
@@ -132,7 +132,8 @@ impl TieredBroker {
         Ok((sample, "count"))
     }
 
-    /// Reads all records with the client that `client` measures. Returns the seconds.
+    /// Reads all records, and returns the seconds that this took. The metric `client` selects which
+    /// client reads.
     pub(super) fn time_read(
         &self,
         client: Metric,

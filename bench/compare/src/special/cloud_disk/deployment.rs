@@ -10,7 +10,8 @@ use crate::interrupt;
 use crate::systems::{BROKERS, Cluster, Headwater, Kafka, SystemKind};
 use crate::tools::Tools;
 
-/// Fields drop in order, so the brokers stop before their disks are unmounted.
+/// A cluster with its relays and disks. Fields drop in order, so the brokers stop before their
+/// disks are unmounted.
 pub(super) struct Deployment<'a> {
     pub(super) cluster: Box<dyn Cluster>,
     pub(super) links: Vec<Link>,

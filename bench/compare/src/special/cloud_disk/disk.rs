@@ -14,15 +14,15 @@ use super::throttle::{BYTES_PER_SECOND, Throttle, WRITES_PER_SECOND};
 use crate::process::output;
 use crate::progress::log_progress;
 
-/// Large, because Headwater would shrink its journal on a small disk. The image is sparse, so it
-/// takes little space.
+/// The size of the disk image. It is large because Headwater would shrink its journal on a small
+/// disk. The image is sparse, so it takes little space.
 const IMAGE_BYTES: u64 = 32 << 30;
 
 /// Turns lazy initialisation off, because it would write during the measurements.
 const MKFS_OPTIONS: &str =
     "-q -b 4096 -N 65536 -J size=64 -E lazy_itable_init=0,lazy_journal_init=0";
 
-/// The unit of the kernel's counters, on every device.
+/// The kernel counts I/O in sectors of this size, whatever the device's real sector size.
 const SECTOR_BYTES: f64 = 512.0;
 
 const PROBE_SECONDS: u64 = 2;
@@ -31,7 +31,8 @@ const PROBE_SECONDS: u64 = 2;
 /// advance.
 const PROBE_TOLERANCE: f64 = 1.1;
 
-/// Unmounted and removed on drop, so its users must stop first.
+/// A mounted disk. Dropping it unmounts and removes it, so the processes that use it must stop
+/// first.
 pub(super) struct Disk<'a> {
     throttle: &'a Throttle,
     device: PathBuf,

@@ -1,5 +1,5 @@
-//! A TCP relay with the delay between two zones. It uses threads, because Tokio's timers, and so
-//! [`crate::slow_link`], round each direction's delay up to whole milliseconds.
+//! A TCP relay that adds the network delay between two zones. Unlike [`crate::slow_link`], it uses
+//! threads, because Tokio's timers would round each direction's delay up to whole milliseconds.
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{Ipv4Addr, Shutdown, TcpListener, TcpStream};
@@ -9,8 +9,8 @@ use std::sync::mpsc::sync_channel;
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// Headwater always advertises the port of its internal listener. So a relay must use the same
-/// port, on another host address.
+/// The address on which the relays listen. Headwater always advertises the real port of its
+/// internal listener, so a relay must use the same port on another address.
 pub(super) const RELAY_HOST: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
 
 const ROUND_TRIP: Duration = Duration::from_millis(1);
@@ -50,7 +50,7 @@ impl Link {
         Ok(link)
     }
 
-    /// The sum of both directions.
+    /// Returns the bytes relayed in both directions.
     pub(super) fn relayed_bytes(&self) -> u64 {
         self.state.relayed_bytes.load(Ordering::Relaxed)
     }

@@ -1,4 +1,4 @@
-//! The loads on a cluster, and their floor: the same writes without a broker.
+//! The loads on a cluster, and their baseline, called the floor: the same writes without a broker.
 
 use std::io::Write as _;
 use std::time::{Duration, Instant};
@@ -22,10 +22,10 @@ const PARTITIONS: u32 = 6;
 const RECORD_BYTES: u64 = BULK.records.bytes;
 const BULK_RECORDS: u64 = 120_000;
 
-/// The Java producer's default `linger.ms`.
+/// Interval between the writes of the floor. It equals the Java producer's default `linger.ms`.
 const FLOOR_INTERVAL: Duration = Duration::from_millis(5);
 
-/// A load at a fixed rate, and its columns.
+/// A load at a fixed rate, and the metrics under which its results are reported.
 pub(super) struct Paced {
     per_second: u64,
     seconds: u64,

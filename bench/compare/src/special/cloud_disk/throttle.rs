@@ -14,13 +14,14 @@ pub(super) const BYTES_PER_SECOND: u64 = 125 << 20;
 const V1_ROOT: &str = "/sys/fs/cgroup/blkio";
 const V2_ROOT: &str = "/sys/fs/cgroup";
 
-/// Applies to this process, to the children that it starts later, and to their write-back.
+/// The cgroup setup that enforces the limits. They apply to this process, to the children that it
+/// starts later, and to the write-back of their dirty pages.
 pub(super) enum Throttle {
     /// Cgroup v1 charges write-back and ext4's journal to the root cgroup, so a new cgroup would
     /// not limit a writer that does not sync. The rules are therefore set in the root, each for one
     /// device.
     V1,
-    /// This process is in `group`, and returns to `origin` on drop.
+    /// This process has moved to the cgroup `group`, and returns to `origin` on drop.
     V2 { group: PathBuf, origin: PathBuf },
 }
 
@@ -108,7 +109,8 @@ fn write(file: &Path, text: &str) -> Result<()> {
     fs::write(file, text).with_context(|| format!("cannot write {text} to {}", file.display()))
 }
 
-/// Returns a path relative to the hierarchy's root. Version 2 has an empty `controller`.
+/// Returns the cgroup of `controller` in `memberships`, relative to the hierarchy's root. For
+/// cgroup v2, `controller` is empty.
 fn group_of<'a>(memberships: &'a str, controller: &str) -> Option<&'a str> {
     memberships.lines().find_map(|line| {
         let (controllers, path) = line.split_once(':')?.1.split_once(":/")?;

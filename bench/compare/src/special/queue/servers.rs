@@ -17,8 +17,8 @@ use crate::systems::{
 
 /// The name of the topic and of its queue.
 const QUEUE: &str = "jobs";
-/// NATS gets this fraction of the jobs. It has no batches, so a full run would take several times
-/// as long.
+/// The number of jobs is divided by this for NATS. It has no batches, so a full run would take
+/// several times as long.
 const NATS_DIVISOR: u64 = 4;
 
 #[derive(Clone, Copy, PartialEq)]
