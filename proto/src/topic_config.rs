@@ -17,7 +17,8 @@ macro_rules! by_table {
                 }
             }
 
-            /// Sets a setting from its numeric value. Ignores those of `ExtendedTopicConfig`.
+            /// Sets a setting from its numeric value. Does nothing for a setting that belongs to
+            /// `ExtendedTopicConfig`.
             ///
             /// # Errors
             /// If the number does not fit the field. The text is phrased to follow the value in a

@@ -21,7 +21,7 @@ pub struct Token<'a> {
 
 /// The claims that an issuer's tokens must have.
 pub struct Expected<'a> {
-    /// Any one of them suffices.
+    /// The accepted audiences. A token needs only one of them.
     pub audiences: &'a [&'a str],
     pub audience_claim: &'a str,
     pub name_claim: &'a str,

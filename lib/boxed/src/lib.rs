@@ -10,12 +10,13 @@ use syn::{
 };
 
 /// On an async method: the method returns a boxed future. The compiler then builds its state
-/// machine once, instead of once in each crate that awaits it. Each call allocates, so the methods
-/// on the path of a batch stay unboxed.
+/// machine once, instead of once in each crate that awaits it. Each call allocates, so methods that
+/// run for every batch should stay unboxed.
 ///
-/// On an `impl` of an `#[async_trait]` trait: replaces `#[async_trait]`, and behaves the same.
-/// That macro adds bounds such as `'life0: 'async_trait`, and under those the compiler caches no
-/// proof that a type is `Send`. This one moves each body into a method without such bounds.
+/// On an `impl` of an `#[async_trait]` trait: replaces `#[async_trait]`, and behaves the same, but
+/// compiles faster. `#[async_trait]` adds bounds such as `'life0: 'async_trait`, which keep the
+/// compiler from caching its proofs that a type is `Send`. `#[boxed]` moves each body into a method
+/// without such bounds.
 #[proc_macro_attribute]
 pub fn boxed(arguments: TokenStream, item: TokenStream) -> TokenStream {
     syn::parse_macro_input!(arguments as syn::parse::Nothing);
@@ -26,8 +27,8 @@ pub fn boxed(arguments: TokenStream, item: TokenStream) -> TokenStream {
     expanded.unwrap_or_else(Error::into_compile_error).into()
 }
 
-/// Keeps the original method under another name, so that its arguments are dropped in the same
-/// order as in any `async fn`.
+/// Generates a method that returns a boxed future. It calls the original, which is kept under
+/// another name so that its arguments are dropped in the same order as in any `async fn`.
 fn box_method(mut method: ImplItemFn) -> Result<Tokens> {
     let (mut signature, arguments) = forwarding_signature(&method.sig)?;
     let future: Lifetime = parse_quote!('future);
@@ -146,7 +147,7 @@ fn return_box(signature: &mut Signature, future: &Lifetime) {
     };
 }
 
-/// Replaces each omitted lifetime and each `'_` with the result of its function.
+/// A visitor that replaces each omitted lifetime and each `'_` with a lifetime that `F` returns.
 struct NameElided<F>(F);
 
 impl<F: FnMut() -> Lifetime> VisitMut for NameElided<F> {
@@ -168,7 +169,8 @@ impl<F: FnMut() -> Lifetime> VisitMut for NameElided<F> {
         }
     }
 
-    /// A reference in `Fn(&T)` belongs to that call, not to the method.
+    /// Skips the arguments of `Fn(&T)`. Such a reference's lifetime belongs to the closure's call,
+    /// and not to the method.
     fn visit_parenthesized_generic_arguments_mut(
         &mut self,
         _: &mut syn::ParenthesizedGenericArguments,

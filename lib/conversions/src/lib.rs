@@ -14,8 +14,8 @@
 
 /// Declares the trait `Proto`, and implements it for options and vectors.
 ///
-/// Rust lets a crate implement a trait for the types of other crates only if the trait is its own.
-/// So each crate with tables declares its own trait.
+/// The orphan rule lets a crate implement a trait for the types of other crates only if the trait
+/// is its own. So each crate that uses these macros declares its own `Proto`.
 #[macro_export]
 macro_rules! proto_trait {
     ($visibility:vis) => {
@@ -121,8 +121,8 @@ macro_rules! pair {
     };
 }
 
-/// Protobuf makes every field that holds a message optional. This lets a mandatory value fill such
-/// a field: `Type => Message`. [`message!`] and [`oneof!`] call it for their messages.
+/// Lets a mandatory value fill a protobuf field that holds a message, which is always optional:
+/// `Type => Message`. [`message!`] and [`oneof!`] call this macro for their messages.
 ///
 /// An absent field is an error. The option `absent: result` names another error, or a message to
 /// decode instead.

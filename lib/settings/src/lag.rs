@@ -35,8 +35,8 @@ impl LagTotal {
         self.unknown_count == 0
     }
 
-    /// Returns the total, or a lower bound if that is above 0. So 0 always means that nothing is
-    /// unread.
+    /// Returns the total, or a lower bound if some partitions are unknown. A lower bound of 0
+    /// becomes `None`, so `Some(0)` always means that nothing is unread.
     pub fn value(self) -> Option<u64> {
         (self.is_complete() || self.known > 0).then_some(self.known)
     }

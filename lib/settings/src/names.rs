@@ -158,7 +158,8 @@ impl TopicName {
         TopicName(Arc::from(TopicName::GROUPS))
     }
 
-    /// Returns the start of the range of names with this prefix. It need not be a valid name.
+    /// Returns a value that sorts at or before every name with this prefix, for range lookups. It
+    /// need not be a valid name.
     pub fn lower_bound(prefix: &str) -> TopicName {
         TopicName(prefix.into())
     }

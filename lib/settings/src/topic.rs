@@ -53,7 +53,7 @@ pub struct Setting {
     /// Its path in the `spec` of a `Topic` resource, and in a `Cluster`'s `topicDefaults` if that
     /// has the field.
     pub field: &'static str,
-    /// Its name for Kafka clients, if they can set it.
+    /// The setting's name for Kafka clients, if they can set it.
     pub kafka: Option<&'static str>,
     /// The minimum feature level for setting it, because older brokers would drop it.
     pub level: u32,
@@ -61,8 +61,8 @@ pub struct Setting {
 
 /// Invokes a macro with every setting, in API order: its name, its type in the broker, its field
 /// number in the API and in persisted metadata, its help text, and the remaining fields of its
-/// [`Setting`]. With `[]` as a second argument, it passes only those of the API's `TopicConfig`,
-/// which cannot grow (ADR 44).
+/// [`Setting`]. With `[]` as a second argument, it passes only the settings in the API's
+/// `TopicConfig`. That message cannot gain fields (ADR 44), so newer settings are not in it.
 #[macro_export]
 macro_rules! topic_settings {
     ($macro:ident) => {

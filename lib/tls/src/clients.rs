@@ -18,8 +18,9 @@ use crate::{Pem, TlsError, fingerprint, provider};
 pub struct ClientAuthorities {
     pem: Pem,
     pub(crate) verifier: Arc<dyn ClientCertVerifier>,
-    /// A verifier for each single CA, with a fingerprint of the CA's name and key. A renewed CA
-    /// keeps that fingerprint.
+    /// A separate verifier for each CA, to find out which one has issued a certificate. Each is
+    /// paired with a fingerprint of the CA's name and key, which stays the same if the CA is
+    /// renewed.
     single: Vec<(String, Arc<dyn ClientCertVerifier>)>,
     /// The subject of each CA.
     pub subjects: Vec<String>,
@@ -73,13 +74,13 @@ impl ClientAuthorities {
         })
     }
 
-    /// Whether one of the CAs is this [`ClientCertificate::authority`].
+    /// Whether one of the CAs has this fingerprint; see [`ClientCertificate::authority`].
     pub fn contains(&self, authority: &str) -> bool {
         self.single.iter().any(|(id, _)| id == authority)
     }
 }
 
-/// Returns the cause of a failed handshake, if that is the client's certificate.
+/// If a handshake has failed because of the client's certificate, describes what is wrong with it.
 pub fn certificate_rejection(error: &io::Error) -> Option<String> {
     use CertificateError as E;
     let rustls::Error::InvalidCertificate(error) = error.get_ref()?.downcast_ref()? else {
@@ -96,7 +97,7 @@ pub fn certificate_rejection(error: &io::Error) -> Option<String> {
         | E::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
             "has an unsupported signature algorithm; sign it with SHA-256 or SHA-384"
         }
-        // rustls has no variants for these.
+        // rustls has no error variants for the following cases, so match their text.
         E::Other(other) if other.to_string().contains("UnsupportedCertVersion") => {
             "is not X.509 version 3; issue it with extensions"
         }
@@ -117,13 +118,13 @@ impl PartialEq for ClientAuthorities {
 /// The facts of a verified client certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientCertificate {
-    /// The client's name. It is the certificate's only URI name, and `None` if there are several.
-    /// Without a URI name, it is the only common name, the whole subject if there are several
-    /// common names, or the first DNS name if there is none.
+    /// The client's name. If the certificate has URI names, it is the only one, or `None` if there
+    /// are several. Otherwise it depends on the number of common names: with one, it is that name;
+    /// with several, the whole subject; and with none, the first DNS name.
     pub name: Option<String>,
-    /// The names that Kafka's ACLs use for it.
+    /// The names by which Kafka's ACLs may refer to this client.
     pub subjects: Vec<String>,
-    /// Identifies the CA that vouches for it.
+    /// The fingerprint of the CA that vouches for the certificate.
     pub authority: String,
     /// Seconds since the Unix epoch.
     pub not_after: i64,

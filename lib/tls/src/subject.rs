@@ -1,4 +1,5 @@
-//! Writes a certificate's subject as Java does (RFC 2253), which is its principal in Kafka.
+//! Formats a certificate's subject as Java does (RFC 2253). Kafka uses that text as the client's
+//! principal.
 
 use x509_parser::asn1_rs::ToDer as _;
 use x509_parser::x509::{AttributeTypeAndValue, X509Name};

@@ -10,12 +10,12 @@ use crate::header::CONTROL;
 use crate::limits::FILLER_OFFSETS_MAX;
 use crate::{Batch, BatchHeader, LeaderEpoch, Offset, ProducerIdentity, Record, varint};
 
-/// Version 0 and type 100, which Kafka does not use.
+/// The key of a filler's control record: version 0 and type 100. Kafka does not use that type.
 const CONTROL_KEY: &[u8] = &[0, 0, 0, 100];
 
 impl BatchHeader {
-    /// Encodes a batch without records at this batch's last offset, as Kafka's cleaner leaves them.
-    /// It is for Kafka's clients only: [`BatchHeader::decode`] rejects it.
+    /// Encodes a batch without records at this batch's last offset, like those that Kafka's cleaner
+    /// leaves behind. The result is only for Kafka's clients: [`BatchHeader::decode`] rejects it.
     pub fn to_empty_kafka_batch(&self) -> [u8; BatchHeader::SIZE_BYTES] {
         let mut header = BatchHeader {
             base_offset: self.last_offset(),

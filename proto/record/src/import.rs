@@ -1,5 +1,5 @@
-//! Reads the batches of another cluster, which [`BatchHeader::decode`] may reject: Kafka's cleaner
-//! leaves batches without records, and sets a further attribute.
+//! Reads the batches of another cluster. [`BatchHeader::decode`] may reject those, because Kafka's
+//! cleaner leaves batches without records, and sets the delete horizon attribute.
 
 use std::ops::Range;
 
@@ -20,11 +20,11 @@ const PRODUCER: Range<usize> = 43..57;
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct SourceBatch {
-    /// Never empty.
+    /// The offsets that the batch covers. The range is never empty.
     pub offsets: Range<Offset>,
-    /// The source's epoch, or -1.
+    /// The leader epoch at the source, or -1.
     pub leader_epoch: i32,
-    /// Has the id -1 without a producer.
+    /// The batch's producer. Its id is -1 if the batch has none.
     pub producer: ProducerIdentity,
     attributes: u16,
     record_count: i32,
@@ -114,7 +114,8 @@ impl SourceBatch {
         self.is_transactional() && self.attributes & CONTROL != 0
     }
 
-    /// Copies the record bytes into a plain batch at the same offsets. Fails without records.
+    /// Copies the record bytes into a non-transactional batch with the same offsets, and with
+    /// `producer` as its producer. Fails if the batch has no records.
     pub fn to_batch(&self, producer: Option<ProducerIdentity>) -> Result<Batch, RecordError> {
         let mut bytes = self.bytes.to_vec();
         let attributes = self.attributes & !(TRANSACTIONAL | DELETE_HORIZON);

@@ -61,6 +61,6 @@ pub(crate) const SNAPPY_RATIO_MAX: usize = 22;
 pub const ZSTD_WINDOW_LOG_MAX: u32 = 27;
 
 /// Maximum number of bytes that are decompressed into one buffer to read timestamps. A time lookup
-/// streams a larger batch. The producers that leave the maximum timestamp unset limit their batches
-/// to 1 MB by default.
+/// decompresses a larger batch as a stream. Timestamps are also read if a producer leaves a batch's
+/// maximum timestamp unset, but those producers limit their batches to 1 MB by default.
 pub(crate) const TIMESTAMP_SCAN_BYTES_MAX: usize = 16 * 1024 * 1024;

@@ -5,7 +5,7 @@ use bytes::{Buf as _, BufMut as _, Bytes};
 use crate::header::{CONTROL, TRANSACTIONAL};
 use crate::{Batch, BatchBuilder, BatchHeader, Compression, Offset, ProducerIdentity, Record};
 
-/// Kafka's version and coordinator epoch, both 0.
+/// The value of a Kafka marker: a version and a coordinator epoch, both 0 here.
 const KAFKA_VALUE: [u8; 6] = [0; 6];
 const VALUE_BYTES: usize = KAFKA_VALUE.len() + 3 * size_of::<u64>();
 

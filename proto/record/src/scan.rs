@@ -10,7 +10,7 @@ pub(crate) struct ScannedRecord {
     pub(crate) offset_delta: u32,
     pub(crate) timestamp_ms: i64,
     pub(crate) has_key: bool,
-    /// Excludes the length prefix.
+    /// The size of the record without its length prefix.
     pub(crate) size_bytes: usize,
 }
 

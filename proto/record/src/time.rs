@@ -32,9 +32,9 @@ impl Batch {
     /// after `timestamp_ms`. Malformed records are skipped.
     ///
     /// A large batch is decompressed as a stream. If a zstd window or a snappy block exceeds
-    /// `decoded_bytes_max`, the records cannot be examined. If the batch's maximum timestamp
-    /// matches, the result is then its first offset in `offsets`, with that timestamp. So a reader
-    /// may start too early, but misses no record.
+    /// `decoded_bytes_max`, the records cannot be examined, and only the batch's maximum timestamp
+    /// is compared. If that matches, the result is the batch's first offset in `offsets`, with that
+    /// timestamp. So a reader may start too early, but misses no record.
     pub fn find_time(
         &self,
         timestamp_ms: i64,

@@ -155,7 +155,7 @@ fn a_time_lookup_finds_the_record_in_a_batch_above_the_limit_in_every_codec() {
     use Compression::{Gzip, Lz4, Snappy, Zstd};
     use headwater_record::Offset;
 
-    // The window of zstd's default level.
+    // The limit equals the window size of zstd's default level.
     let max = 2 * MIB;
     for codec in [Gzip, Snappy, Lz4, Zstd] {
         let mut builder = BatchBuilder::new(codec);

@@ -14,8 +14,8 @@ use crate::wire::{Field, read};
 use crate::writer::Writer;
 use crate::{ApiKey, Response, messages as ours};
 
-/// Fields of the share APIs, with their defaults, that exist only in versions newer than the
-/// reference's.
+/// Fields of the share APIs that the reference implementation lacks, because they were added in
+/// newer versions. Each is listed with its default value.
 const NEWER_FIELDS: [&str; 4] = [
     "share_acquire_mode: 0,",
     "is_renew_ack: false,",
