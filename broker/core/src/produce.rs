@@ -192,7 +192,8 @@ impl ProduceCursor {
     }
 
     fn take_sequences(&mut self, partition: u32, count: usize) -> ProducerIdentity {
-        let (sequences, index) = (&mut self.sequences, partition as usize);
+        let sequences = &mut self.sequences;
+        let index = partition as usize;
         sequences.resize(sequences.len().max(index + 1), 0);
         let next = sequences.get_mut(index).expect("it was just added");
         let base_sequence = *next as i32;

@@ -54,10 +54,8 @@ fn parse(
     principal: &Principal,
     request: Request<v1::PollRequest>,
 ) -> Result<PollRequest, BrokerError> {
-    let (timeout, origin) = (
-        transport::deadline(request.metadata()),
-        ConnectionInfo::of(&request),
-    );
+    let timeout = transport::deadline(request.metadata());
+    let origin = ConnectionInfo::of(&request);
     let request = request.into_inner();
     if request.leave && request.cursor.is_empty() && request.member_id.is_empty() {
         return Err(BrokerError::invalid(

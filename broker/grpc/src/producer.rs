@@ -30,7 +30,8 @@ impl ProducerService for Service {
         let principal = self.proxied_principal(&request);
         let (metadata, _, request) = request.into_parts();
         let stored = transport::before_timeout(transport::timeout(&metadata), async {
-            let (broker, bytes) = (&self.broker, request.encoded_len());
+            let broker = &self.broker;
+            let bytes = request.encoded_len();
             broker.observe_received(&principal, bytes);
             broker.throttle_received(&principal, bytes).await?;
             let request = CompleteRequest {

@@ -261,7 +261,8 @@ impl PollCall {
                 assignment.partitions.into_iter().map(unknown).collect();
             let is_revoked = |key: &PartitionKey| !positions.contains_key(key);
             let has_revoked = self.cursor.positions.keys().any(is_revoked);
-            (self.cursor.epoch, self.cursor.positions) = (assignment.epoch, positions);
+            self.cursor.epoch = assignment.epoch;
+            self.cursor.positions = positions;
             if planted::substitute(Bug::PollReleasesEarly, false, true) {
                 self.confirmed_epoch = assignment.epoch;
                 return Phase::Heartbeat;

@@ -29,7 +29,8 @@ pub fn keyless_partition(
 /// Returns a partition whose leader is in `rack`, or else any that has a leader. Consecutive turns
 /// rotate through them.
 fn rack_partition(image: &Image, topic: &Topic, rack: &str, turn: u64) -> Option<u32> {
-    let (mut local, mut remote) = (Vec::new(), Vec::new());
+    let mut local = Vec::new();
+    let mut remote = Vec::new();
     for (index, partition) in (0..).zip(&topic.partitions) {
         let leader = partition.leader.and_then(|id| image.broker(id));
         match leader.filter(|it| !it.fenced) {

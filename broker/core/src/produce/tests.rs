@@ -32,7 +32,8 @@ fn grown(image: &Image, partitions: u32) -> Image {
 #[test]
 fn a_repeated_request_has_the_same_batches_after_partitions_were_added() {
     let before = with_orders(2);
-    let (after, cursor) = (grown(&before, 7), first_cursor(&before));
+    let after = grown(&before, 7);
+    let cursor = first_cursor(&before);
     let (repeated, next) = plan(&cursor, &after);
     assert_eq!(repeated, plan(&cursor, &before).0);
     let (later, _) = plan(&next, &after);

@@ -83,7 +83,9 @@ impl<'a> Visitor<'a> for SplitRecords {
     }
 
     fn visit_map<A: MapAccess<'a>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-        let (mut fields, mut bytes, mut records) = (Vec::new(), 0, None);
+        let mut fields = Vec::new();
+        let mut bytes = 0;
+        let mut records = None;
         while let Some((name, value)) = map.next_entry::<String, &RawValue>()? {
             if self.0 && name == "records" {
                 if records.replace(value).is_some() {
@@ -173,10 +175,8 @@ pub(super) fn print(
             Ok(serde_json::to_vec(&WithRecords { fields, records })?)
         }
         _ => {
-            let (message, mut text) = (
-                DynamicMessage::decode(descriptor.clone(), encoded)?,
-                Vec::new(),
-            );
+            let message = DynamicMessage::decode(descriptor.clone(), encoded)?;
+            let mut text = Vec::new();
             message
                 .serialize_with_options(&mut serde_json::Serializer::new(&mut text), &options())?;
             Ok(text)

@@ -220,7 +220,8 @@ pub(super) struct JsonRecord<'a> {
 
 impl Serialize for JsonRecord<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let (record, key_format) = (self.record, self.format.for_keys());
+        let record = self.record;
+        let key_format = self.format.for_keys();
         let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("partition", &record.partition)?;
         map.serialize_entry("offset", &record.offset.to_string())?;

@@ -158,7 +158,9 @@ async fn read_chunks(
     broker: &Broker,
     tenant: &Tenant,
 ) -> Result<(Bytes, Vec<Reservation>), Status> {
-    let (mut joined, mut memory, mut missing) = (Vec::new(), Vec::new(), 0);
+    let mut joined = Vec::new();
+    let mut memory = Vec::new();
+    let mut missing = 0;
     while let Some(frame) = body.frame().await {
         let mut bytes = frame?.into_data().unwrap_or_default();
         if missing == 0 {

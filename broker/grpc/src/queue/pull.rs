@@ -81,7 +81,9 @@ impl Pulled {
 impl Worker {
     /// Locks up to `records_max` records. Cancel safe.
     pub(super) async fn fetch(&self, records_max: usize) -> Result<Pulled, BrokerError> {
-        let (broker, principal, token) = (&self.broker, &self.principal, Uuid::new_v4());
+        let broker = &self.broker;
+        let principal = &self.principal;
+        let token = Uuid::new_v4();
         let request = QueueFetch {
             group: self.queue.clone(),
             holder: Holder {

@@ -203,10 +203,8 @@ impl WorkerStream {
         let Ok(slot) = self.events.reserve().await else {
             return future::pending().await;
         };
-        let (records_max, started) = (
-            RECEIVE_DELIVERIES_PER_MESSAGE_MAX.min(*self.credit.borrow()),
-            Instant::now(),
-        );
+        let records_max = RECEIVE_DELIVERIES_PER_MESSAGE_MAX.min(*self.credit.borrow());
+        let started = Instant::now();
         let pulled = self.worker.fetch(records_max).await?;
         let count = pulled.response.deliveries.len();
         self.credit.send_modify(|it| *it -= count);

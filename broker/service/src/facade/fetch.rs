@@ -118,7 +118,8 @@ fn skip_fillers(reads: &mut [PartitionRead]) -> bool {
     }
     let mut has_skipped = false;
     for PartitionRead { entry, fetched } in reads {
-        let (next_offset, bounds) = (fetched.next_offset, fetched.bounds);
+        let next_offset = fetched.next_offset;
+        let bounds = fetched.bounds;
         if let Some((_, from)) = entry
             && *from < next_offset
             && bounds.is_some_and(|bounds| next_offset < bounds.read_end())
@@ -220,7 +221,8 @@ impl Broker {
         mut request: FetchRequest,
     ) -> (Vec<FetchedPartition>, ResponseMemory) {
         request.bytes_max = request.bytes_max.min(self.settings.limits.fetch_bytes_max);
-        let (bytes_max, batch_bytes_max) = (request.bytes_max, self.batch_bytes_max(&request));
+        let bytes_max = request.bytes_max;
+        let batch_bytes_max = self.batch_bytes_max(&request);
         let reserve = || {
             self.memory
                 .responses
@@ -292,7 +294,8 @@ impl Broker {
                 progress.add(fetched, entry.as_ref().map_or(0, |(it, _)| it.bytes_max));
             }
             if progress.is_complete() || failed || is_expired {
-                let (responses, mut bytes) = (&self.memory.responses, traffic.bytes);
+                let responses = &self.memory.responses;
+                let mut bytes = traffic.bytes;
                 let mut is_covered = bytes <= memory.bytes() || responses.cover(&mut memory, bytes);
                 if is_covered && reads.iter().any(|read| read.needs_decoding(format)) {
                     (reads, bytes) = self
@@ -393,7 +396,8 @@ impl Broker {
         let Ok(published) = partition.published() else {
             return true;
         };
-        let (key, broker_id) = (partition.handle.key, self.identity.broker_id);
+        let key = partition.handle.key;
+        let broker_id = self.identity.broker_id;
         published.view.is_damaged()
             && self
                 .image()

@@ -92,10 +92,8 @@ impl Broker {
     pub async fn produce(&self, principal: &Principal, request: ProduceRequest) -> ProduceResult {
         let topic = request.partition.topic().clone();
         let partition = request.partition.key().index;
-        let (records, bytes) = (
-            request.batch.header().record_count,
-            request.batch.bytes().len(),
-        );
+        let records = request.batch.header().record_count;
+        let bytes = request.batch.bytes().len();
         let memory = self.memory.ingest.charge(principal.tenant(), bytes);
         let (sender, response) = oneshot::channel();
         self.append(request, ReplyRoute::Call(sender), memory);
@@ -125,7 +123,8 @@ impl Broker {
     /// the current level, and all brokers support the level that has a higher limit. The producer's
     /// retry then succeeds.
     fn raise_producer_limit(&self, rejection: &Rejection) {
-        let (image, level) = (self.image(), KAFKA_LEVEL);
+        let image = self.image();
+        let level = KAFKA_LEVEL;
         let should_raise = matches!(rejection, Rejection::TooManyProducers { .. })
             && image.feature_level() < level
             && image.brokers().all(|it| it.feature_level_max >= level);
@@ -180,7 +179,8 @@ impl Broker {
                 partition.handle.append(append, reply);
             }
             Route::Remote(remote) => {
-                let (leader, key) = (remote.leader, remote.key);
+                let leader = remote.leader;
+                let key = remote.key;
                 self.observe_forwarded(leader, append.batch.bytes().len());
                 self.forwarding().append(leader, key, append, reply);
             }

@@ -159,7 +159,8 @@ impl PollCursor {
     }
 
     pub(super) fn record_join(&mut self, join: &Join, join_epoch: GroupEpoch) {
-        (self.join_checksum, self.join_epoch) = (Some(join_checksum(join)), join_epoch);
+        self.join_checksum = Some(join_checksum(join));
+        self.join_epoch = join_epoch;
     }
 
     pub fn to_bytes(&self) -> Bytes {

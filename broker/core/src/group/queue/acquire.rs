@@ -46,7 +46,8 @@ impl Partition {
         settings: &QueueSettings,
         now_ms: u64,
     ) -> Vec<AcquiredRange> {
-        let (read, records_max) = (request.read, u64::from(request.records_max));
+        let read = request.read;
+        let records_max = u64::from(request.records_max);
         if Some(read.leader_epoch) != self.leader_epoch || read.offsets.start > self.status.end {
             return Vec::new();
         }

@@ -72,7 +72,8 @@ impl Broker {
         };
         let mut queue: VecDeque<_> = cold.iter().map(|read| read.cold_range()).collect();
         queue.extend(upcoming.iter().cloned().map(Some));
-        let (deadline, mut largest_bytes) = (Instant::now() + COLD_FETCH_TIME_MAX, 0);
+        let deadline = Instant::now() + COLD_FETCH_TIME_MAX;
+        let mut largest_bytes = 0;
         // Advance the read-ahead window only when a read has to wait. Advancing it after every read
         // would delay a response whose chunks are all cached.
         let mut window_read_bytes = None;

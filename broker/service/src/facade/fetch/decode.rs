@@ -288,7 +288,8 @@ mod tests {
 
     /// Builds consecutive batches starting at offset 0.
     fn batches(compression: Compression, batches: &[&[Record]]) -> Bytes {
-        let (mut bytes, mut at) = (Vec::new(), Offset::ZERO);
+        let mut bytes = Vec::new();
+        let mut at = Offset::ZERO;
         for records in batches {
             let mut builder = BatchBuilder::new(compression);
             records

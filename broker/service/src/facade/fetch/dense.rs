@@ -27,7 +27,8 @@ pub(super) fn split_at_gaps(
     budget: &mut DecodeBudget,
 ) -> Result<DenseBatches, UndecodableBatch> {
     let mut dense = Vec::new();
-    let (mut covered_end, mut leader_epoch) = (from, LeaderEpoch::default());
+    let mut covered_end = from;
+    let mut leader_epoch = LeaderEpoch::default();
     let mut next_offset = None;
     for batch in headwater_record::batches(stored) {
         let range = covered_end..covered_end;

@@ -15,7 +15,8 @@ pub(super) fn read_all(
     mut reads: Vec<PartitionRead>,
     bytes_max: usize,
 ) -> (Vec<PartitionRead>, ReadTotals) {
-    let (mut total, mut discarded_bytes) = (ReadTotals::default(), 0);
+    let mut total = ReadTotals::default();
+    let mut discarded_bytes = 0;
     for read in &mut reads {
         let remaining = bytes_max.saturating_sub(total.bytes);
         // Stop early. Otherwise a nearly full response would read and discard a batch from every
@@ -71,7 +72,8 @@ pub(super) fn read_now(
     tails: &TailCache,
 ) -> Option<ReadTotals> {
     let mut slices = Vec::with_capacity(reads.len());
-    let (mut bytes_read, mut partitions_read) = (0, 0);
+    let mut bytes_read = 0;
+    let mut partitions_read = 0;
     for read in &*reads {
         let Some((entry, from)) = &read.entry else {
             slices.push(None);

@@ -80,7 +80,8 @@ async fn acquire_if_starved<'a>(
 impl Broker {
     /// Returns the largest batch size that the requested topics accept.
     pub(super) fn batch_bytes_max(&self, request: &FetchRequest) -> usize {
-        let (image, defaults) = (self.image(), self.settings.topics.effective());
+        let image = self.image();
+        let defaults = self.settings.topics.effective();
         let mut previous = None;
         let ids = request
             .entries
@@ -96,10 +97,8 @@ impl Broker {
     /// Waits until `bytes` of response memory are reserved. Returns `false` after a timeout, or
     /// when the broker shuts down.
     pub(super) async fn wait_for_memory(&self, memory: &mut ResponseMemory, bytes: usize) -> bool {
-        let (reserved, mut draining) = (
-            self.memory.responses.wait_for(memory, bytes),
-            self.draining(),
-        );
+        let reserved = self.memory.responses.wait_for(memory, bytes);
+        let mut draining = self.draining();
         tokio::select! {
             reserved = timeout(MEMORY_WAIT_MAX, reserved) => reserved.is_ok(),
             _ = draining.wait_for(|draining| *draining) => false,

@@ -43,7 +43,8 @@ impl Broker {
             // than the wait for a permit.
             let head = self.tier_head(partition).ok_or(not_in_tier)?;
             let limit = bounds.read_end().min(head.end);
-            let (tier, number) = (&tier.tier, head.number);
+            let tier = &tier.tier;
+            let number = head.number;
             match partition.isolation {
                 Isolation::Committed => {
                     tier.read_committed(key, number, from, limit, bytes_max)
@@ -77,7 +78,8 @@ impl Broker {
             })
         });
         let plan = tier.tier.plan_read_ahead(&mut positions, read_bytes as u64);
-        let (tier, clock) = (tier.tier.clone(), self.clock.clone());
+        let tier = tier.tier.clone();
+        let clock = self.clock.clone();
         tokio::spawn(async move {
             let now_ms = || clock.now().monotonic_ms;
             drop(timeout(TIER_READ_TIMEOUT, tier.read_ahead(plan, &now_ms)).await);
@@ -115,7 +117,8 @@ impl Broker {
             let Some(head) = self.tier_head(partition) else {
                 return Ok(None);
             };
-            let (tier, number) = (&tier.tier, head.number);
+            let tier = &tier.tier;
+            let number = head.number;
             tier.find_time_with(
                 key,
                 number,
@@ -140,7 +143,8 @@ impl Broker {
         partition: &PartitionRef,
         requested: LeaderEpoch,
     ) -> Result<EpochHistory, BrokerError> {
-        let (mut history, key) = (partition.local_epochs()?, partition.handle.key);
+        let mut history = partition.local_epochs()?;
+        let key = partition.handle.key;
         let head = self
             .image()
             .partition(key)
@@ -158,7 +162,8 @@ impl Broker {
     }
 
     fn tier_error(&self, partition: &PartitionRef, source: TierError) -> BrokerError {
-        let (topic, number) = (partition.topic.to_string(), partition.partition);
+        let topic = partition.topic.to_string();
+        let number = partition.partition;
         let is_missing = matches!(
             source,
             TierError::DataLoss { .. } | TierError::Damaged { .. }

@@ -129,7 +129,8 @@ impl Poller<'_> {
     /// Fails a member's first call if a subscribed topic is missing, because its name is probably
     /// misspelt.
     async fn check_topics(&mut self) -> Result<(), BrokerError> {
-        let (broker, principal) = (self.broker, self.principal);
+        let broker = self.broker;
+        let principal = self.principal;
         let topics = self.request.join.subscription.topics();
         let missing = || {
             let image = broker.image();
@@ -217,7 +218,9 @@ impl Poller<'_> {
     }
 
     fn route(&self, key: PartitionKey) -> Result<Route, BrokerError> {
-        let (broker, principal, image) = (self.broker, self.principal, self.broker.image());
+        let broker = self.broker;
+        let principal = self.principal;
+        let image = self.broker.image();
         let topic = image.topic_by_id(TopicId(key.topic));
         let topic = topic.ok_or(Rejection::UnknownPartition { partition: key })?;
         broker.authorize(principal, Action::Read, Resource::Topic(&topic.name))?;
@@ -226,7 +229,8 @@ impl Poller<'_> {
     }
 
     async fn resolve(&mut self, starts: Vec<(PartitionKey, Start)>) -> Result<(), BrokerError> {
-        let (mut keys, mut queries) = (Vec::new(), Vec::new());
+        let mut keys = Vec::new();
+        let mut queries = Vec::new();
         for (key, start) in starts {
             let position = match start {
                 Start::Requested => self.request.start,
@@ -254,7 +258,8 @@ impl Poller<'_> {
 
     /// Reads once. Waits for records no longer than until the next heartbeat is due.
     async fn read(&mut self, remaining: Duration) -> Result<(), BrokerError> {
-        let (mut routes, skipped) = (Vec::new(), std::mem::take(&mut self.unavailable));
+        let mut routes = Vec::new();
+        let skipped = std::mem::take(&mut self.unavailable);
         let reads = self.call.cursor.reads();
         for (key, offset) in reads.into_iter().filter(|it| !skipped.contains(&it.0)) {
             match self.route(key) {
@@ -283,7 +288,8 @@ impl Poller<'_> {
         }
         let fetch = self.fetch_request(&routes, wait);
         let (fetched, memory) = self.broker.read_uncharged(self.principal, fetch).await;
-        let (mut capacity, mut out_of_range) = (self.request.records_max, Vec::new());
+        let mut capacity = self.request.records_max;
+        let mut out_of_range = Vec::new();
         for ((route, offset), mut fetched) in routes.into_iter().zip(fetched) {
             let key = route.key();
             match fetched.result {

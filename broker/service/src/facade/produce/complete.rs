@@ -102,7 +102,8 @@ impl Broker {
         let append = |part| self.append_part(principal, &name, part, &wait);
         let results = join_all(batches.iter().map(append)).await;
         let mut locations = vec![(0, Offset::ZERO); request.records.len()];
-        let (mut stored_partitions, mut errors) = (Vec::new(), Vec::new());
+        let mut stored_partitions = Vec::new();
+        let mut errors = Vec::new();
         for (part, result) in batches.iter().zip(results) {
             match result {
                 Ok(base_offset) => {
@@ -171,7 +172,8 @@ impl Broker {
         let encode = |part: Part| {
             let records = take_records(&mut request.records, &part.indexes);
             let (batch, duplicate_match) = self.encode(records, compression, part.producer)?;
-            let (got, max) = (batch.bytes().len(), config.message_bytes_max as usize);
+            let got = batch.bytes().len();
+            let max = config.message_bytes_max as usize;
             let checked = if got > max {
                 Err(Rejection::TooLarge { got, max })
             } else if has_append_time {
