@@ -50,11 +50,19 @@ impl Queue {
         self.worker = Some(Driver::start(self.sdk, site, &arguments, &self.events));
     }
 
+    /// Spreads the values over the partitions.
     async fn produce(&self, values: &[impl AsRef<str>]) {
+        self.produce_to(None, values).await;
+    }
+
+    async fn produce_to(&self, partition: Option<u32>, values: &[impl AsRef<str>]) {
         let producer = self.client.producer(ProducerConfig::new()).unwrap();
         let mut deliveries = Vec::new();
         for value in values.iter().map(|it| it.as_ref().to_owned()) {
-            let record = ProducerRecord::new(self.name.as_str(), value.clone()).key(value);
+            let mut record = ProducerRecord::new(self.name.as_str(), value.clone()).key(value);
+            if let Some(partition) = partition {
+                record = record.partition(partition);
+            }
             deliveries.push(producer.send(record).await.unwrap());
         }
         try_join_all(deliveries).await.unwrap();
@@ -194,7 +202,8 @@ async fn a_job_that_crashes_its_worker_is_the_only_dead_letter() {
     stop_all(&mut queues);
     let mut jobs = ["wait"; 8];
     jobs[3] = "crash";
-    join_all(queues.iter().map(|it| it.produce(&jobs))).await;
+    // One pull then takes them all. From two partitions, the others could finish before the crash.
+    join_all(queues.iter().map(|it| it.produce_to(Some(0), &jobs))).await;
     // One crash for each of the two deliveries.
     for _ in 0..2 {
         queues.iter_mut().for_each(|it| it.restart(&site));
