@@ -32,6 +32,11 @@ type confirmation struct {
 
 func (a *acknowledger) send(entry *v1.Acknowledgement) *confirmation {
 	result := &confirmation{entry: entry, done: make(chan struct{})}
+	a.enqueue(result)
+	return result
+}
+
+func (a *acknowledger) enqueue(result *confirmation) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.pending = append(a.pending, result)
@@ -43,7 +48,6 @@ func (a *acknowledger) send(entry *v1.Acknowledgement) *confirmation {
 			}
 		}()
 	}
-	return result
 }
 
 func (a *acknowledger) nextBatch() (batch []*confirmation) {

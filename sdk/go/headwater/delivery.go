@@ -32,7 +32,7 @@ type Delivery struct {
 	ending  sync.Once
 	ended   chan struct{}
 	outcome *confirmation
-	// Ends once the outcome is confirmed, or with the cause ErrLockLost.
+	// Ends once the handler has returned and its outcome is confirmed, or with the cause ErrLockLost.
 	settled context.Context
 	settle  context.CancelCauseFunc
 	// Nil while the delivery waits for its turn.
@@ -78,13 +78,23 @@ func (d *Delivery) acknowledge(ctx context.Context, entry *v1.Acknowledgement) e
 // end sends the outcome if it is the first, and returns the confirmation of the first.
 func (d *Delivery) end(entry *v1.Acknowledgement) *confirmation {
 	d.ending.Do(func() {
-		close(d.ended)
 		entry.Receipt = d.receipt
 		// Invalid UTF-8 would fail the whole request.
 		entry.Reason = strings.ToValidUTF8(entry.Reason[:min(len(entry.Reason), reasonBytesMax)], "?")
-		d.outcome = d.worker.outcomes.send(entry)
+		d.outcome = &confirmation{entry: entry, done: make(chan struct{})}
+		close(d.ended)
+		d.worker.outcomes.enqueue(d.outcome)
 	})
 	return d.outcome
+}
+
+// awaitUnlock returns once the lock is lost or the outcome has a response, even if the handler continues.
+func (d *Delivery) awaitUnlock() {
+	select {
+	case <-d.settled.Done():
+	case <-d.ended:
+		<-d.outcome.done
+	}
 }
 
 // renew returns when the delivery has an outcome, or its lock is lost.

@@ -108,7 +108,7 @@ func (w *Worker) dispatch(ctx context.Context, handle Handler) error {
 	defer context.AfterFunc(w.lifetime, func() { time.AfterFunc(lastPullTimeout, abandon) })()
 	var processing sync.WaitGroup
 	defer processing.Wait()
-	// The started jobs that still have their locks. A handler that hangs leaves this when it loses its lock.
+	// The started jobs that still have their locks. A handler that hangs leaves this when its lock ends.
 	var locked sync.WaitGroup
 
 	if err := w.resolveTopicPrefix(pulls); err != nil && pulls.Err() == nil {
@@ -139,7 +139,7 @@ func (w *Worker) dispatch(ctx context.Context, handle Handler) error {
 				locked.Wait()
 			}
 			held <- struct{}{}
-			locked.Go(func() { <-delivery.settled.Done() })
+			locked.Go(delivery.awaitUnlock)
 			processing.Go(func() {
 				defer func() { <-held }()
 				w.process(handle, delivery)

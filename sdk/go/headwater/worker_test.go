@@ -185,6 +185,32 @@ func TestASuspectDoesNotWaitForAHandlerThatHasLostItsLock(t *testing.T) {
 	})
 }
 
+func TestASuspectDoesNotWaitForAHandlerWhoseOutcomeIsConfirmed(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		pulled, finish := make(chan struct{}), make(chan struct{})
+		result := f.work(&WorkerOptions{Concurrency: 2}, func(ctx context.Context, job *Delivery) error {
+			if job.Offset == 0 {
+				<-pulled
+				equal(f, job.Accept(ctx), nil)
+				<-finish
+				equal(f, ctx.Err(), nil)
+			}
+			return nil
+		})
+		respond[v1.PullRequest](f, deliveries(0))
+		pull := f.receive(&v1.PullRequest{})
+		close(pulled)
+		f.confirm("ACCEPT")
+		suspect := deliveries(1)
+		suspect.RunAlone = true
+		pull.result <- suspect
+		f.confirm("ACCEPT")
+		respond[v1.PullRequest](f, rejection(codes.NotFound, "GROUP_NOT_FOUND"))
+		close(finish)
+		equal(f, Reason(<-result), "GROUP_NOT_FOUND")
+	})
+}
+
 func TestAStoppingWorkerAbandonsAPullWithoutAResponse(t *testing.T) {
 	withCluster(t, Config{}, func(f *fakeCluster) {
 		ctx, cancel := context.WithTimeout(f.Context(), time.Second)
