@@ -44,6 +44,8 @@ type assignedPartition struct {
 
 	// The offsets after the last record that is received, delivered and finished.
 	fetched, position, processed int64
+	// The highest position before the last rewind or seek.
+	reached int64
 	// The offset to commit, the one that the broker has, and the last that it has refused.
 	target, committed, refused int64
 	// The value of committed when the ownership began to end.
@@ -325,7 +327,11 @@ func (g *Group) announce(ctx context.Context) error {
 func (g *Group) inheritProgress(p *assignedPartition) {
 	former := g.former[p.partitionKey]
 	delete(g.former, p.partitionKey)
-	if former == nil || former.topicID != p.topicID || p.position < former.committedAtEnd || p.position >= former.target {
+	if former == nil || former.topicID != p.topicID {
+		return
+	}
+	p.reached = max(former.reached, former.position)
+	if p.position < former.committedAtEnd || p.position >= former.target {
 		return
 	}
 	p.position = former.target

@@ -58,13 +58,20 @@ func (g *Group) owned() []*assignedPartition {
 
 // Commit marks the record and all earlier ones of its partition as processed, and waits for the
 // broker. It never lowers the offset, except after a seek. It fails with NOT_ASSIGNED if the member no
-// longer owns the partition.
+// longer owns the partition, or has not read that far since it got the partition back.
 func (g *Group) Commit(ctx context.Context, record Record) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	name := TopicPartition{record.Topic, record.Partition}
 	for _, p := range g.owned() {
-		if p.isIntroduced && p.matches(name) {
+		// A later record is from an earlier ownership, possibly of a topic that was replaced.
+		if p.isIntroduced && p.matches(name) && record.Offset < max(p.position, p.reached) {
+			if record.Offset == p.position {
+				// The record is due again, for example after its handler's error.
+				p.position++
+				p.processed = p.position
+				g.refetch(p)
+			}
 			g.raiseTarget(p, record.Offset+1)
 			return g.commit(ctx, []*assignedPartition{p})
 		}

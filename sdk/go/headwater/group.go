@@ -123,7 +123,8 @@ func (g *Group) validate() error {
 // Each calls handle for every record, and commits those for which it returned nil. It returns nil once
 // the member is closed, or else the error of handle, ctx, a hook or the broker. It stops between records.
 //
-// After an error or a panic, that record is the next one delivered from its partition.
+// After an error or a panic, that record is the next one delivered from its partition, unless
+// [Group.Commit] skips it.
 func (g *Group) Each(ctx context.Context, handle func(Record) error) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -204,6 +204,7 @@ func (g *Group) rewind() {
 	for _, p := range g.unfinished {
 		p.isUnfinished = false
 		if resumed := max(p.processed, p.target); resumed < p.position {
+			p.reached = max(p.reached, p.position)
 			p.position = resumed
 			g.refetch(p)
 		}

@@ -150,6 +150,7 @@ func (g *Group) onSought(request *seekRequest, sought *v1.ConsumeSought) {
 }
 
 func (g *Group) jump(p *assignedPartition, offset int64) {
+	p.reached = max(p.reached, p.position)
 	p.position = offset
 	p.processed = offset
 	p.hasPosition = true
