@@ -12,7 +12,8 @@ spec:
     limits: {memory: 2Gi}
   pod:
     topologySpreadConstraints:
-      # A broker waits for a node rather than share a zone while another zone has no broker.
+      # Brokers spread over the zones that have a Node. If a zone's last Node is deleted, two brokers
+      # share a zone. To make the third wait for a node instead, add `minDomains: 3`.
       - maxSkew: 1
         topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: DoNotSchedule
