@@ -105,20 +105,17 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
    * Yields non-empty batches, and closes the consumer when the loop ends. Requesting a batch commits the previous one.
    * After a `break`, a `return` or an exception, the current batch is not committed, unless the body has committed it.
    */
-  async *[Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord[], void> {
-    if (this.#closing) throw closed("consumer");
-    if (this.#feed.autoCommit && isCalledByStream()) this.#onReadAhead();
-    let hasFailed = false;
-    let batch: ConsumerRecord[] = [];
-    try {
-      while ((batch = await this.#nextBatch(Infinity)).length > 0) yield batch;
-    } catch (error) {
-      hasFailed = true;
-      throw error;
-    } finally {
-      if (this.#hasUnfinishedBatch) this.#feed.takeBack(batch);
-      await (hasFailed ? this.#closeAfterFailure() : this.close());
+  [Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord[], void> {
+    const batches = this.#batches();
+    // A generator queues these calls behind a request that waits for records, so a destroyed stream would never close.
+    for (const method of ["return", "throw"] as const) {
+      const end = batches[method].bind(batches) as (argument: unknown) => ReturnType<typeof batches.next>;
+      batches[method] = (argument: unknown) => {
+        if (this.#isReading) this.#stop.abort();
+        return end(argument);
+      };
     }
+    return batches;
   }
 
   /**
@@ -204,6 +201,22 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  async *#batches(): AsyncGenerator<ConsumerRecord[], void> {
+    if (this.#closing) throw closed("consumer");
+    if (this.#feed.autoCommit && isCalledByStream()) this.#onReadAhead();
+    let hasFailed = false;
+    let batch: ConsumerRecord[] = [];
+    try {
+      while ((batch = await this.#nextBatch(Infinity)).length > 0) yield batch;
+    } catch (error) {
+      hasFailed = true;
+      throw error;
+    } finally {
+      if (this.#hasUnfinishedBatch) this.#feed.takeBack(batch);
+      await (hasFailed ? this.#closeAfterFailure() : this.close());
+    }
   }
 
   /** Automatic commits would skip the records that the stream has buffered, so only an explicit option keeps them. */

@@ -71,7 +71,10 @@ for (const [name, pipe] of [
     const { client, topic, fill, committed, warnings } = await start(t);
     await fill(5000);
     const consumer = client.group(topic, topic);
-    await assert.rejects(pipe(consumer, failingSink()), /the disk is full/);
+    const sink = failingSink();
+    // Node 24's `pipeline` does not end a bare iterator that waits, and reports the sink's error only after it.
+    if (name !== "Readable.from") sink.once("error", () => void consumer.close());
+    await assert.rejects(pipe(consumer, sink), /the disk is full/);
     await consumer.close();
     assert.deepEqual(await committed(), [0]);
     assert.match(warnings.join(), /commits nothing.*pipeTo/);
