@@ -5,7 +5,6 @@ package headwater
 
 import (
 	"errors"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -22,8 +21,8 @@ type Client struct {
 	propagator Propagator
 	pipelines  pipelineSet
 	failures   *clientFailures
-	groups     closerSet
-	workers    closerSet
+	groups     openSet[*Group]
+	workers    openSet[*Worker]
 }
 
 // NewClient validates the configuration, which may be nil. The first call connects.
@@ -44,15 +43,17 @@ func NewClient(config *Config) (*Client, error) {
 	}, nil
 }
 
-// Close closes the client's workers, producers, groups and connections, in that order. It returns a
-// [FlushError] for the failed records that no flush has reported, and the errors of [Group.Close].
-// A program that exits without it loses the records that are still queued.
+// Close closes the client's workers, producers, groups and connections, in that order. Before the
+// producers close, the groups stop delivering, and those without a running handler run OnRevoke. It
+// returns a [FlushError] for the failed records that no flush has reported, and the errors of
+// [Group.Close]. A program that exits without it loses the records that are still queued.
 func (c *Client) Close() error {
 	defer c.caller.pool.close()
-	workersErr := c.workers.closeAll()
+	workersErr := c.workers.forAll((*Worker).Close)
+	hooksErr := c.groups.forAll((*Group).halt)
 	c.pipelines.closeAll()
-	groupsErr := c.groups.closeAll()
-	return errors.Join(workersErr, c.failures.close(), groupsErr)
+	groupsErr := c.groups.forAll((*Group).Close)
+	return errors.Join(workersErr, hooksErr, c.failures.close(), groupsErr)
 }
 
 func (c *Client) qualify(topic string) string {
@@ -70,38 +71,38 @@ func (c *Client) splitGroup(group string) (namespace, name string) {
 	return c.namespace, group
 }
 
-type closerSet struct {
+type openSet[T comparable] struct {
 	mu   sync.Mutex
-	open map[io.Closer]struct{}
+	open map[T]struct{}
 }
 
-func (s *closerSet) add(closer io.Closer) {
+func (s *openSet[T]) add(item T) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.open == nil {
-		s.open = map[io.Closer]struct{}{}
+		s.open = map[T]struct{}{}
 	}
-	s.open[closer] = struct{}{}
+	s.open[item] = struct{}{}
 }
 
-func (s *closerSet) remove(closer io.Closer) {
+func (s *openSet[T]) remove(item T) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.open, closer)
+	delete(s.open, item)
 }
 
-// closeAll works concurrently, so that the timeouts of an unreachable cluster do not add up.
-func (s *closerSet) closeAll() error {
+// forAll works concurrently, so that the timeouts of an unreachable cluster do not add up.
+func (s *openSet[T]) forAll(call func(T) error) error {
 	s.mu.Lock()
-	closers := slices.Collect(maps.Keys(s.open))
+	items := slices.Collect(maps.Keys(s.open))
 	s.mu.Unlock()
 
-	errs := make([]error, len(closers))
-	var closing sync.WaitGroup
-	for i, closer := range closers {
-		closing.Go(func() { errs[i] = closer.Close() })
+	errs := make([]error, len(items))
+	var running sync.WaitGroup
+	for i, item := range items {
+		running.Go(func() { errs[i] = call(item) })
 	}
-	closing.Wait()
+	running.Wait()
 	return errors.Join(errs...)
 }
 

@@ -174,12 +174,7 @@ func (g *Group) leave(commitsDelivered bool) error {
 			}
 		}
 	}
-	var errs []error
-	if !g.isHandling {
-		errs = append(errs, g.reportLost(context.Background()))
-		_, err := g.release(context.Background(), g.owned())
-		errs = append(errs, err)
-	}
+	errs := []error{g.runLastHooks()}
 
 	caller := g.client.caller
 	budget := min(caller.retryTimeout, leaveRetryTimeout) + min(caller.requestTimeout, leaveRequestTimeout)
@@ -196,6 +191,27 @@ func (g *Group) leave(commitsDelivered bool) error {
 		errs = append(errs, timeoutError("group %s did not confirm the leave within %v", g.name, budget))
 	}
 	return errors.Join(append(errs, g.memberErr)...)
+}
+
+// halt locks the mutex. Handlers whose Send is rejected could otherwise have their records committed.
+func (g *Group) halt() error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.isClosed {
+		return nil
+	}
+	g.isHalted = true
+	g.changed.broadcast()
+	return g.runLastHooks()
+}
+
+func (g *Group) runLastHooks() error {
+	if g.isHandling {
+		return nil
+	}
+	lostErr := g.reportLost(context.Background())
+	_, err := g.release(context.Background(), g.owned())
+	return errors.Join(lostErr, err)
 }
 
 // regainProgress rejoins if the member has finished records after it lost their partitions. If

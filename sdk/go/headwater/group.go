@@ -77,6 +77,8 @@ type Group struct {
 	// A handler, the body of a loop over Batches, or a hook is running.
 	isHandling, isInHook bool
 	isClosed             bool
+	// The client is closing its producers, so no further record is delivered or counts as finished.
+	isHalted bool
 }
 
 // Group returns a new member of the group, which joins with its first poll. The name may have the
@@ -237,7 +239,7 @@ func (g *Group) measurePace() {
 func (g *Group) await(ctx, limited context.Context, take func() (bool, error)) error {
 	for {
 		g.progress++
-		if g.isClosed {
+		if g.isClosed || g.isHalted {
 			return g.awaitClosed(ctx)
 		}
 		if err := ctx.Err(); err != nil {

@@ -189,6 +189,9 @@ func (g *Group) takeReadError() error {
 
 // finish marks all delivered records as processed.
 func (g *Group) finish() {
+	if g.isHalted {
+		return
+	}
 	for _, p := range g.unfinished {
 		p.isUnfinished = false
 		p.processed = p.position

@@ -1,6 +1,8 @@
 package integration
 
 import (
+	"context"
+	"runtime"
 	"testing"
 
 	"headwater.dev/sdk/headwater"
@@ -38,4 +40,43 @@ func TestCommittingTheRecordThatFailedItsHandlerSkipsIt(t *testing.T) {
 		succeeds(s, group.Commit(s.ctx, failed))
 		equal(s, s.committed(), offset+1)
 	}
+}
+
+func TestClosingTheClientCommitsNoRecordWhoseOutputItRejected(t *testing.T) {
+	s := newSite(t, partitions(1))
+	must(s.client.CreateTopic(s.ctx, "invoices", nil))
+	s.fill(0, 5000)
+	client := s.connect(headwater.Config{})
+	invoices := client.Producer("invoices", nil)
+	var closing <-chan error
+	succeeds(s, client.Group("billing", []string{"orders"}, nil).Each(s.ctx, func(record headwater.Record) error {
+		invoices.Send(s.ctx, record)
+		if record.Offset == 10 {
+			closing = start(client.Close)
+		}
+		runtime.Gosched()
+		return nil
+	}))
+	// The output of the record that was in its handler may have been rejected.
+	<-closing
+	var stored int64
+	for _, err := range s.client.Read(s.ctx, "invoices", nil) {
+		succeeds(s, err)
+		stored++
+	}
+	if committed := s.committed(); committed < 10 || committed > stored {
+		t.Fatalf("%d records are committed, and %d outputs are stored", committed, stored)
+	}
+}
+
+func TestOnRevokeMayProduceWhileTheClientCloses(t *testing.T) {
+	s := newSite(t, partitions(1))
+	s.fill(0, 1)
+	client := s.connect(headwater.Config{})
+	hooks := &headwater.GroupHooks{OnRevoke: func(ctx context.Context, _ []headwater.TopicPartition, _ bool) error {
+		return errorOf(client.Producer("orders", nil).Send(ctx, numbered(1)).Wait(ctx))
+	}}
+	s.take(client.Group("billing", []string{"orders"}, &headwater.GroupOptions{Hooks: hooks}), 1)
+	succeeds(s, client.Close())
+	equal(s, numbers(s.stored()), sequence(0, 2))
 }
