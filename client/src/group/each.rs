@@ -22,7 +22,8 @@ impl GroupConsumer {
     ///
     /// # Cancel safety
     ///
-    /// If the handler fails, panics or is cancelled, its record is delivered again.
+    /// If the handler fails, panics or is cancelled, its record is delivered again, unless you
+    /// skip it with [`commit_record`](GroupConsumer::commit_record).
     ///
     /// # Errors
     ///

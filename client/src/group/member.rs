@@ -294,6 +294,7 @@ impl Member {
         let Some(owned) = self.partitions.get_mut(&partition) else {
             return Ok(());
         };
+        owned.skip_deleted(&data);
         let cursor = &owned.cursor;
         let decoded =
             cursor.decode_unread_records(data.batches.clone(), self.settings.decoded_bytes_max);
@@ -346,6 +347,7 @@ impl Member {
             Vec::from(decoded.records)
         };
         let next_offset = owned.cursor.position;
+        owned.delivered_end = owned.delivered_end.max(next_offset);
         self.in_progress = Some(InProgress::Batch(partition.clone(), next_offset));
         self.pace.start(records.len(), Instant::now());
         self.lost.clear();
@@ -466,9 +468,6 @@ impl Member {
         // reader are obsolete.
         self.commands.clear();
         self.start_offsets.clear();
-        let has_position = |(_, owned): &(&GroupPartition, &AssignedPartition)| {
-            owned.remote.as_ref().is_none_or(|it| it.start.is_none())
-        };
         let to_wire = |(partition, owned): (&GroupPartition, &AssignedPartition)| v1::GroupOffset {
             topic: partition.topic.to_string(),
             partition: partition_number(partition.partition),
@@ -480,7 +479,7 @@ impl Member {
             positions: self
                 .partitions
                 .iter()
-                .filter(has_position)
+                .filter(|(_, owned)| owned.is_resumable())
                 .map(to_wire)
                 .collect(),
             ..self.open_message.clone()
@@ -528,26 +527,28 @@ impl Member {
             let partition = group_partition(&entry.topic, entry.partition);
             let offset = u64::try_from(entry.next_offset).unwrap_or_default();
             let existing = self.partitions.get_mut(&partition);
-            // A partition that this member already holds keeps its state. The exception is the
-            // first assignment on a new stream, if the broker resumes at an offset other than the
-            // position that this member sent.
+            let is_same_topic = existing
+                .as_ref()
+                .is_some_and(|owned| owned.topic_id == entry.topic_id);
+            // A partition that this member already holds keeps its state. The exceptions are a
+            // recreated topic, and the first assignment on a new stream, if the broker resumes at an
+            // offset other than the position that this member sent.
             let is_kept = existing.is_some_and(|owned| {
                 owned.is_revoked = false;
-                !is_first_on_stream || owned.cursor.position == offset
+                is_same_topic && (!is_first_on_stream || owned.cursor.position == offset)
             });
             if !is_kept {
-                self.forget_batch_of(&partition);
                 let topic = partition.topic.clone();
                 let cursor =
                     PartitionCursor::new(topic.clone(), topic, partition.partition, offset);
-                if self
-                    .partitions
-                    .insert(
-                        partition.clone(),
-                        AssignedPartition::new(cursor, entry.topic_id),
-                    )
-                    .is_none()
-                {
+                let mut owned = AssignedPartition::new(cursor, entry.topic_id);
+                if let Some(mut former) = self.partitions.remove(&partition) {
+                    owned.seek = former.seek.take_if(|_| is_same_topic);
+                    owned.is_stopped = owned.seek.is_some();
+                    self.keep_progress(partition.clone(), former);
+                }
+                self.partitions.insert(partition.clone(), owned);
+                if !is_same_topic {
                     added.push(partition.clone());
                 }
             }
@@ -563,6 +564,7 @@ impl Member {
                     .extend(seek.map(|position| (partition.clone(), position)));
             } else if is_first_on_stream || !is_kept || owned.remote.is_none() {
                 let command_id = None;
+                owned.is_start_in_doubt = false;
                 owned.remote = Some(RemoteFetch { command_id, start });
                 let position = start.unwrap_or(Position::Offset(owned.cursor.position));
                 self.start_remote(&partition, position);
@@ -611,6 +613,10 @@ impl Member {
             .as_ref()
             .is_some_and(|it| it.reason == "NOT_LEADER")
         {
+            if !owned.is_resumable() {
+                self.needs_new_stream = true;
+                return;
+            }
             let position = Position::Offset(owned.cursor.position);
             self.drop_queued(|item| *item == partition);
             return self.start_remote(&partition, position);
@@ -618,7 +624,12 @@ impl Member {
         if let Some(error) = data.error.take() {
             return self.queue.push_back(Queued::Failed(error.into()));
         }
+        owned.is_start_in_doubt = false;
         let is_paused = self.paused.contains(&partition);
+        if is_paused {
+            // The broker rejects a seek to a deleted record.
+            owned.skip_deleted(&data);
+        }
         self.queue
             .push_back(Queued::Data(partition, Box::new(data)));
         if is_paused {
@@ -689,9 +700,11 @@ impl Member {
     fn is_done_with_revoked(&self) -> bool {
         // A busy member always has a commit of its other partitions in flight.
         let is_done = |(partition, owned): (&GroupPartition, &AssignedPartition)| {
-            let is_committed = self.commit_in_flight.as_ref().is_none_or(|offsets| {
-                !offsets.contains_key(partition) && owned.processed_offset == owned.committed_offset
-            });
+            let is_current = owned.processed_offset == owned.committed_offset;
+            let is_committed = match &self.commit_in_flight {
+                Some(offsets) => is_current && !offsets.contains_key(partition),
+                None => is_current || !self.commit_requested,
+            };
             !owned.is_revoked || self.revocation_processed && is_committed
         };
         self.assigned_epoch > self.acked_epoch && self.partitions.iter().all(is_done)

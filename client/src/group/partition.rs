@@ -1,5 +1,7 @@
 //! The state of a partition that is assigned to a member.
 
+use headwater_proto::v1;
+
 use crate::consumer::PartitionCursor;
 use crate::record::Position;
 
@@ -9,12 +11,17 @@ pub(super) struct AssignedPartition {
     /// The application's read position, and the decoder of responses.
     pub(super) cursor: PartitionCursor,
     pub(super) topic_id: String,
+    /// The highest offset after a batch that the application has received.
+    pub(super) delivered_end: u64,
     /// All records below this offset were processed.
     pub(super) processed_offset: u64,
     /// The group's committed offset, or a rejected one, which automatic commits do not repeat.
     pub(super) committed_offset: u64,
     /// The group's committed offset, if `committed_offset` was rejected.
     offset_before_rejection: Option<u64>,
+    /// The broker also announces offset 0 if it cannot look up the start. Until records or a seek
+    /// confirm that offset, it must not be read from elsewhere.
+    pub(super) is_start_in_doubt: bool,
     /// The partition is being reassigned to another member.
     pub(super) is_revoked: bool,
     /// Whether incoming data is discarded. Set while a seek is pending and after a decoding error,
@@ -43,9 +50,11 @@ pub(super) struct RemoteFetch {
 impl AssignedPartition {
     pub(super) fn new(cursor: PartitionCursor, topic_id: String) -> AssignedPartition {
         AssignedPartition {
+            delivered_end: cursor.position,
             processed_offset: cursor.position,
             committed_offset: cursor.position,
             offset_before_rejection: None,
+            is_start_in_doubt: cursor.position == 0,
             cursor,
             topic_id,
             is_revoked: false,
@@ -77,6 +86,17 @@ impl AssignedPartition {
     pub(super) fn position(&self) -> Option<u64> {
         let is_resolved = self.remote.as_ref().is_none_or(|it| it.start.is_none());
         is_resolved.then_some(self.cursor.position)
+    }
+
+    /// Whether another stream or reader may continue at the read position.
+    pub(super) fn is_resumable(&self) -> bool {
+        self.position()
+            .is_some_and(|position| position > 0 || !self.is_start_in_doubt)
+    }
+
+    /// Advances over deleted records, with which a response's first batch may begin.
+    pub(super) fn skip_deleted(&mut self, data: &v1::PartitionData) {
+        self.skip_to(u64::try_from(data.log_start_offset).unwrap_or_default());
     }
 
     /// Advances over offsets without records. They count as processed only if all earlier records

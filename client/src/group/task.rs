@@ -106,7 +106,9 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
         };
         let reader = Reader::new(client.clone(), decoded_bytes_max);
         let delay = match run_stream(&shared, &transport, reader, &mut backoff).await {
-            Ok(StreamEnd::Left | StreamEnd::Repositioned) => Duration::ZERO,
+            Ok(StreamEnd::Left) => Duration::ZERO,
+            // The cause may recur on the new stream.
+            Ok(StreamEnd::Repositioned) => backoff.next_delay(),
             Ok(StreamEnd::Draining(delay)) => {
                 coordinator = None;
                 delay

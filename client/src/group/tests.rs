@@ -2,6 +2,7 @@
 //! message.
 
 mod failures;
+mod positions;
 mod progress;
 
 use std::time::Duration;

@@ -32,8 +32,20 @@ impl Member {
         partition: GroupPartition,
         next_offset: u64,
     ) -> Result<(), Error> {
-        if !self.partitions.contains_key(&partition) && !self.lost.contains_key(&partition) {
-            return Err(partition.lost_error());
+        if !self.lost.contains_key(&partition) {
+            // A later record is from an earlier ownership, possibly of a topic that was recreated.
+            let owned = self.partitions.get_mut(&partition);
+            let Some(owned) =
+                owned.filter(|it| next_offset <= it.delivered_end.max(it.cursor.position))
+            else {
+                return Err(partition.lost_error());
+            };
+            // The record is due again because its handler has failed, so the commit skips it.
+            if owned.cursor.position + 1 == next_offset && owned.seek.is_none() {
+                owned.cursor.position = next_offset;
+                self.drop_queued(|item| *item == partition);
+                self.needs_new_stream = true;
+            }
         }
         self.mark_processed(&partition, next_offset);
         // A commit is progress, so the processing timeout starts again.

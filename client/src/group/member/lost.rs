@@ -6,6 +6,7 @@
 
 use super::{InProgress, Member};
 use crate::error::Error;
+use crate::group::partition::AssignedPartition;
 use crate::group::{GroupEvent, GroupPartition};
 use crate::log;
 use crate::record::Position;
@@ -37,21 +38,34 @@ impl Member {
             self.open_message.group
         ));
         self.push_event(GroupEvent::Lost(partitions.keys().cloned().collect()));
-        for (partition, mut owned) in partitions {
-            let batch_end = match &self.in_progress {
-                Some(InProgress::Batch(current, end)) if *current == partition => Some(*end),
-                _ => None,
-            };
-            self.forget_batch_of(&partition);
-            owned.forget_rejected_commit();
-            // After a second loss during one batch, the first entry has the progress.
-            self.lost.entry(partition).or_insert(LostPartition {
-                topic_id: owned.topic_id,
-                committed_offset: owned.committed_offset,
-                processed_offset: owned.processed_offset,
-                batch_end,
-            });
+        for (partition, owned) in partitions {
+            self.keep_progress(partition, owned);
         }
+    }
+
+    /// Ends an ownership that was interrupted, and fails its pending seek.
+    pub(super) fn keep_progress(
+        &mut self,
+        partition: GroupPartition,
+        mut owned: AssignedPartition,
+    ) {
+        let batch_end = match &self.in_progress {
+            Some(InProgress::Batch(current, end)) if *current == partition => Some(*end),
+            _ => None,
+        };
+        self.forget_batch_of(&partition);
+        self.drop_queued(|item| *item == partition);
+        if owned.seek.is_some() {
+            self.fail_seek(&partition);
+        }
+        owned.forget_rejected_commit();
+        // After a second loss during one batch, the first entry has the progress.
+        self.lost.entry(partition).or_insert(LostPartition {
+            topic_id: owned.topic_id,
+            committed_offset: owned.committed_offset,
+            processed_offset: owned.processed_offset,
+            batch_end,
+        });
     }
 
     /// Skips and commits the processed records of lost partitions that are assigned again.

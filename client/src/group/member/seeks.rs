@@ -18,13 +18,7 @@ impl Member {
             lost.batch_end = None;
         }
         let Some(owned) = self.partitions.get_mut(&partition) else {
-            let topic = &partition.topic;
-            self.seek_error = Some(Error::invalid_config(format!(
-                "partition {} of {topic} is not assigned to this member; see \
-                 GroupConsumer::partitions",
-                partition.partition
-            )));
-            return;
+            return self.fail_seek(&partition);
         };
         (owned.is_stopped, owned.seek) = (true, Some(position));
         let is_remote = owned.remote.is_some();
@@ -36,6 +30,13 @@ impl Member {
         } else {
             self.seeks.push((partition, position))
         }
+    }
+
+    pub(super) fn fail_seek(&mut self, partition: &GroupPartition) {
+        self.seek_error = Some(Error::invalid_config(format!(
+            "partition {} of {} is not assigned to this member; see GroupConsumer::partitions",
+            partition.partition, partition.topic
+        )));
     }
 
     /// Returns the result of the seek, or `None` while it is pending.
@@ -131,6 +132,7 @@ impl Member {
             let offset = u64::try_from(sought.next_offset).unwrap_or_default();
             owned.cursor.position = offset;
             owned.processed_offset = offset;
+            owned.is_start_in_doubt = false;
         }
     }
 
