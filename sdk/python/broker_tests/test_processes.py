@@ -84,6 +84,13 @@ def test_a_forked_child_leaves_the_consumer_to_its_parent(broker, client, topic)
     assert "Traceback" not in log
 
 
+def test_the_children_of_a_parent_with_busy_streams_produce(broker, client, topic, monkeypatch):
+    monkeypatch.delenv("GRPC_POLL_STRATEGY", raising=False)
+    output, _ = run_program(broker.endpoint, topic, "prefork.py")
+    assert output.split() == ["0"] * 45
+    assert sum(it.value == b"child" for it in client.read(topic)) == 45 * 3
+
+
 def test_a_killed_member_is_replaced_within_15_seconds(broker, client, topic):
     fill(client, topic, 1)
     with python(broker.endpoint, topic, "member.py") as member:

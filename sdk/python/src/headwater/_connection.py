@@ -35,6 +35,10 @@ CHANNEL_OPTIONS = (
     ("grpc.enable_http_proxy", 0),
 )
 
+# With epoll, gRPC aborts in some children of a process that forks during a call, and an open stream is always in one.
+# gRPC reads the variable when the process creates its first channel.
+os.environ.setdefault("GRPC_POLL_STRATEGY", "poll")
+
 
 class Connection:
     def __init__(self, address: str, config: Config) -> None:
