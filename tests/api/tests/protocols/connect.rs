@@ -133,7 +133,7 @@ async fn a_gzipped_body_is_accepted_up_to_the_limit_of_a_request(mut harness: Ha
         (damaged, 400, "damaged gzip"),
         (understated, 400, "larger than its gzip trailer"),
         (overstated, 429, "more than the limit"),
-        (request[..trailer].to_vec(), 429, "cut short"),
+        (request[..trailer].to_vec(), 400, "unexpected end of file"),
         (request, 200, "offset"),
     ] {
         let headers = [("content-encoding", "gzip")];
