@@ -70,6 +70,12 @@ def test_closing_in_a_signal_handler_flushes(broker, client, topic):
     assert client.producer(topic).send("tea").result().offset == int(output) > 0
 
 
+def test_closing_in_a_signal_handler_does_not_wait_for_a_logging_lock(broker):
+    output, log = run_program(broker.endpoint, "", "logging_lock.py")
+    assert output == "TOPIC_NOT_FOUND\n"
+    assert "1 record for missing failed" in log
+
+
 def test_memory_is_bounded_while_the_broker_is_down(refusing_endpoint):
     output, _ = run_program(refusing_endpoint, "orders", "flood.py")
     assert int(output) < 64

@@ -1,6 +1,5 @@
 """The SDK's error type, and its conversion from gRPC's."""
 
-import logging
 from collections.abc import Iterable, Mapping
 from typing import NamedTuple, cast
 
@@ -9,8 +8,6 @@ from google.rpc import error_details_pb2, status_pb2
 from grpc import StatusCode
 
 from headwater.v1 import types_pb2
-
-log = logging.getLogger("headwater")
 
 _CODES = {code.value[0]: code for code in StatusCode}
 _ALWAYS_RETRIABLE = (StatusCode.UNAVAILABLE, StatusCode.DEADLINE_EXCEEDED)

@@ -6,6 +6,7 @@ lock that a caller holds.
 
 import asyncio
 import atexit
+import logging
 import os
 import sys
 import threading
@@ -14,6 +15,8 @@ from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from time import monotonic
 from typing import Any, Protocol, TypeVar
+
+from headwater._log_writer import LogWriter, logger
 
 T = TypeVar("T")
 
@@ -31,11 +34,14 @@ class _LoopThread(threading.Thread):
     def __init__(self) -> None:
         super().__init__(name="headwater", daemon=True)
         self.loop = asyncio.new_event_loop()
+        self.loop.set_exception_handler(_log_unhandled)
+        self.log_writer = LogWriter()
         self.start()
 
     def run(self) -> None:
         self.loop.run_forever()
         self.loop.close()
+        self.log_writer.stop()
 
 
 class Notifier:
@@ -110,6 +116,15 @@ async def delegate(coroutine: Coroutine[Any, Any, T]) -> T:
     return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(coroutine, loop))
 
 
+def log(level: int, text: str, error: BaseException | None = None) -> None:
+    """Logs from any thread, with the traceback of the error."""
+    thread = threading.current_thread()
+    if isinstance(thread, _LoopThread):
+        thread.log_writer.write(level, text, error)
+    else:
+        logger.log(level, "%s", text, exc_info=error)
+
+
 def reset_on_fork(subject: ResetOnFork) -> None:
     """Initializes the subject's state of this process, now and in each forked child."""
     subject._reset()
@@ -133,6 +148,10 @@ def _thread() -> _LoopThread:
     return thread
 
 
+def _log_unhandled(_: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+    log(logging.ERROR, context["message"], context.get("exception"))
+
+
 def _wake(waiter: asyncio.Future[None]) -> None:
     if not waiter.done():
         waiter.set_result(None)
@@ -152,8 +171,9 @@ async def _drain(is_final: bool) -> None:
 
 
 def _at_exit(is_final: bool = True) -> None:
-    if os.getpid() in _threads:
+    if thread := _threads.get(os.getpid()):
         run(_drain(is_final))
+        thread.log_writer.wait()
 
 
 atexit.register(_at_exit)

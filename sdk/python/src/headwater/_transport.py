@@ -2,6 +2,7 @@
 
 import asyncio
 import itertools
+import logging
 import random
 from collections.abc import Awaitable, Callable
 from time import monotonic
@@ -12,8 +13,8 @@ from google.protobuf.message import Message
 
 from headwater._config import Config
 from headwater._connection import Connection, Response, Stream, method_name
-from headwater._errors import Error, closed, log
-from headwater._loop import delegate, reset_on_fork
+from headwater._errors import Error, closed
+from headwater._loop import delegate, log, reset_on_fork
 from headwater.v1.producer_service_pb2 import ProduceRecordsRequest, ProduceRecordsResponse
 
 T = TypeVar("T")
@@ -125,7 +126,7 @@ class Transport:
         last = self._warned_at.get(error.reason)
         if last is None or monotonic() - last >= _WARNING_INTERVAL:
             self._warned_at[error.reason] = monotonic()
-            log.warning("%s: %s", context, error)
+            log(logging.WARNING, f"{context}: {error}")
 
     def close(self) -> None:
         self._is_closed = True

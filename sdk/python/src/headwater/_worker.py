@@ -1,6 +1,7 @@
 """A worker of a queue, built on `Pull`."""
 
 import asyncio
+import logging
 import os
 from collections.abc import Awaitable, Callable
 from contextlib import nullcontext
@@ -10,8 +11,9 @@ from typing_extensions import Self
 
 from headwater._acknowledger import Acknowledger
 from headwater._delivery import Delivery, Holder
-from headwater._errors import Error, from_entry, invalid_setting, log, require_positive
+from headwater._errors import Error, from_entry, invalid_setting, require_positive
 from headwater._handlers import require_handler
+from headwater._loop import log
 from headwater._records import Record
 from headwater._transport import Transport
 from headwater.v1 import queue_service_pb2 as pb
@@ -195,7 +197,7 @@ class Worker:
     def _log_error(self, record: Record, error: BaseException) -> None:
         job = f"offset {record.offset} of {record.topic}, partition {record.partition}"
         trace = None if isinstance(error, Error | asyncio.CancelledError) else error
-        log.warning("queue %s: %s failed: %r", self._queue, job, _describe(error), exc_info=trace)
+        log(logging.WARNING, f"queue {self._queue}: {job} failed: {_describe(error)!r}", trace)
 
 
 async def _wait_until_unlocked(held: dict[asyncio.Task[None], Delivery]) -> None:

@@ -1,6 +1,7 @@
 """The application's side of a membership: its batches, its progress, and the partitions that it holds."""
 
 import asyncio
+import logging
 import math
 import os
 from collections import deque
@@ -15,8 +16,8 @@ from headwater._consuming.handout import Batch, Change
 from headwater._consuming.lookups import fetch_committed, resolve_position
 from headwater._consuming.partition import Key, Partition, moved, not_assigned
 from headwater._consuming.session import Session
-from headwater._errors import Error, closed, log
-from headwater._loop import call_soon, drain_on_exit
+from headwater._errors import Error, closed
+from headwater._loop import call_soon, drain_on_exit, log
 from headwater._records import Record
 from headwater._transport import Transport
 from headwater.v1 import consumer_service_pb2 as pb
@@ -366,7 +367,7 @@ class Member:
             try:
                 await self.close()
             except Error as error:
-                log.error("group %s: the last commit failed at exit: %s", self._settings.opening.group, error)
+                log(logging.ERROR, f"group {self._settings.opening.group}: the last commit failed at exit: {error}")
 
     def _farewell(self, *, is_late: bool) -> list[Change]:
         if self._has_said_farewell:

@@ -1,12 +1,14 @@
 """The failed records of all producers of a client: their log, and those that no flush has reported."""
 
 import asyncio
+import logging
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from grpc import StatusCode
 
-from headwater._errors import Error, FailedRecord, FlushError, log
+from headwater._errors import Error, FailedRecord, FlushError
+from headwater._loop import log
 
 LISTED_RECORDS_MAX = 100
 
@@ -74,7 +76,7 @@ class Failures:
         if count:
             self._unlogged[key] = (0, error)
             text = str(error) if isinstance(error, Error) else repr(error)
-            log.error("%s for %s failed: %s; %s", records_text(count), key[0], text, _REMEDY)
+            log(logging.ERROR, f"{records_text(count)} for {key[0]} failed: {text}; {_REMEDY}")
         return count > 0
 
 

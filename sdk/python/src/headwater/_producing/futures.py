@@ -4,10 +4,12 @@ import asyncio
 import concurrent.futures
 import functools
 import itertools
+import logging
 from collections.abc import Iterable
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
+from headwater._loop import log
 from headwater._records import RecordMetadata
 
 _LOCK_WAIT = 0.02
@@ -71,7 +73,12 @@ class SendFuture(concurrent.futures.Future[RecordMetadata]):
             self._copy_outcome(self)
         finally:
             self._condition.release()
-        super()._invoke_callbacks()  # type: ignore[misc]
+        # `Future` would log a callback's exception on this thread.
+        for callback in self._done_callbacks:  # type: ignore[attr-defined]
+            try:
+                callback(self)
+            except Exception as error:
+                log(logging.ERROR, "a callback of a record's future has failed", error)
         return True
 
     def _invoke_callbacks(self) -> None:
