@@ -76,6 +76,25 @@ def test_closing_in_a_signal_handler_does_not_wait_for_a_logging_lock(broker):
     assert "1 record for missing failed" in log
 
 
+def test_a_callback_that_exits_leaves_the_client_working(broker, topic):
+    program = f"""
+import headwater, sys
+with headwater.Client() as client:
+    producer = client.producer("{topic}", linger=60)
+    results = [producer.send("tea") for _ in range(2)]
+    for result in results:
+        result.add_done_callback(lambda _: sys.exit(1))
+    producer.flush()
+    client.queues.declare("{topic}", "{topic}", start="earliest")
+    worker = client.worker("{topic}", on_error=lambda *_: (worker.stop(), sys.exit(1)))
+    worker.run(lambda _: 1 / 0)
+    print(results[1].result().offset)
+"""
+    output, log = run_program(broker.endpoint, topic, "-c", program)
+    assert output == "1\n"
+    assert "SystemExit" in log
+
+
 def test_memory_is_bounded_while_the_broker_is_down(refusing_endpoint):
     output, _ = run_program(refusing_endpoint, "orders", "flood.py")
     assert int(output) < 64

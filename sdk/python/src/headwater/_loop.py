@@ -39,9 +39,19 @@ class _LoopThread(threading.Thread):
         self.start()
 
     def run(self) -> None:
-        self.loop.run_forever()
+        while not self._run_until_stopped():
+            pass
         self.loop.close()
         self.log_writer.stop()
+
+    def _run_until_stopped(self) -> bool:
+        """asyncio lets these exceptions end the loop, and all callers would then wait forever."""
+        try:
+            self.loop.run_forever()
+        except (SystemExit, KeyboardInterrupt) as error:
+            log(logging.ERROR, "a callback cannot end the program from the SDK's thread; call stop instead", error)
+            return False
+        return True
 
 
 class Notifier:

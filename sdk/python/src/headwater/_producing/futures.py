@@ -77,7 +77,7 @@ class SendFuture(concurrent.futures.Future[RecordMetadata]):
         for callback in self._done_callbacks:  # type: ignore[attr-defined]
             try:
                 callback(self)
-            except Exception as error:
+            except BaseException as error:
                 log(logging.ERROR, "a callback of a record's future has failed", error)
         return True
 
