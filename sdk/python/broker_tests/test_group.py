@@ -137,6 +137,23 @@ def test_each_commits_during_a_batch_and_stops_between_records(broker, client, t
     assert committed(broker, topic) == {0: 6}
 
 
+def test_a_second_reader_cannot_take_the_batch_of_each(client, topic, background):
+    fill(client, topic, 3, linger=TIMEOUT)
+    consumer = client.group(topic, topic)
+    handled = []
+
+    def handle(record):
+        handled.append(record)
+        for read in (consumer.poll, lambda: next(iter(consumer)), lambda: consumer.each(lambda _: consumer.stop())):
+            with pytest.raises(RuntimeError, match="another thread or task is reading"):
+                background(read).result(TIMEOUT)
+        if record.offset == 2:
+            consumer.stop()
+
+    consumer.each(handle)
+    assert numbers(handled) == [0, 1, 2]
+
+
 def test_each_rejects_a_handler_that_would_never_run(broker, client, topic):
     def generator(_):
         yield

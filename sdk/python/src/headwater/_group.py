@@ -11,7 +11,7 @@ from typing import TypeAlias
 from typing_extensions import Self
 
 from headwater._consuming.handout import Batch, Change
-from headwater._consuming.member import Member
+from headwater._consuming.member import SECOND_READER, Member
 from headwater._errors import closed, require_type
 from headwater._handlers import finish, require_finished, require_handler
 from headwater._loop import delegate, run
@@ -52,7 +52,22 @@ class _Reader:
         if batch := self.member.batch:
             batch.finished_count = batch.delivered_count
 
+    def require_no_each(self) -> None:
+        """Another read would take back the batch whose records the handler is processing."""
+        if self.member.is_in_each:
+            raise RuntimeError(SECOND_READER)
+
+    @contextmanager
+    def in_each(self) -> Iterator[None]:
+        member = self.member
+        member.is_in_each = True
+        try:
+            yield
+        finally:
+            member.is_in_each = False
+
     def begin_poll(self) -> None:
+        self.require_no_each()
         self.finish_batch()
         if self.member.is_stopped:
             raise closed("consumer")
@@ -114,19 +129,21 @@ class BlockingGroupConsumer:
         """
         require_handler(handler, is_blocking=True)
         reader = self._reader
-        reader.member.is_in_each = True
+        reader.require_no_each()
         try:
-            while batch := self._next(math.inf):
-                for record in reader.records(batch):
-                    with reader.context_of(record):
-                        if (result := handler(record)) is not None:
-                            require_finished(result)
+            with reader.in_each():
+                while batch := self._next(math.inf):
+                    for record in reader.records(batch):
+                        with reader.context_of(record):
+                            if (result := handler(record)) is not None:
+                                require_finished(result)
         finally:
             run(reader.member.end_each())
             self._call_hooks(run(reader.member.farewell()))
 
     def __iter__(self) -> Iterator[list[Record]]:
         """Yields non-empty batches until `stop` or `close`. A new loop repeats a batch that the last one left."""
+        self._reader.require_no_each()
         while batch := self._next(math.inf):
             yield self._reader.deliver(batch)
             batch.finished_count = batch.delivered_count
@@ -224,21 +241,23 @@ class GroupConsumer:
         """
         require_handler(handler, is_blocking=False)
         reader = self._reader
-        reader.member.is_in_each = True
+        reader.require_no_each()
         try:
-            while batch := await self._next(math.inf):
-                for record in reader.records(batch):
-                    with reader.context_of(record):
-                        await finish(handler(record))
-                    batch.finished_count = batch.delivered_count
-                    # A handler that never suspends would delay a cancellation, and all other tasks.
-                    await asyncio.sleep(0)
+            with reader.in_each():
+                while batch := await self._next(math.inf):
+                    for record in reader.records(batch):
+                        with reader.context_of(record):
+                            await finish(handler(record))
+                        batch.finished_count = batch.delivered_count
+                        # A handler that never suspends would delay a cancellation, and all other tasks.
+                        await asyncio.sleep(0)
         finally:
             await delegate(reader.member.end_each())
             await self._call_hooks(await delegate(reader.member.farewell()))
 
     async def __aiter__(self) -> AsyncIterator[list[Record]]:
         """Yields non-empty batches until `stop` or `close`. A new loop repeats a batch that the last one left."""
+        self._reader.require_no_each()
         while batch := await self._next(math.inf):
             yield self._reader.deliver(batch)
             batch.finished_count = batch.delivered_count

@@ -23,6 +23,8 @@ from headwater._transport import Transport
 from headwater.v1 import consumer_service_pb2 as pb
 from headwater.v1.types_pb2 import Position
 
+SECOND_READER = "another thread or task is reading from this consumer; give each its own"
+
 _TICK_MAX = 0.5
 _COMMIT_TIMEOUT = 10.0
 _CANCELLATION_WAIT = 0.05
@@ -98,7 +100,7 @@ class Member:
             # A read that was cancelled needs a few turns of the loop to end.
             await asyncio.sleep(_CANCELLATION_WAIT)
         if self._is_reading:
-            raise RuntimeError("another thread or task is reading from this consumer; give each its own")
+            raise RuntimeError(SECOND_READER)
         self._is_reading = True
         try:
             self._settle()
@@ -125,7 +127,6 @@ class Member:
 
     async def end_each(self) -> None:
         """Commits the finished prefix. A failure is only logged, because it must not hide the handler's."""
-        self.is_in_each = False
         if not self._is_closing:
             self._settle()
             await self._commit_or_warn(list(self.held.values()))
