@@ -209,6 +209,21 @@ def test_only_commit_commits_without_auto_commit(broker, client, topic):
     assert committed(broker, topic) == {0: 6}
 
 
+def test_a_record_of_a_deleted_topic_commits_nothing_in_its_successor(broker, client, topic):
+    fill(client, topic, 5, linger=TIMEOUT)
+    consumer = client.group(topic, topic, auto_commit=False)
+    old = poll_until(consumer, 5)[-1]
+    client.topics.delete(topic)
+    client.topics.create(topic, partitions=1)
+    fill(client, topic, 10, linger=TIMEOUT)
+    new = poll_until(consumer, 10)
+    for record in (old, pickle.loads(pickle.dumps(old))):
+        with pytest.raises(headwater.Error, match="TOPIC_REPLACED"):
+            consumer.commit(record)
+    consumer.commit(new[0])
+    assert committed(broker, topic) == {0: 1}
+
+
 def test_a_slow_loop_advances_with_smaller_batches(broker, client, topic, caplog):
     fill(client, topic, 60, linger=TIMEOUT)
     batches = []

@@ -68,13 +68,19 @@ class RecordMetadata(NamedTuple):
 
 
 @functools.lru_cache(maxsize=1024)
-def record_type(topic_name: str) -> type[Record]:
+def record_type(topic_name: str, topic_id: str = "") -> type[Record]:
     """Returns the type of the records with this `topic_name`. A field would break programs that unpack a record."""
 
     def reduce(record: Record) -> tuple[object, ...]:
-        return _restore_record, (topic_name, tuple(record))
+        return _restore_record, (topic_name, topic_id, tuple(record))
 
-    return type("Record", (Record,), {"__slots__": (), "__reduce__": reduce, "topic_name": topic_name})
+    members = {"__slots__": (), "__reduce__": reduce, "topic_name": topic_name, "_topic_id": topic_id}
+    return type("Record", (Record,), members)
+
+
+def topic_id_of(record: Record) -> str:
+    """Empty unless a group has delivered the record."""
+    return getattr(record, "_topic_id", "")
 
 
 def decode_records(topic_name: str, topic: str, partition: int, records: Iterable[types_pb2.Record]) -> list[Record]:
@@ -126,8 +132,8 @@ def _decode_header(header: types_pb2.Header) -> tuple[str, bytes | None]:
     return header.name, header.value if header.HasField("value") else None
 
 
-def _restore_record(topic_name: str, fields: tuple[object, ...]) -> Record:
-    return record_type(topic_name)._make(fields)
+def _restore_record(topic_name: str, topic_id: str, fields: tuple[object, ...]) -> Record:
+    return record_type(topic_name, topic_id)._make(fields)
 
 
 def _reject_constant(name: str) -> None:

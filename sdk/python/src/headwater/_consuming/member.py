@@ -18,7 +18,7 @@ from headwater._consuming.partition import Key, Partition, moved, not_assigned
 from headwater._consuming.session import Session
 from headwater._errors import Error, closed
 from headwater._loop import call_soon, drain_on_exit, log
-from headwater._records import Record
+from headwater._records import Record, topic_id_of
 from headwater._transport import Transport
 from headwater.v1 import consumer_service_pb2 as pb
 from headwater.v1.types_pb2 import Position
@@ -114,7 +114,7 @@ class Member:
         if record is None:
             offsets = self._offsets_after(self.batch.delivered_count if self.batch else 0)
         else:
-            offsets = {self._held_partition((record.topic, record.partition)): record.offset + 1}
+            offsets = {self._partition_of(record): record.offset + 1}
         for partition, offset in offsets.items():
             partition.finish(offset)
             partition.commit_error = None
@@ -399,6 +399,13 @@ class Member:
         if key not in self.held:
             raise not_assigned(key)
         return self.held[key]
+
+    def _partition_of(self, record: Record) -> Partition:
+        partition = self._held_partition((record.topic, record.partition))
+        if topic_id_of(record) not in ("", partition.topic_id):
+            message = f"{record.topic} was deleted and created again, so this record's offset does not apply to it"
+            raise Error(StatusCode.NOT_FOUND, "TOPIC_REPLACED", message)
+        return partition
 
     def _require_open(self) -> None:
         if self._is_closed:

@@ -66,7 +66,7 @@ class Partition:
         self.record_bytes = 1
         self._finished_generation = 0
         self._source = source
-        self._record_type = record_type(topic_name)
+        self._record_type = record_type(topic_name, assigned.topic_id)
         self._messages: deque[_Message] = deque()
         self._records: list[Record] = []
         self._taken_count = 0
