@@ -109,6 +109,25 @@ def test_a_forked_child_leaves_the_consumer_to_its_parent(broker, client, topic)
     assert "Traceback" not in log
 
 
+def test_a_forked_child_reports_its_own_failures_and_not_its_parents(broker):
+    program = """
+import headwater, os
+client = headwater.Client()
+producer = client.producer("missing")
+producer.send("parent").exception()
+if not os.fork():
+    producer.flush()
+    producer.send("child").exception()
+else:
+    os.wait()
+try:
+    client.close()
+except headwater.FlushError as error:
+    print(*(it.value.decode() for it in error.failed))
+"""
+    assert run_program(broker.endpoint, "", "-c", program)[0] == "child\nparent\n"
+
+
 def test_the_children_of_a_parent_with_busy_streams_produce(broker, client, topic, monkeypatch):
     monkeypatch.delenv("GRPC_POLL_STRATEGY", raising=False)
     output, _ = run_program(broker.endpoint, topic, "prefork.py")

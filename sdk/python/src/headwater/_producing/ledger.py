@@ -43,10 +43,12 @@ class Ledger:
         self.epoch = Epoch(self, 0)
         self.is_closed = False
         self._flushes: list[int] = []
+        self._failures: Failures | None = None
         self._groups: dict[_Group, None] = {}
         self._unreported: dict[tuple[int, weakref.ref[Any] | None], _Group] = {}
 
     def add_failure(self, topic: str, entry: Entry, error: Exception, failures: Failures) -> None:
+        self._forget_inherited(failures)
         key, value, *_, epoch, sender = entry
         reference = None if sender is None else weakref.ref(sender)
         group = self._group(epoch.number, reference, error)
@@ -71,6 +73,7 @@ class Ledger:
 
     def report(self, last_epoch: int, caller: object, pending_count: int, failures: Failures) -> Exception | None:
         """Returns the error of a flush that ends now."""
+        self._forget_inherited(failures)
         groups = []
         for group in self._groups:
             is_sender = caller is not None and group.sender is not None and group.sender() is caller
@@ -87,6 +90,13 @@ class Ledger:
         if not (groups or pending_count):
             return None
         return flush_error(groups, sum(group.count for group in groups), pending_count)
+
+    def _forget_inherited(self, failures: Failures) -> None:
+        """A forked child gets new `failures`. The earlier groups are then its parent's to report."""
+        if failures is not self._failures:
+            self._failures = failures
+            self._groups = {}
+            self._unreported = {}
 
     def _group(self, epoch: int, sender: weakref.ref[Any] | None, error: Exception) -> _Group:
         if (epoch, sender) not in self._unreported and len(self._groups) >= _GROUPS_MAX:
