@@ -23,7 +23,7 @@ from headwater.v1 import types_pb2
 # The broker recognizes a producer's last 16 batches.
 _IN_FLIGHT_MAX = 5
 _SEQUENCE_MASK = 0x7FFFFFFF
-_UNKNOWN_OUTCOMES = ("OUTCOME_UNKNOWN", "STORAGE_FAILED")
+UNKNOWN_OUTCOMES = ("OUTCOME_UNKNOWN", "STORAGE_FAILED")
 _LOST_SEQUENCES = ("UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "SEQUENCE_REUSED", "FENCED")
 # The broker's metadata may be behind, or the topic replaced. The pipeline's lookup decides.
 _STALE_ROUTES = ("TOPIC_NOT_FOUND", "TOPIC_REPLACED", "PARTITION_NOT_FOUND")
@@ -106,9 +106,9 @@ class Partition:
 
     def on_rejected(self, error: Error, now: float) -> None:
         """Handles the rejection of the first batch."""
-        self._end_window(may_be_stored=error.reason in _UNKNOWN_OUTCOMES)
+        self._end_window(may_be_stored=error.reason in UNKNOWN_OUTCOMES)
         self._failure_count += 1
-        if error.retry_after is not None or error.reason in ("ORDER_BROKEN", *_UNKNOWN_OUTCOMES, *_STALE_ROUTES):
+        if error.retry_after is not None or error.reason in ("ORDER_BROKEN", *UNKNOWN_OUTCOMES, *_STALE_ROUTES):
             self._retry_later(error, now)
         elif self._in_doubt_count:
             self.fail_in_doubt(error)
@@ -157,11 +157,7 @@ class Partition:
         if not self._in_doubt_count:
             return
         self._retire_identity()
-        error = cause
-        if isinstance(cause, Error):
-            message = f"{cause.message} (the records of this request may be stored)"
-            error = Error(cause.code, cause.reason, message, cause.metadata, cause.retry_after)
-            error.was_repeated = True
+        error = in_doubt(cause)
         while self._in_doubt_count:
             self._in_doubt_count -= 1
             self._results.on_failed(self.batches.popleft().entries, error)
@@ -194,6 +190,16 @@ class Partition:
             self._results.on_failed(keyless, error)
         elif keyless or not self.split_next():
             self._results.on_failed(self.batches.popleft().entries, error)
+
+
+def in_doubt(cause: Exception) -> Exception:
+    """Returns the error for records whose outcome is unknown."""
+    if not isinstance(cause, Error):
+        return cause
+    message = f"{cause.message} (the records of this request may be stored)"
+    error = Error(cause.code, cause.reason, message, cause.metadata, cause.retry_after)
+    error.was_repeated = True
+    return error
 
 
 def _closed_batch(entries: list[Entry], created_at: float) -> Batch:

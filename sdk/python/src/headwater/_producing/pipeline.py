@@ -8,7 +8,7 @@ import asyncio
 import itertools
 import math
 from collections import Counter, deque
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterable
 from time import monotonic
 from typing import Any
 
@@ -18,6 +18,7 @@ from headwater._batch_format import HEADER_BYTES
 from headwater._errors import Error, closed, timed_out
 from headwater._loop import Notifier, call_soon, reset_on_fork
 from headwater._producing import futures
+from headwater._producing.cursor_sender import CursorSender
 from headwater._producing.entries import OVERHEAD_BYTES, Entry, epoch_of, future_of, size_of
 from headwater._producing.failures import Failures
 from headwater._producing.ledger import Epoch, Ledger
@@ -26,7 +27,7 @@ from headwater._producing.router import Layout, Options, Router
 from headwater._producing.sender import Sender
 from headwater._transport import Transport
 from headwater.v1 import types_pb2
-from headwater.v1.producer_service_pb2 import InitProducerRequest, InitProducerResponse
+from headwater.v1.producer_service_pb2 import InitProducerRequest, InitProducerResponse, RecordMetadata
 
 # While records keep arriving, the loop collects them at this interval, and callers need not wake it.
 _COLLECT_INTERVAL = 0.001
@@ -76,6 +77,9 @@ class Pipeline:
         # The partitions with batches, in the order in which they get credit.
         self._busy: dict[int, Partition] = {}
         self._sender = Sender(self._transport, self._options.topic, self._schedule)
+        self._cursor_sender = CursorSender(self._transport, self._options, self._unrouted, self)
+        # False once the broker has denied a lookup, and has allowed writing.
+        self._may_describe = True
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._timer: asyncio.Handle | None = None
         self._busy_at = 0.0
@@ -145,6 +149,11 @@ class Pipeline:
     def on_stored(self, batch: Batch, partition: int, base_offset: int) -> None:
         futures.resolve(list(map(future_of, batch.entries)), partition, base_offset)
         self._release(batch.entries, batch.size - HEADER_BYTES)
+
+    def on_located(self, entries: list[Entry], locations: Iterable[RecordMetadata]) -> None:
+        for entry, location in zip(entries, locations, strict=True):
+            futures.resolve([future_of(entry)], location.partition, location.offset)
+        self._release(entries, sum(map(size_of, entries)))
 
     def on_failed(self, entries: list[Entry], error: Exception) -> None:
         failures = self._failures()
@@ -216,13 +225,19 @@ class Pipeline:
         if self._replacement and not any(it.in_flight_count for it in self._busy.values()):
             self._move_to_replacement()
         if self._layout and not self._replacement:
-            if now - self._looked_up_at < _LAYOUT_AGE_MAX:
+            if self._may_describe and now - self._looked_up_at < _LAYOUT_AGE_MAX:
                 self._route(self._layout)
             self._assign_identities()
             self._send(self._layout, now)
+        # The records that are already routed go first, which keeps their order.
+        if not self._may_describe and not self._busy:
+            if self._unrouted:
+                self._start(self._cursor_sender.send_queued)
+            return
         # A rejection can mean that the topic is deleted or replaced.
         is_rejected = any(it.last_error for it in self._busy.values())
-        if now - self._looked_up_at >= (_SUPERVISE_INTERVAL if is_rejected else _LAYOUT_REFRESH_AGE):
+        refresh_age = _SUPERVISE_INTERVAL if is_rejected else _LAYOUT_REFRESH_AGE
+        if self._may_describe and now - self._looked_up_at >= refresh_age:
             self._start(self._look_up)
         if self._layout:
             self._start(self._sender.run)
@@ -272,13 +287,15 @@ class Pipeline:
         for partition in self._busy.values():
             if partition.is_overdue(cutoff):
                 partition.fail(partition.last_error or cause(), cutoff)
-        while self._unrouted and self._unrouted[0][0] <= cutoff:
+        while self._unrouted and max(self._unrouted[0][0], self._cursor_sender.progressed_at) <= cutoff:
             self.on_failed(self._unrouted.popleft()[1], cause())
 
     def _fail_all(self, error: Exception, *, spares_in_flight: bool = False) -> None:
         for partition in self._busy.values():
             if not (spares_in_flight and partition.in_flight_count):
                 partition.fail(error)
+        if not spares_in_flight:
+            self._cursor_sender.fail_in_flight(error)
         while self._unrouted:
             self.on_failed(self._unrouted.popleft()[1], error)
 
@@ -319,7 +336,14 @@ class Pipeline:
                 await self._progress.wait_until(lambda: not self._pending, monotonic() + _SUPERVISE_INTERVAL)
 
     async def _look_up(self) -> None:
-        layout = await self._router.look_up(self._layout)
+        try:
+            layout = await self._router.look_up(self._layout)
+        except Error as error:
+            if error.reason != "DENIED":
+                raise
+            await self._cursor_sender.open()
+            self._may_describe = False
+            return
         self._looked_up_at = monotonic()
         if self._layout and self._layout.topic_id != layout.topic_id:
             self._replacement = layout

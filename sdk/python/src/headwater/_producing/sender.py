@@ -16,7 +16,7 @@ from headwater.v1 import producer_service_pb2 as pb
 from headwater.v1 import types_pb2
 
 # The broker's limit for the plain records and headers of one message.
-_PLAIN_ELEMENTS_MAX = 100_000
+PLAIN_ELEMENTS_MAX = 100_000
 
 
 class _InFlight(NamedTuple):
@@ -83,13 +83,13 @@ class Sender:
         assert partition.identity
         limits = self._limits
         # A quota lowers the credit to one second's bytes. A larger batch would be throttled beyond the timeout.
-        is_too_large = batch.size > limits.batch_bytes_max or (codec is None and _count(batch) > _PLAIN_ELEMENTS_MAX)
+        is_too_large = batch.size > limits.batch_bytes_max or (codec is None and _count(batch) > PLAIN_ELEMENTS_MAX)
         if (is_too_large or batch.size > limits.credit_bytes) and partition.split_next():
             return True
         if is_too_large and batch.payload is None:
             message = (
                 f"a record of {batch.size} bytes exceeds the limit of {limits.batch_bytes_max} bytes and "
-                f"{_PLAIN_ELEMENTS_MAX} headers; store it elsewhere, and send a reference"
+                f"{PLAIN_ELEMENTS_MAX} headers; store it elsewhere, and send a reference"
             )
             partition.fail_next(Error(StatusCode.RESOURCE_EXHAUSTED, "REQUEST_TOO_LARGE", message))
             return True
@@ -113,7 +113,9 @@ class Sender:
     def _request(self, partition: Partition, batch: Batch, codec: int | None) -> pb.ProduceStreamRequest:
         batch.is_open = False
         if batch.payload is None:
-            batch.payload = list(map(_plain, batch.entries)) if codec is None else encode_records(batch.entries, codec)
+            batch.payload = (
+                list(map(to_plain, batch.entries)) if codec is None else encode_records(batch.entries, codec)
+            )
         self._request_seq += 1
         request = pb.ProduceStreamRequest()
         request.batch.request_seq = self._request_seq
@@ -157,14 +159,18 @@ class Sender:
         self._in_flight_bytes = 0
 
 
-def _plain(entry: Entry) -> types_pb2.Record:
+def to_plain(entry: Entry) -> types_pb2.Record:
     key, value, encoded_headers, timestamp_ms = entry[:4]
     headers = [types_pb2.Header(name=name, value=data) for name, data in decode_headers(encoded_headers)[0]]
     return types_pb2.Record(key=key, value=value, headers=headers, timestamp_ms=timestamp_ms)
 
 
+def element_count(entry: Entry) -> int:
+    return 1 + len(decode_headers(entry[2])[0])
+
+
 def _count(batch: Batch) -> int:
-    return sum(1 + len(decode_headers(entry[2])[0]) for entry in batch.entries)
+    return sum(map(element_count, batch.entries))
 
 
 def _charged_bytes(batch: Batch) -> int:
