@@ -1,4 +1,5 @@
 import type { Writable } from "node:stream";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection } from "../connection.js";
 import { closed, hasReason, integer, invalidOption, messageOf, unavailable } from "../errors.js";
 import { checkHandler, runHandler } from "../handler.js";
@@ -35,8 +36,10 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
   readonly #stop = new AbortController();
   /** A call of `poll` or `each`, or an iterator's request, is in progress. */
   #isReading = false;
-  /** The application has a batch for which it has not asked the next. */
-  #hasUnfinishedBatch = false;
+  /** The batch after which the application has not asked for the next. */
+  #unfinishedBatch: readonly ConsumerRecord[] = [];
+  /** The record for which the handler of `each` has not returned. */
+  #unfinishedRecord: ConsumerRecord | undefined;
   /** A handler or a hook is on the stack. */
   #isInCallback = false;
   /** A handler or a hook has started and not ended. */
@@ -134,7 +137,7 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
   async commit(...records: [] | [record: ConsumerRecord]): Promise<void> {
     const member = this.#member;
     const partitions = records.length === 0 ? this.#feed.markDelivered() : [this.#markRecord(records[0])];
-    if (records.length === 0) this.#hasUnfinishedBatch = false;
+    if (records.length === 0 && !this.#closing) this.#unfinishedBatch = [];
     member.session.checkExpiry(performance.now());
     member.awaitedCommitCount++;
     try {
@@ -184,9 +187,9 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
 
   /** Declares all delivered records finished, commits them, and leaves the group. */
   async commitAndClose(): Promise<void> {
-    if (this.#closing && this.#hasUnfinishedBatch) throw closed("consumer");
+    if (this.#closing && this.#unfinishedBatch.length > 0) throw closed("consumer");
     if (!this.#closing) this.#feed.markDelivered();
-    this.#hasUnfinishedBatch = false;
+    this.#unfinishedBatch = [];
     await this.close();
   }
 
@@ -207,14 +210,12 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     if (this.#closing) throw closed("consumer");
     if (this.#feed.autoCommit && isCalledByStream()) this.#onReadAhead();
     let hasFailed = false;
-    let batch: ConsumerRecord[] = [];
     try {
-      while ((batch = await this.#nextBatch(Infinity)).length > 0) yield batch;
+      for (let batch; (batch = await this.#nextBatch(Infinity)).length > 0;) yield batch;
     } catch (error) {
       hasFailed = true;
       throw error;
     } finally {
-      if (this.#hasUnfinishedBatch) this.#feed.takeBack(batch);
       await (hasFailed ? this.#closeAfterFailure() : this.close());
     }
   }
@@ -232,7 +233,7 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
   #beginRead(): void {
     if (this.#isReading) throw invalidOption("the consumer is already polling; await one batch at a time");
     this.#isReading = true;
-    this.#hasUnfinishedBatch = false;
+    this.#unfinishedBatch = [];
     this.#feed.finishBatch();
   }
 
@@ -241,7 +242,8 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     this.#beginRead();
     try {
       const batch = await this.#feed.nextBatch(timeoutMs);
-      this.#hasUnfinishedBatch = batch.length > 0;
+      // The application may empty the array that it receives.
+      this.#unfinishedBatch = batch.slice();
       return batch;
     } finally {
       this.#isReading = false;
@@ -253,6 +255,7 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     const feed = this.#feed;
     for (let record; (record = feed.takeRecord() ?? (await feed.nextRecord()));) {
       const current = record;
+      this.#unfinishedRecord = current;
       try {
         const result = this.#call(() => runHandler(handler, current, current, tracing));
         if (result !== undefined) await (result as unknown);
@@ -261,6 +264,7 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
         feed.takeBack([current]);
         throw error;
       } finally {
+        this.#unfinishedRecord = undefined;
         this.#endCallback();
       }
     }
@@ -325,6 +329,9 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     const member = this.#member;
     const isBusy = () => this.#isCallbackRunning && !isFromCallback;
     while (isBusy() && member.session.isRunning && !member.hasTimedOut) await member.changed();
+    // A handler that has closed the consumer may be about to return.
+    if (isFromCallback) await nextTurn();
+    this.#feed.takeBack(this.#unfinishedRecord ? [this.#unfinishedRecord] : this.#unfinishedBatch);
     try {
       if (!isBusy()) await this.#rebalancer.revokeAll();
     } finally {

@@ -82,7 +82,7 @@ export class Feed {
     if (this.autoCommit && this.#current) this.#current.processed = this.#current.position;
   }
 
-  /** Takes back records that the application has failed on, so that a hook's `commit()` does not cover them. */
+  /** Takes back records that the application has not finished, so that a hook's `commit()` does not cover them. */
   takeBack(records: readonly ConsumerRecord[]): void {
     for (const record of records) {
       const partition = this.#member.find(record);

@@ -208,7 +208,7 @@ test("a revoked partition is committed in the hook, and its new owner continues 
   assert.deepEqual(events, ["assigned 2", "revoked 1 false"]);
   const moved = records.find(({ partition }) => partition !== first.assignment[0]?.partition) as ConsumerRecord;
   await assert.rejects(first.commit(moved), { reason: "NOT_ASSIGNED" });
-  await first.close();
+  await first.commitAndClose();
   await Promise.race([running, until("all records have arrived", () => records.length >= 2000)]);
   assert.deepEqual(
     numbers(records).sort((a, b) => a - b),

@@ -1,0 +1,56 @@
+// Commits while and after a consumer closes.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Client, GroupConsumer } from "@headwater/client";
+import { start } from "./site.js";
+
+// Each finishes two records, and is closed with the third unfinished.
+for (const [name, consume] of [
+  [
+    "a loop",
+    async (consumer, client) => {
+      for await (const [first] of consumer) if (first?.offset === 2n) await client.close();
+    },
+  ],
+  [
+    "poll",
+    async (consumer) => {
+      await consumer.poll(60_000);
+      await consumer.poll(60_000);
+      await consumer.close();
+    },
+  ],
+  [
+    "a handler",
+    (consumer) => {
+      const running = consumer.each(async ({ offset }) => {
+        if (offset < 2n) return;
+        await consumer.close();
+        await sleep(0);
+        throw new Error("out of tea");
+      });
+      return assert.rejects(running, /out of tea/);
+    },
+  ],
+] satisfies [string, (consumer: GroupConsumer, client: Client) => Promise<void>][]) {
+  test(`a hook's commit during close does not cover the unfinished records of ${name}`, async (t) => {
+    const { client, topic, fill, committed } = await start(t);
+    await fill(10);
+    const options = { autoCommit: false, maxRecords: 2 };
+    const consumer: GroupConsumer = client.group(topic, topic, { ...options, onRevoke: () => consumer.commit() });
+    await consume(consumer, client);
+    assert.deepEqual(await committed(), [2]);
+  });
+}
+
+test("a handler that closes its consumer and returns at once has its record committed", async (t) => {
+  const { client, topic, fill, committed } = await start(t);
+  await fill(10);
+  const consumer = client.group(topic, topic);
+  await consumer.each(({ offset }) => {
+    if (offset === 2n) void consumer.close();
+    return Promise.resolve();
+  });
+  assert.deepEqual(await committed(), [3]);
+});
