@@ -1,7 +1,7 @@
 import type { Writable } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection } from "../connection.js";
-import { closed, hasReason, integer, invalidOption, messageOf, unavailable } from "../errors.js";
+import { closed, extend, hasReason, integer, invalidOption, messageOf, unavailable } from "../errors.js";
 import { checkHandler, runHandler } from "../handler.js";
 import { type ConsumerRecord, type Start, toPosition, type TopicPartition } from "../records.js";
 import { Committer, notAssigned } from "./committer.js";
@@ -44,7 +44,10 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
   #isInCallback = false;
   /** A handler or a hook has started and not ended. */
   #isCallbackRunning = false;
+  #isHookRunning = false;
   #closing: Promise<void> | undefined;
+  /** The positions before `close` rewound them to the processed offsets. */
+  #finalPositions: Map<Partition, bigint> | undefined;
 
   constructor(connection: Connection, group: string, topics: string[], options: GroupOptions, onClose: () => void) {
     const { onAssign, onRevoke, signal } = options;
@@ -132,10 +135,12 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
 
   /**
    * Commits a record and all before it in its partition, or without a record all that were delivered.
-   * Resolves once the broker has stored the offsets. Rejects with `NOT_ASSIGNED` if the member has lost a partition.
+   * Resolves once the broker has stored the offsets. Rejects with `NOT_ASSIGNED` if the member has lost a partition,
+   * and with `CLOSED` if the consumer was closed with those records uncommitted.
    */
   async commit(...records: [] | [record: ConsumerRecord]): Promise<void> {
     const member = this.#member;
+    if (records.length === 0 && !this.#isHookRunning) this.#checkNothingDropped();
     const partitions = records.length === 0 ? this.#feed.markDelivered() : [this.#markRecord(records[0])];
     if (records.length === 0 && !this.#closing) this.#unfinishedBatch = [];
     member.session.checkExpiry(performance.now());
@@ -187,7 +192,7 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
 
   /** Declares all delivered records finished, commits them, and leaves the group. */
   async commitAndClose(): Promise<void> {
-    if (this.#closing && this.#unfinishedBatch.length > 0) throw closed("consumer");
+    this.#checkNothingDropped();
     if (!this.#closing) this.#feed.markDelivered();
     this.#unfinishedBatch = [];
     await this.close();
@@ -273,9 +278,11 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
   async #callHook(action: () => unknown): Promise<void> {
     const { busySince } = this.#member;
     this.#member.busySince = performance.now();
+    this.#isHookRunning = true;
     try {
       await this.#call(action);
     } finally {
+      this.#isHookRunning = false;
       this.#member.busySince = busySince;
       this.#endCallback();
     }
@@ -294,6 +301,12 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
   #endCallback(): void {
     this.#isCallbackRunning = false;
     if (this.#closing) this.#member.notify();
+  }
+
+  #checkNothingDropped(): void {
+    for (const [{ processed }, position] of this.#finalPositions ?? []) {
+      if (processed < position) throw extend(closed("consumer"), "its uncommitted records are delivered again");
+    }
   }
 
   #announced(): Partition[] {
@@ -331,6 +344,8 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     while (isBusy() && member.session.isRunning && !member.hasTimedOut) await member.changed();
     // A handler that has closed the consumer may be about to return.
     if (isFromCallback) await nextTurn();
+    const partitions = [...member.partitions.values(), ...member.lost];
+    this.#finalPositions = new Map(partitions.map((partition) => [partition, partition.position]));
     this.#feed.takeBack(this.#unfinishedRecord ? [this.#unfinishedRecord] : this.#unfinishedBatch);
     try {
       if (!isBusy()) await this.#rebalancer.revokeAll();

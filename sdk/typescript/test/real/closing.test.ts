@@ -54,3 +54,17 @@ test("a handler that closes its consumer and returns at once has its record comm
   });
   assert.deepEqual(await committed(), [3]);
 });
+
+for (const method of ["commit", "commitAndClose"] as const) {
+  test(`${method} after close resolves only if the delivered records are committed`, async (t) => {
+    const { client, topic, fill, committed } = await start(t);
+    await fill(10);
+    for (const autoCommit of [false, true]) {
+      const stop = new AbortController();
+      const consumer = client.group(topic, topic, { autoCommit, signal: stop.signal });
+      for await (const batch of consumer) if (batch.length > 0) stop.abort();
+      await (autoCommit ? consumer[method]() : assert.rejects(consumer[method](), { reason: "CLOSED" }));
+      assert.deepEqual(await committed(), [autoCommit ? 10 : 0]);
+    }
+  });
+}
