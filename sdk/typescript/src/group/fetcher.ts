@@ -97,8 +97,7 @@ export class Fetcher {
       this.returnCredit(creditBytes);
       return;
     }
-    const firstOffset = data.batches.length > 0 ? data.batches.readBigInt64BE() : data.records[0]?.offset;
-    if (partition.fetchOffset < data.logStartOffset && partition.fetchOffset < (firstOffset ?? data.nextOffset)) {
+    if (partition.fetchOffset < data.logStartOffset) {
       this.warnOfMove(partition, partition.fetchOffset, data.logStartOffset);
     }
     partition.add(data, creditBytes);

@@ -10,6 +10,7 @@ export const UNKNOWN_OFFSET = -1n;
 /** The records of one message, which are decoded on demand. */
 interface Chunk {
   next(): ConsumerRecord | undefined;
+  logStartOffset: bigint;
   nextOffset: bigint;
   creditBytes: number;
 }
@@ -102,14 +103,14 @@ export class Partition implements TopicPartition {
     this.dropPrefetched();
   }
 
-  add({ batches, records, nextOffset }: PartitionData, creditBytes: number): void {
+  add({ batches, records, logStartOffset, nextOffset }: PartitionData, creditBytes: number): void {
     const reader = batches.length > 0 ? new BatchReader(this, batches) : undefined;
     const plain = records.values();
     const nextPlain = () => {
       const { value } = plain.next();
       return value && recordFromWire(this, value);
     };
-    this.#chunks.push({ next: reader ? () => reader.next() : nextPlain, nextOffset, creditBytes });
+    this.#chunks.push({ next: reader ? () => reader.next() : nextPlain, logStartOffset, nextOffset, creditBytes });
     this.fetchOffset = nextOffset;
   }
 
@@ -117,8 +118,8 @@ export class Partition implements TopicPartition {
   next(): ConsumerRecord | undefined {
     for (let chunk; (chunk = this.#chunks[0]);) {
       for (let record; (record = chunk.next());) {
-        // The first batch of a read can start before the position.
-        if (record.offset < this.position) continue;
+        // The first batch of a read can start before the position, and before the log's start.
+        if (record.offset < this.position || record.offset < chunk.logStartOffset) continue;
         this.position = record.offset + 1n;
         return record;
       }
