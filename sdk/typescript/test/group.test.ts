@@ -154,3 +154,18 @@ test("commitAndClose does not claim to commit after a close", async (t) => {
   await assert.rejects(consumer.commitAndClose(), { reason: "CLOSED" });
   await assert.rejects(consumer.commit(undefined as never), { reason: "INVALID_OPTION" });
 });
+
+test("a seek that reaches a recreated topic before its assignment is no failure", async (t) => {
+  const { consumer, assign, probe } = await start(t);
+  const batch = consumer.poll(60_000);
+  const { stream, receive, deliver, close } = await assign({ nextOffset: 5n });
+  stream.write({ data: { topic, nextOffset: 5n, error: { code: status.NOT_FOUND, reason: "TOPIC_NOT_FOUND" } } });
+  (await probe()).respond({ offsets: [{}] });
+  await receive("seek");
+  stream.write({ sought: { topic, error: { code: status.FAILED_PRECONDITION, reason: "NOT_ASSIGNED" } } });
+  await Promise.race([batch, probe()]);
+  stream.write({ assignment: { epoch: 2n, partitions: [{ topic, topicId: "new" }] } });
+  deliver(0, 0n);
+  assert.equal(await offsets(batch), "0@0");
+  await close();
+});

@@ -12,6 +12,8 @@ import type { Session } from "./session.js";
 
 /** A partition recovers from these by itself. Other errors need a person. */
 const PASSING_CODES = [status.UNAVAILABLE, status.NOT_FOUND, status.RESOURCE_EXHAUSTED];
+/** The topic was created again, and the next assignment replaces the partition. */
+const OUTDATED_REASON = "NOT_ASSIGNED";
 const PROBE_INTERVAL_MS = 1000;
 /** Credit is returned in this many steps, to save messages. */
 const CREDIT_STEPS = 8;
@@ -154,7 +156,7 @@ export class Fetcher {
       this.warnOfMove(partition, partition.fetchOffset, nearest);
       partition.moveTo(nearest);
       this.refetch(partition);
-    } else if (PASSING_CODES.includes(error.code)) {
+    } else if (PASSING_CODES.includes(error.code) || error.reason === OUTDATED_REASON) {
       this.#warn(partition, `is unavailable: ${error.message} (${String(error.reason)})`);
       partition.needs = isUnresolved ? "stream" : "seek";
       if (isUnresolved) partition.moveTo(UNKNOWN_OFFSET);

@@ -177,6 +177,9 @@ export class Session {
       return;
     }
     const error = cause ?? unavailable("the broker has ended the stream");
+    // A request that names a deleted topic ends the stream. The next one has an assignment without that topic.
+    const mayRetry =
+      isTransient(error) || (this.isJoined && hasReason(error, "TOPIC_NOT_FOUND", "PARTITION_NOT_FOUND"));
     const now = performance.now();
     // A stream that has lasted was healthy, but one that fails at once must not reconnect in a tight loop.
     if (now - this.#retryAt > BROKER_HEARTBEAT_MS) this.#backoff.reset();
@@ -185,7 +188,7 @@ export class Session {
     this.#disconnect();
     if (hasReason(error, "UNKNOWN_MEMBER", "MEMBER_REPLACED")) {
       this.#expire(`${error.message} (${String(error.reason)})`);
-    } else if (!isTransient(error) || this.#retryAt - this.#failingSince >= this.#connection.retryTimeoutMs) {
+    } else if (!mayRetry || this.#retryAt - this.#failingSince >= this.#connection.retryTimeoutMs) {
       this.#fail(error);
       return;
     } else {

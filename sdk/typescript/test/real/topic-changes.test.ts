@@ -1,7 +1,8 @@
 // Topics that change while a member reads them.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { headwater, range, start, until } from "./site.js";
+import type { ConsumerRecord } from "@headwater/client";
+import { headwater, numbers, range, start, until } from "./site.js";
 
 test("records that are deleted from the middle of a batch are not delivered", async (t) => {
   const { client, topic } = await start(t);
@@ -21,3 +22,20 @@ test("records that are deleted from the middle of a batch are not delivered", as
     [75, 76, 77, 78, 79],
   );
 });
+
+for (const isPaused of [false, true]) {
+  test(`a member ${isPaused ? "that pauses " : ""}continues in a topic that was deleted and created again`, async (t) => {
+    const { client, topic, fill } = await start(t);
+    await fill(10);
+    const consumer = client.group(topic, topic);
+    await consumer.poll(60_000);
+    await client.topics.delete(topic);
+    if (isPaused) consumer.pause();
+    await consumer.poll(100);
+    await client.topics.create(topic, { partitions: 1 });
+    await fill(20);
+    const records: ConsumerRecord[] = [];
+    await until("the new records arrive", async () => records.push(...(await consumer.poll())) >= 20);
+    assert.deepEqual(numbers(records), range(20));
+  });
+}
