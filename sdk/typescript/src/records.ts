@@ -45,9 +45,10 @@ export class ReceivedRecord implements ConsumerRecord {
   declare value: Buffer | null;
   declare headers: Header[];
   declare timestamp: number;
+  readonly #topicId: string | undefined;
 
   constructor(
-    source: TopicPartition,
+    source: TopicPartition & { topicId?: string },
     offset: bigint,
     key: Buffer | null,
     value: Buffer | null,
@@ -62,6 +63,12 @@ export class ReceivedRecord implements ConsumerRecord {
     this.value = value;
     this.headers = headers;
     this.timestamp = timestamp;
+    this.#topicId = source.topicId;
+  }
+
+  /** Returns the id of the topic from which a group has read the record. A copy of the record has none. */
+  static topicIdOf(record: ConsumerRecord): string | undefined {
+    return #topicId in record ? record.#topicId : undefined;
   }
 
   json(): unknown {

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection } from "../connection.js";
 import { closed, extend, hasReason, integer, invalidOption, messageOf, unavailable } from "../errors.js";
 import { checkHandler, runHandler } from "../handler.js";
-import { type ConsumerRecord, type Start, toPosition, type TopicPartition } from "../records.js";
+import { type ConsumerRecord, ReceivedRecord, type Start, toPosition, type TopicPartition } from "../records.js";
 import { Committer, notAssigned } from "./committer.js";
 import { Feed } from "./feed.js";
 import { Member } from "./member.js";
@@ -325,6 +325,8 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
       throw invalidOption("commit takes one consumed record, or no argument for all delivered records");
     }
     const partition = this.#owned(record);
+    // The topic has been deleted and created again since the record was read.
+    if ((ReceivedRecord.topicIdOf(record) ?? partition.topicId) !== partition.topicId) throw notAssigned(record);
     // The partition has been with another member since the record was read.
     if (!partition.hasDelivered(record.offset)) throw notAssigned(record);
     partition.markProcessed(record.offset + 1n);

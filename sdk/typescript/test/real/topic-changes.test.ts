@@ -39,3 +39,16 @@ for (const isPaused of [false, true]) {
     assert.deepEqual(numbers(records), range(20));
   });
 }
+
+test("a record of a deleted topic cannot be committed in its successor", async (t) => {
+  const { client, topic, fill, committed } = await start(t);
+  await fill(10);
+  const consumer = client.group(topic, topic, { autoCommit: false });
+  const old = (await consumer.poll(60_000)).at(-1) as ConsumerRecord;
+  await client.topics.delete(topic);
+  await client.topics.create(topic, { partitions: 1 });
+  await fill(20);
+  await until("the new records arrive", async () => numbers(await consumer.poll()).includes(19));
+  await assert.rejects(consumer.commit(old), { reason: "NOT_ASSIGNED" });
+  assert.equal((await committed())[0] ?? 0, 0);
+});
