@@ -169,3 +169,41 @@ test("a seek that reaches a recreated topic before its assignment is no failure"
   assert.equal(await offsets(batch), "0@0");
   await close();
 });
+
+for (const code of [undefined, status.INTERNAL]) {
+  test(`an announced offset 0 is no position if ${code ? "a permanent error follows" : "the stream breaks"}`, async (t) => {
+    const { consumer, assign } = await start(t);
+    const empty = consumer.poll(0);
+    const first = await assign({ nextOffset: 0n });
+    await empty;
+    if (code) {
+      first.stream.write({ data: { topic, error: { code, reason: "STORAGE_FAILED" } } });
+      await assert.rejects(consumer.poll(60_000), { reason: "STORAGE_FAILED" });
+    }
+    first.stream.fail(status.UNAVAILABLE);
+    const second = await assign({ nextOffset: 40n });
+    second.deliver(0, 40n);
+    const delivered = await offsets(consumer.poll(60_000));
+    await second.close();
+    assert.deepEqual([second.open?.positions, delivered], [[], "0@40"]);
+  });
+}
+
+test("a seek to offset 0 outlasts a failure of the partition", async (t) => {
+  const { consumer, assign, probe } = await start(t);
+  const empty = consumer.poll(0);
+  const { stream, receive, deliver, close } = await assign({ nextOffset: 40n });
+  await empty;
+  const seeking = consumer.seek({ topic, partition: 0 }, "earliest");
+  (await probe()).respond({ offsets: [{}] });
+  await Promise.all([seeking, receive("seek")]);
+  stream.write({ sought: { topic } });
+  stream.write({ data: { topic, error: { code: status.UNAVAILABLE, reason: "NOT_LEADER" } } });
+  const batch = consumer.poll(60_000);
+  (await probe()).respond({ offsets: [{}] });
+  assert.equal((await receive("seek")).position?.offset, 0n);
+  stream.write({ sought: { topic } });
+  deliver(0, 0n);
+  assert.equal(await offsets(batch), "0@0");
+  await close();
+});

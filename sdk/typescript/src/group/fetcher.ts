@@ -71,6 +71,7 @@ export class Fetcher {
   /** Reads the partition again from its position. */
   refetch(partition: Partition): void {
     partition.dropPrefetched();
+    if (partition.position === UNKNOWN_OFFSET) partition.needs = "stream";
     if (!this.#session.isJoined || partition.ownership !== "owned" || partition.needs === "stream") return;
     partition.needs = undefined;
     partition.seekCount++;
@@ -147,19 +148,18 @@ export class Fetcher {
   }
 
   #onError(partition: Partition, error: HeadwaterError, offset: bigint): void {
-    // If the broker cannot resolve a partition's start, it assigns the offset 0 and then sends the error.
-    const isUnresolved = offset === 0n && partition.fetchOffset === 0n;
+    const isUnresolved = offset === 0n && partition.mayBeUnresolved;
+    if (isUnresolved) partition.startAt(UNKNOWN_OFFSET);
     const { log_start_offset: start, high_watermark: end } = error.metadata;
     if (error.reason === "OFFSET_OUT_OF_RANGE" && start !== undefined && end !== undefined) {
       const notAbove = partition.position < BigInt(end) ? partition.position : BigInt(end);
       const nearest = notAbove < BigInt(start) ? BigInt(start) : notAbove;
-      this.warnOfMove(partition, partition.fetchOffset, nearest);
+      this.warnOfMove(partition, offset, nearest);
       partition.moveTo(nearest);
       this.refetch(partition);
     } else if (PASSING_CODES.includes(error.code) || error.reason === OUTDATED_REASON) {
       this.#warn(partition, `is unavailable: ${error.message} (${String(error.reason)})`);
       partition.needs = isUnresolved ? "stream" : "seek";
-      if (isUnresolved) partition.moveTo(UNKNOWN_OFFSET);
     } else {
       partition.error = error;
     }

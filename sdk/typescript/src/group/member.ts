@@ -124,7 +124,8 @@ export class Member {
     this.fetcher.reset();
     const known = [...this.partitions.values()].filter(({ position }) => position !== UNKNOWN_OFFSET);
     for (const partition of known) partition.sentPosition = partition.position;
-    const positions = known.map((partition) => partition.at(partition.position));
+    // Without a position, the broker starts at the group's offset, which is 0 too if that was the real start.
+    const positions = known.filter((it) => !it.mayBeUnresolved).map((partition) => partition.at(partition.position));
     return { ...this.#settings.open, encoding: this.fetcher.encoding, positions };
   }
 
@@ -168,13 +169,8 @@ export class Member {
 
   /** Keeps a partition's state when the broker starts to read it at `offset`, unless that could skip records. */
   #resume(partition: Partition, offset: bigint, isLeaderless: boolean): boolean {
-    if (partition.position === UNKNOWN_OFFSET) {
-      // Nothing was delivered, so the application need not learn of the change.
-      partition.moveTo(offset);
-      partition.sentPosition = offset;
-      partition.processed = offset;
-      partition.committed = offset;
-    }
+    // Nothing was delivered, so the application need not learn of the change.
+    if (partition.position === UNKNOWN_OFFSET || partition.mayBeUnresolved) partition.startAt(offset);
     const isRetained = partition.ownership === "owned" && offset === partition.sentPosition;
     if (!isRetained && !partition.mayContinueFrom(offset)) return false;
     if (!isRetained) {

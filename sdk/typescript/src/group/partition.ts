@@ -50,6 +50,7 @@ export class Partition implements TopicPartition {
   #chunks: Chunk[] = [];
   #furthestPosition = 0n;
   #hasSought = false;
+  #hasMoved = false;
 
   constructor(assigned: AssignedPartition, topicName: string, onCredit: (bytes: number) => void) {
     this.topic = assigned.topic;
@@ -70,6 +71,11 @@ export class Partition implements TopicPartition {
 
   get hasUncommitted(): boolean {
     return this.processed !== this.committed && this.processed !== UNKNOWN_OFFSET;
+  }
+
+  /** If the broker cannot resolve a partition's start, it assigns the offset 0 and then sends the error. */
+  get mayBeUnresolved(): boolean {
+    return this.fetchOffset === 0n && !this.#hasMoved;
   }
 
   describe(): TopicPartition {
@@ -95,7 +101,17 @@ export class Partition implements TopicPartition {
     this.#hasSought = false;
   }
 
+  /** Replaces the assigned offset of a partition that has delivered nothing. */
+  startAt(offset: bigint): void {
+    this.position = offset;
+    this.sentPosition = offset;
+    this.processed = offset;
+    this.committed = offset;
+    this.dropPrefetched();
+  }
+
   moveTo(offset: bigint): void {
+    this.#hasMoved = true;
     if (this.position > this.#furthestPosition) this.#furthestPosition = this.position;
     this.position = offset;
     this.error = undefined;
