@@ -9,6 +9,8 @@ const STACK_FRAMES = 16;
 const READER_FRAME = /node:internal\/(streams\/(from|pipeline|duplexify|operators)|webstreams\/)/;
 /** The frames below an event's listener, or below an `await`, are not the listener's readers. */
 const BOUNDARY_FRAME = /node:events|\bat async /;
+/** These frames await the next item of a generator, and so read through it. */
+const AWAITING_READER_FRAME = /\bat async (\S+ \(node:internal\/streams\/from|pumpTo\w+ \(node:internal\/streams\/)/;
 
 /** Whether one of Node's streams is iterating. They use the same protocol as a loop, so only the stack shows it. */
 export function isCalledByStream(): boolean {
@@ -17,7 +19,7 @@ export function isCalledByStream(): boolean {
   const stack: unknown = new Error().stack;
   Reflect.set(Error, "stackTraceLimit", limit);
   const [direct = ""] = String(stack).split(BOUNDARY_FRAME);
-  return READER_FRAME.test(direct);
+  return READER_FRAME.test(direct) || AWAITING_READER_FRAME.test(String(stack));
 }
 
 interface Source {

@@ -26,6 +26,11 @@ async function* flatten(consumer: GroupConsumer): AsyncGenerator<ConsumerRecord>
   for await (const batch of consumer) yield* batch;
 }
 
+async function* flattenLater(consumer: GroupConsumer): AsyncGenerator<ConsumerRecord> {
+  await sleep(0);
+  yield* flatten(consumer);
+}
+
 test("pipeTo commits exactly the records that the sink has processed", async (t) => {
   const { client, topic, fill, committed } = await start(t);
   await fill(5000);
@@ -66,6 +71,11 @@ for (const [name, pipe] of [
     "a generator in a pipeline",
     (consumer, sink) => pipeline(flatten(consumer), new PassThrough({ objectMode: true }), sink),
   ],
+  [
+    "Readable.from of a generator that awaits first",
+    (consumer, sink) => pipeline(Readable.from(flattenLater(consumer)), sink),
+  ],
+  ["a pipeline of a generator that awaits first", (consumer, sink) => pipeline(flattenLater(consumer), sink)],
 ] satisfies [string, (consumer: GroupConsumer, sink: Writable) => Promise<void>][]) {
   test(`${name} reads ahead, so the group commits nothing, and says so`, async (t) => {
     const { client, topic, fill, committed, warnings } = await start(t);
