@@ -3,6 +3,7 @@ import { fromEntry, integer } from "./errors.js";
 import { ConsumerServiceService, FetchRequest, type FetchResponse } from "./gen/headwater/v1/consumer_service.js";
 import { ListOffsetsRequest, type Topic, TopicServiceService } from "./gen/headwater/v1/topic_service.js";
 import { Isolation, type Position } from "./gen/headwater/v1/types.js";
+import { interruptible } from "./generator.js";
 import { type ConsumerRecord, fromWire, type Start, toPosition } from "./records.js";
 
 const WAIT_MS = 5000;
@@ -29,6 +30,7 @@ export class Reader {
   readonly #name: string;
   readonly #givenName: string;
   readonly #options: ReadOptions;
+  readonly #stop = new AbortController();
   /** The partitions that are not read to their end, starting with the one that has waited longest for records. */
   readonly #partitions = new Map<number, { position: Position; end?: bigint }>();
 
@@ -41,8 +43,15 @@ export class Reader {
     integer("maxBytes", options.maxBytes, 1);
   }
 
-  async *batches(): AsyncGenerator<ConsumerRecord[], void> {
+  batches(): AsyncGenerator<ConsumerRecord[], void> {
+    return interruptible(this.#read(), () => this.#stop.abort());
+  }
+
+  async *#read(): AsyncGenerator<ConsumerRecord[], void> {
     const { follow, partition, signal } = this.#options;
+    const stop = () => this.#stop.abort();
+    if (signal?.aborted) stop();
+    signal?.addEventListener("abort", stop);
     try {
       const topic = await this.#getTopic();
       await this.#resolveStart(partition === undefined ? [...Array(topic.partitions).keys()] : [partition]);
@@ -59,18 +68,21 @@ export class Reader {
         }
       }
     } catch (error) {
-      if (!signal?.aborted) throw error;
+      if (error !== this.#stop.signal.reason) throw error;
+    } finally {
+      signal?.removeEventListener("abort", stop);
     }
   }
 
   async #getTopic(): Promise<Topic> {
-    const { signal } = this.#options;
+    const { signal } = this.#stop;
     const { topic } = await this.#connection.call(TopicServiceService.getTopic, { name: this.#name }, { signal });
     return topic as Topic;
   }
 
   async #resolveStart(indexes: number[]): Promise<void> {
-    const { start, follow, isolation, signal } = this.#options;
+    const { start, follow, isolation } = this.#options;
+    const { signal } = this.#stop;
     const partitions = indexes.map((partition) => ({ partition, position: toPosition(start) }));
     const request = ListOffsetsRequest.create({ topic: this.#name, partitions, isolation });
     const { offsets, stableEnds } = await this.#connection.call(TopicServiceService.listOffsets, request, {
@@ -87,7 +99,8 @@ export class Reader {
   }
 
   #fetch(topicId: string): Promise<FetchResponse> {
-    const { maxBytes, isolation, signal } = this.#options;
+    const { maxBytes, isolation } = this.#options;
+    const { signal } = this.#stop;
     const topic = this.#name;
     const partitions = [...this.#partitions].map(([partition, { position }]) => ({
       topic,

@@ -2,6 +2,7 @@ import type { Writable } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Connection } from "../connection.js";
 import { closed, extend, hasReason, integer, invalidOption, messageOf, unavailable } from "../errors.js";
+import { interruptible } from "../generator.js";
 import { checkHandler, runHandler } from "../handler.js";
 import { type ConsumerRecord, ReceivedRecord, type Start, toPosition, type TopicPartition } from "../records.js";
 import { Committer, notAssigned } from "./committer.js";
@@ -112,16 +113,9 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
    * After a `break`, a `return` or an exception, the current batch is not committed, unless the body has committed it.
    */
   [Symbol.asyncIterator](): AsyncGenerator<ConsumerRecord[], void> {
-    const batches = this.#batches();
-    // A generator queues these calls behind a request that waits for records, so a destroyed stream would never close.
-    for (const method of ["return", "throw"] as const) {
-      const end = batches[method].bind(batches) as (argument: unknown) => ReturnType<typeof batches.next>;
-      batches[method] = (argument: unknown) => {
-        if (this.#isReading) this.#stop.abort();
-        return end(argument);
-      };
-    }
-    return batches;
+    return interruptible(this.#batches(), () => {
+      if (this.#isReading) this.#stop.abort();
+    });
   }
 
   /**

@@ -4,7 +4,7 @@ import { pipeline } from "node:stream/promises";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ConsumerRecord, GroupConsumer } from "@headwater/client";
-import { start } from "./site.js";
+import { start, until } from "./site.js";
 
 /** Returns a slow sink of records or batches, which fails once it has processed 500 records. */
 function failingSink(): Writable {
@@ -99,4 +99,15 @@ test("a loop that starts in a stream's listener commits as usual", async (t) => 
   };
   await new Promise((resolve) => Readable.from(["start"]).on("data", () => resolve(consume())));
   assert.deepEqual([await committed(), warnings], [[2], []]);
+});
+
+test("a destroyed stream ends a reader that waits for records", async (t) => {
+  const { client, topic, fill } = await start(t);
+  await fill(1);
+  const stream = Readable.from(client.read(topic, { follow: true }));
+  let batchCount = 0;
+  stream.on("data", () => batchCount++);
+  await until("the record arrives", () => batchCount > 0);
+  stream.destroy();
+  await until("the stream is closed", () => stream.closed);
 });
