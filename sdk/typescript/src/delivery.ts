@@ -45,12 +45,15 @@ export interface Holder {
 export class HeldDelivery implements Delivery {
   readonly record: ConsumerRecord;
   readonly deliveryCount: number;
+  /** Resolves once the lock is lost, or an outcome is confirmed or has failed. */
+  readonly unlocked: Promise<void>;
   readonly #holder: Holder;
   readonly #receipt: Buffer;
   readonly #startedAt = performance.now();
   readonly #lost = new AbortController();
   #timers: NodeJS.Timeout[] = [];
   #confirmation: Promise<void> | undefined;
+  #onUnlocked = () => {};
 
   constructor(holder: Holder, message: WireDelivery, topicName: string, lockDurationMs: number) {
     const record = message.record ?? WireRecord.create();
@@ -58,6 +61,7 @@ export class HeldDelivery implements Delivery {
     this.deliveryCount = message.deliveryCount;
     this.#holder = holder;
     this.#receipt = message.receipt;
+    this.unlocked = new Promise((resolve) => (this.#onUnlocked = resolve));
     this.#startTimers(lockDurationMs);
   }
 
@@ -84,7 +88,7 @@ export class HeldDelivery implements Delivery {
     this.#timers.forEach(clearTimeout);
     this.#confirmation = this.#holder.outcomes.send(entry).then(() => {});
     // The worker reports a failure, so the handler may ignore the promise.
-    this.#confirmation.catch(() => {});
+    this.#confirmation.then(this.#onUnlocked, this.#onUnlocked);
     return this.#confirmation;
   }
 
@@ -98,8 +102,13 @@ export class HeldDelivery implements Delivery {
     this.#timers.forEach(clearTimeout);
     this.#timers = [
       setTimeout(() => void this.#renew(lockDurationMs), lockDurationMs / 3),
-      setTimeout(() => this.#lost.abort(new LockLostError("the delivery's lock has expired")), lockDurationMs),
+      setTimeout(() => this.#lose(new LockLostError("the delivery's lock has expired")), lockDurationMs),
     ];
+  }
+
+  #lose(error: LockLostError): void {
+    this.#lost.abort(error);
+    this.#onUnlocked();
   }
 
   #isHeld(): boolean {
@@ -115,7 +124,7 @@ export class HeldDelivery implements Delivery {
     } catch (error) {
       if (!this.#isHeld()) return;
       if (error instanceof LockLostError) {
-        this.#lost.abort(error);
+        this.#lose(error);
       } else {
         connection.warn("renew", `renewing a lock failed: ${messageOf(error)}`);
         this.#timers.push(setTimeout(() => void this.#renew(lockDurationMs), lockDurationMs / 3));

@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { inspect } from "node:util";
 import { Acknowledger } from "./acknowledger.js";
@@ -98,11 +97,11 @@ export class Worker implements AsyncDisposable {
         });
       held.set(delivery, processing);
     };
-    // A delivery whose lock is lost has failed already, so a crash costs it nothing. Its handler may never end.
+    // A crash costs a delivery without a lock nothing, and its handler may never end.
     const waitForLocked = async () => {
-      for (const [{ signal }, processing] of held) {
-        if (!signal.aborted) await Promise.race([processing, once(signal, "abort")]);
-      }
+      await Promise.all([...held.keys()].map(({ unlocked }) => unlocked));
+      // The handlers that have ended free their capacity.
+      await nextTurn();
     };
     try {
       while (!this.#isStopped) {

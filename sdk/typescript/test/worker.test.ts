@@ -148,3 +148,15 @@ test("a handler that has lost its lock does not hold back a suspect job or the n
   assert.deepEqual(await confirm(), [ACCEPT, ACCEPT]);
   await failPull();
 });
+
+test("a handler that continues after its outcome does not hold back a suspect job or the next pull", async (t) => {
+  const finish = new AbortController();
+  const handler: Handler = (job) => Promise.all([job.accept(), once(finish.signal, "abort")]);
+  const { pull, confirm, failPull } = await start(t, handler, { concurrency: 8 });
+  (await pull()).respond(deliveries(1));
+  (await pull()).respond({ ...deliveries(1), runAlone: true });
+  assert.deepEqual([await confirm(), await confirm()], [[ACCEPT], [ACCEPT]]);
+  (await pull()).respond({});
+  finish.abort();
+  await failPull();
+});
