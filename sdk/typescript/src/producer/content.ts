@@ -33,18 +33,25 @@ export function toContent(value: unknown, options: unknown = {}): RecordContent 
 
 /** Rejects what `JSON.stringify` would silently omit, or turn into `null` or `{}`. */
 export function toJson(value: unknown): string {
-  const check = (name: string, item: unknown) => {
-    const isOmitted = item === undefined || typeof item === "function" || typeof item === "symbol";
-    const isAltered = (typeof item === "number" && !Number.isFinite(item)) || types.isMap(item) || types.isSet(item);
-    if (!isOmitted && !isAltered) return item;
-    const found = typeof item === "number" ? `is ${item}` : `has the type ${typeOf(item)}`;
-    throw new Error(`${name === "" ? "it" : `its field ${name}`} ${found}`);
-  };
+  function check(this: Record<string, unknown>, name: string, item: unknown): unknown {
+    // `item` is the result of `toJSON`, which is null for an invalid date.
+    const problem = item === null && types.isDate(this[name]) ? "is an invalid Date" : jsonProblem(item);
+    if (problem === undefined) return item;
+    throw new Error(`${name === "" ? "it" : `its field ${name}`} ${problem}`);
+  }
   try {
     return JSON.stringify(value, check);
   } catch (error) {
     throw invalidOption(`the value cannot be written as JSON: ${messageOf(error)}; use only JSON's types`);
   }
+}
+
+function jsonProblem(item: unknown): string | undefined {
+  if (typeof item === "number") return Number.isFinite(item) ? undefined : `is ${item}`;
+  if (item === null || typeof item === "string" || typeof item === "boolean" || Array.isArray(item)) return undefined;
+  const type = typeOf(item);
+  // Other objects, such as a Map, a promise or an Error, keep their content outside their enumerable fields.
+  return type === "Object" ? undefined : `has the type ${type}`;
 }
 
 function checkData(subject: string, data: unknown): Data {

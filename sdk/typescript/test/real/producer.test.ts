@@ -141,7 +141,10 @@ test("a wrong type is an error, and only null is a tombstone", async (t) => {
 test("JSON values round-trip, and what JSON would alter is an error", async (t) => {
   const { client, topic, readAll } = await start(t);
   const producer = client.producer(topic);
-  for (const value of [undefined, NaN, { price: Infinity }, [undefined], { a: undefined }, new Map(), 1n, () => {}]) {
+  const omitted = [undefined, [undefined], { a: undefined }, 1n, () => {}];
+  const nulled = [NaN, { price: Infinity }, { at: new Date(NaN) }];
+  const emptied = [new Map(), Promise.resolve(1), { cause: new Error("no tea") }, new URLSearchParams("a=1"), /tea/];
+  for (const value of [...omitted, ...nulled, ...emptied]) {
     await assert.rejects(producer.sendJson(value), { reason: "INVALID_OPTION", message: /JSON/ });
   }
   await Promise.all([
