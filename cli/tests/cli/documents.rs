@@ -75,6 +75,8 @@ const NOT_RUN: &[(&str, &str, &str)] = &[
     ("CONTRIBUTING.md", "", "these commands start the tests and generators"),
     ("", "cargo xtask ", "takes minutes; the proofs build the image and the packages"),
     ("docs/operations/production.md", "", "needs Kubernetes; e2e/tests/kubernetes/production.rs runs these lines"),
+    ("docs/operations/production-restore.md", "", "needs Kubernetes; e2e/tests/kubernetes/long/guide.rs runs the same steps for another Cluster, not these lines"),
+    ("docs/operations/tenants.md#On Kubernetes", "seq ", "needs Kubernetes; not tested"),
     ("", "helm ", "needs Kubernetes; e2e/tests/kubernetes installs, upgrades and uninstalls"),
     ("", "kubectl ", "needs Kubernetes; e2e/tests/kubernetes tests the operations, not these lines"),
     ("", "headwater k8s ", "needs Kubernetes; kubernetes.rs runs it against a mock"),
