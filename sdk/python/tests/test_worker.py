@@ -163,3 +163,22 @@ def test_cancelling_a_worker_cancels_its_handlers_and_releases_their_records(bro
     deliver(broker.expect("Pull"), 0)
     assert confirm(broker) == [("RELEASE", "CancelledError", None)]
     assert running.result()
+
+
+def test_a_suspect_job_does_not_wait_for_a_handler_that_has_accepted_its_job(client, broker, background):
+    finish = threading.Event()
+
+    def handle(job):
+        if job.record.offset == 0:
+            job.accept()
+            finish.wait(3 * TIMEOUT)
+
+    running = background(client.worker("jobs", concurrency=2).run, handle)
+    deliver(broker.expect("Pull"), 0, run_alone=True)
+    confirm(broker)
+    try:
+        deliver(broker.expect("Pull"), 1, run_alone=True)
+        assert confirm(broker) == [("ACCEPT", "", None)]
+    finally:
+        finish.set()
+    end(broker, running)

@@ -201,11 +201,11 @@ class Worker:
 
 
 async def _wait_until_unlocked(held: dict[asyncio.Task[None], Delivery]) -> None:
-    """Waits for the jobs' outcomes. A handler that hangs counts only until its lock ends."""
+    """Waits for the jobs' outcomes. A handler counts only until its lock ends, or its outcome is confirmed."""
     for task, delivery in list(held.items()):
         await asyncio.wait((task, delivery._renewing), return_when=asyncio.FIRST_COMPLETED)
         if not delivery.is_lock_lost:
-            await asyncio.wait([task])
+            await asyncio.wait([delivery._confirmation or task])
 
 
 def _describe(error: BaseException) -> str:
