@@ -148,6 +148,8 @@ def test_a_revocation_is_acknowledged_only_after_the_commit(client, broker, back
     assert [stream.expect("heartbeat").epoch for _ in range(5)] == [1] * 5
     result = background(consumer.poll, 0)
     assert stream.expect("commit").offsets[0].offset == 1
+    stream.send(committed={"offsets": [{"error": {"code": 14, "retriable": True}}]})
+    assert stream.expect("commit").offsets[0].offset == 1
     assert stream.expect("heartbeat").epoch == 1
     stream.send(committed={"offsets": [{}]})
     while stream.expect("heartbeat").epoch != 2:

@@ -11,7 +11,7 @@ from typing_extensions import Self, Unpack
 
 from headwater import aio
 from headwater._config import ClientOptions
-from headwater._group import BlockingGroupConsumer
+from headwater._group import EACH_PATIENCE, BlockingGroupConsumer
 from headwater._handlers import require_finished, require_handler
 from headwater._loop import run
 from headwater._producer import BlockingProducer
@@ -189,7 +189,7 @@ class Client:
             run(inner._close_workers())
             try:
                 for consumer in inner._own_consumers():
-                    BlockingGroupConsumer(consumer)._begin_close()
+                    BlockingGroupConsumer(consumer)._begin_close(patience=min(timeout, EACH_PATIENCE))
             finally:
                 run(inner._shut_down(timeout))
 

@@ -21,6 +21,9 @@ from headwater._tracing import Tracing
 AssignHook: TypeAlias = Callable[[list[TopicPartition]], object]
 RevokeHook: TypeAlias = Callable[[list[TopicPartition], bool], object]
 
+# A closing client waits this long for a running `each`. The limit is short, because its handler may wait for the close.
+EACH_PATIENCE = 5.0
+
 _POLL_TIMEOUT = 5.0
 _NO_CONTEXT = nullcontext()
 
@@ -138,8 +141,11 @@ class BlockingGroupConsumer:
                             if (result := handler(record)) is not None:
                                 require_finished(result)
         finally:
-            run(reader.member.end_each())
-            self._call_hooks(run(reader.member.farewell()))
+            try:
+                run(reader.member.end_each())
+                self._call_hooks(run(reader.member.farewell()))
+            finally:
+                run(reader.member.on_each_returned())
 
     def __iter__(self) -> Iterator[list[Record]]:
         """Yields non-empty batches until `stop` or `close`. A new loop repeats a batch that the last one left."""
@@ -200,13 +206,12 @@ class BlockingGroupConsumer:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def _begin_close(self, commit: bool = False) -> None:
+    def _begin_close(self, commit: bool = False, patience: float = 0) -> None:
         reader = self._reader
         if commit:
             reader.finish_batch()
-        self.stop()
         is_elsewhere = reader.is_elsewhere(threading.current_thread())
-        self._call_hooks(run(reader.member.begin_close(is_reader_elsewhere=is_elsewhere)))
+        self._call_hooks(run(reader.member.begin_close(is_reader_elsewhere=is_elsewhere, patience=patience)))
 
     def _next(self, timeout: float) -> Batch | None:
         self._reader.identity = threading.current_thread()
@@ -252,8 +257,11 @@ class GroupConsumer:
                         # A handler that never suspends would delay a cancellation, and all other tasks.
                         await asyncio.sleep(0)
         finally:
-            await delegate(reader.member.end_each())
-            await self._call_hooks(await delegate(reader.member.farewell()))
+            try:
+                await delegate(reader.member.end_each())
+                await self._call_hooks(await delegate(reader.member.farewell()))
+            finally:
+                await delegate(reader.member.on_each_returned())
 
     async def __aiter__(self) -> AsyncIterator[list[Record]]:
         """Yields non-empty batches until `stop` or `close`. A new loop repeats a batch that the last one left."""
@@ -314,13 +322,13 @@ class GroupConsumer:
     async def __aexit__(self, *_: object) -> None:
         await self.close()
 
-    async def _begin_close(self, commit: bool = False) -> None:
+    async def _begin_close(self, commit: bool = False, patience: float = 0) -> None:
         reader = self._reader
         if commit:
             reader.finish_batch()
-        self.stop()
         is_elsewhere = reader.is_elsewhere(asyncio.current_task())
-        await self._call_hooks(await delegate(reader.member.begin_close(is_reader_elsewhere=is_elsewhere)))
+        changes = await delegate(reader.member.begin_close(is_reader_elsewhere=is_elsewhere, patience=patience))
+        await self._call_hooks(changes)
 
     async def _next(self, timeout: float) -> Batch | None:
         self._reader.identity = asyncio.current_task()

@@ -13,7 +13,7 @@ from headwater._connection import CLIENT_ID
 from headwater._consuming.member import Member, Settings
 from headwater._delivery import Delivery
 from headwater._errors import closed, require_positive, require_type
-from headwater._group import AssignHook, GroupConsumer, RevokeHook
+from headwater._group import EACH_PATIENCE, AssignHook, GroupConsumer, RevokeHook
 from headwater._loop import call_soon, delegate
 from headwater._producer import Producer
 from headwater._producing.handle import Producers, flush_timeout
@@ -202,7 +202,7 @@ class Client:
             await self._close_workers()
             try:
                 for consumer in self._own_consumers():
-                    await consumer._begin_close()
+                    await consumer._begin_close(patience=min(timeout, EACH_PATIENCE))
             finally:
                 await delegate(self._shut_down(timeout))
 

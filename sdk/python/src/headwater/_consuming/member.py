@@ -74,6 +74,7 @@ class Member:
         self._is_reading = False
         self._is_closing = False
         self._has_said_farewell = False
+        self._is_each_awaited = False
         self._is_closed = False
         self._process_id: int | None = None
         self._supervisor: asyncio.Task[None] | None = None
@@ -117,6 +118,7 @@ class Member:
             offsets = {self._partition_of(record): record.offset + 1}
         for partition, offset in offsets.items():
             partition.finish(offset)
+            partition.skip_to(offset)
             partition.commit_error = None
         self._progressed_at = monotonic()
         try:
@@ -130,6 +132,12 @@ class Member:
         if not self._is_closing:
             self._settle()
             await self._commit_or_warn(list(self.held.values()))
+        elif self._is_each_awaited:
+            self._settle()
+
+    async def on_each_returned(self) -> None:
+        self._is_each_awaited = False
+        self._session.notify()
 
     async def set_paused(self, partitions: list[tuple[str, int]] | None, *, is_paused: bool) -> None:
         self._require_open()
@@ -151,9 +159,20 @@ class Member:
         self._session.rewind(partition)
         self._interrupt()
 
-    async def begin_close(self, *, is_reader_elsewhere: bool) -> list[Change]:
-        """Returns the changes for the last hooks, unless the reader is busy. It then gets them from `farewell`."""
+    async def begin_close(self, *, is_reader_elsewhere: bool, patience: float) -> list[Change]:
+        """Returns the changes for the last hooks, unless the reader is busy. It then gets them from `farewell`.
+
+        Waits up to `patience` seconds for an `each` of another thread or task, including its hooks.
+        """
         self._is_closing = True
+        self.stop()
+        if self.is_in_each and is_reader_elsewhere and patience:
+            self._is_each_awaited = True
+            try:
+                await self._session.changed.wait_until(lambda: not self._is_each_awaited, monotonic() + patience)
+            finally:
+                self._is_each_awaited = False
+            return []
         has_unfinished_batch = self.batch is not None and self.batch.finished_count < self.batch.delivered_count
         is_in_hook = self._change is not None and self._change.is_running
         if self.is_in_each or is_in_hook or (is_reader_elsewhere and has_unfinished_batch):
@@ -162,7 +181,7 @@ class Member:
 
     async def farewell(self) -> list[Change]:
         """Returns the partitions that a concurrent `close` has taken from the reader."""
-        return self._farewell(is_late=True) if self._is_closing else []
+        return self._farewell(is_late=not self._is_each_awaited) if self._is_closing else []
 
     async def close(self, *, commit: bool = False) -> None:
         """Commits the finished records, and leaves. Raises if the broker cannot confirm the commit."""

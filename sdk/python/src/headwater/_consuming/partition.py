@@ -71,6 +71,9 @@ class Partition:
         self._records: list[Record] = []
         self._taken_count = 0
         self._readable_end = 0
+        # The offsets after the records that were taken, and that were skipped, since the last seek.
+        self._taken_end = 0
+        self._skipped_end = 0
         self.restart(assigned.next_offset)
 
     def restart(self, offset: int) -> None:
@@ -115,10 +118,21 @@ class Partition:
     def take(self, count: int) -> list[Record]:
         records = self._records[self._taken_count : self._taken_count + count]
         self._taken_count += len(records)
+        if records:
+            self._taken_end = max(self._taken_end, records[-1].offset + 1)
         return records
 
     def put_back(self, records: list[Record]) -> None:
-        self._set_records(records + self._records[self._taken_count :])
+        records = records + self._records[self._taken_count :]
+        self._set_records([it for it in records if it.offset >= self._skipped_end])
+
+    def skip_to(self, offset: int) -> None:
+        """Keeps the taken records before the offset from being delivered again."""
+        if self._skipped_end < offset <= self._taken_end:
+            self._skipped_end = offset
+            self.next_offset = max(self.next_offset, offset)
+            if self.position < offset:
+                self.put_back([])
 
     def drop_prefetched(self) -> None:
         self.next_offset = self.position
@@ -134,6 +148,8 @@ class Partition:
         self.floor = offset
         self.has_position = True
         self.generation += 1
+        self._taken_end = 0
+        self._skipped_end = 0
 
     def finish(self, offset: int) -> None:
         """Only the first call after a seek can lower the offset."""
