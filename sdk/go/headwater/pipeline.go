@@ -102,14 +102,18 @@ func (p *pipeline) accept(record *Record, from origin, now time.Time) (future Fu
 	if len(p.unrouted) == 0 && now.Before(p.routableUntil) {
 		future = p.route(record, from, now)
 	} else {
-		single := p.newBatch(noPartition, now)
-		p.unrouted = append(p.unrouted, single)
-		future = p.append(single, record, record.sizeBound(), from)
+		future = p.holdUnrouted(record, from, now)
 	}
 	if p.isFull() {
 		p.endLinger()
 	}
 	return future
+}
+
+func (p *pipeline) holdUnrouted(record *Record, from origin, sentAt time.Time) Future {
+	single := p.newBatch(noPartition, sentAt)
+	p.unrouted = append(p.unrouted, single)
+	return p.append(single, record, record.sizeBound(), from)
 }
 
 // route appends the record to the last batch of its partition.
@@ -178,10 +182,10 @@ func (p *pipeline) append(b *batch, record *Record, size int, from origin) Futur
 	return Future{b.result, b.count - 1}
 }
 
-// reroute moves the records of a batch that is not stored into the batches of their partitions.
-func (p *pipeline) reroute(b *batch) {
+// reroute moves the records of a batch that is not stored into the batches that place chooses.
+func (p *pipeline) reroute(b *batch, place func(*Record, origin, time.Time) Future) {
 	for record, from := range b.records() {
-		moved := p.route(record, from, b.createdAt)
+		moved := place(record, from, b.createdAt)
 		original := Future{b.result, b.first + int(record.Offset)}
 		moved.result.moved = append(moved.result.moved, movedRecord{moved.index, original})
 	}

@@ -65,6 +65,12 @@ func (s *setup) run(ctx context.Context) error {
 
 func (s *setup) loadView(ctx context.Context) error {
 	metadata, err := s.metadata(ctx)
+	if Reason(err) == "DENIED" {
+		if _, err := s.produceNothing(ctx, nil); err != nil {
+			return err
+		}
+		return errUndescribed
+	}
 	if err != nil {
 		return err
 	}

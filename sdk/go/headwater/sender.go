@@ -55,6 +55,9 @@ type sender struct {
 	// The partition that gets credit before all others, so that small batches cannot starve a large one.
 	starved *partitionQueue
 
+	// Replaces the stream until the sender is idle, if the login may not describe the topic.
+	fallback *cursorSender
+
 	active []*partitionQueue
 	wakeAt time.Time
 }
@@ -126,6 +129,10 @@ func (s *sender) step(ctx context.Context, now time.Time) bool {
 	if len(s.outstanding) == 0 {
 		s.finishDraining()
 	}
+	if s.fallback != nil {
+		s.fallback.sendQueued(ctx)
+		return false
+	}
 	hasUnrouted := s.expireUnrouted(now)
 	s.active = s.pipeline.activePartitions(s.active)
 	if starved := s.starved; starved != nil {
@@ -155,10 +162,13 @@ func (s *sender) finishDraining() {
 	}
 	if finished := s.deferred; finished != nil {
 		s.deferred = nil
-		if finished.err != nil {
-			s.failAll(finished.err)
-		} else {
+		switch finished.err {
+		case nil:
 			s.replaceTopic(finished)
+		case errUndescribed:
+			s.fallBack()
+		default:
+			s.failAll(finished.err)
 		}
 	}
 }
@@ -241,7 +251,7 @@ func (s *sender) applyView(finished *setup) {
 		p.keylessBatch = nil
 	}
 	for _, unrouted := range p.unrouted {
-		p.reroute(unrouted)
+		p.reroute(unrouted, p.route)
 	}
 	p.unrouted = nil
 }
@@ -253,9 +263,17 @@ func (s *sender) replaceTopic(finished *setup) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	replaced := &Error{Code: codes.NotFound, Reason: "TOPIC_REPLACED", Message: "the topic was deleted and created again"}
+	s.withdrawBatches(replaced)
+	s.applyView(finished)
+}
+
+// withdrawBatches needs the pipeline's mutex. It fails the batches that may be stored, and makes the
+// others unrouted.
+func (s *sender) withdrawBatches(cause error) {
+	p := s.pipeline
 	var unstored []*batch
 	for _, queue := range p.active {
-		s.failInDoubt(queue, replaced)
+		s.failInDoubt(queue, cause)
 		unstored = slices.Concat(unstored, queue.inFlight, queue.waiting)
 	}
 	p.unrouted = append(unstored, p.unrouted...)
@@ -266,7 +284,6 @@ func (s *sender) replaceTopic(finished *setup) {
 	// The old id may have written to the successor already, and the new stream starts its windows anew.
 	s.identity = nil
 	s.closeStream()
-	s.applyView(finished)
 }
 
 func (s *sender) onResponse(ctx context.Context, response *v1.ProduceStreamResponse) {
@@ -393,6 +410,7 @@ func (s *sender) abort() {
 // stop needs the pipeline's mutex. The next record starts another goroutine.
 func (s *sender) stop() {
 	s.codecs = codecs{}
+	s.fallback = nil
 	s.pipeline.abort()
 	s.pipeline.abort = nil
 	s.pipeline.released.broadcast()

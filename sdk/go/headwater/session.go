@@ -293,6 +293,7 @@ func (s *session) onResponse(ctx context.Context, response *v1.ConsumeResponse) 
 	case *v1.ConsumeResponse_Assignment:
 		s.hasJoined = true
 		s.checkStartOffsets(ctx, g.assign(message.Assignment, s.requested))
+		s.checkUnassignedTopics(ctx, message.Assignment)
 	case *v1.ConsumeResponse_Data:
 		s.onData(message.Data, response.ChargedBytes)
 	case *v1.ConsumeResponse_Committed:

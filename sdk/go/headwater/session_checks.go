@@ -153,3 +153,22 @@ func (s *session) checkStartOffsets(ctx context.Context, added []*assignedPartit
 		return nil
 	})
 }
+
+// checkUnassignedTopics ends the member if its login may no longer describe a topic. The broker then
+// assigns none of that topic's partitions, and gives no reason.
+func (s *session) checkUnassignedTopics(ctx context.Context, assignment *v1.ConsumeAssignment) {
+	assigned := map[string]bool{}
+	for _, partition := range assignment.Partitions {
+		assigned[partition.Topic] = true
+	}
+	if len(assigned) >= len(s.open.Topics) {
+		return
+	}
+	request := &v1.GetMetadataRequest{Topics: s.open.Topics}
+	s.check(ctx, v1.ClusterService_GetMetadata_FullMethodName, request, &v1.GetMetadataResponse{}, func(failure *Error) error {
+		if failure != nil && failure.Reason == "DENIED" {
+			return failure
+		}
+		return nil
+	})
+}
