@@ -207,3 +207,37 @@ test("a seek to offset 0 outlasts a failure of the partition", async (t) => {
   assert.equal(await offsets(batch), "0@0");
   await close();
 });
+
+test("a second assignment does not release a revoked partition whose commit awaits a retry", async (t) => {
+  const { consumer, assign } = await start(t, { onRevoke: (): Promise<void> => consumer.commit() });
+  const batch = consumer.poll(60_000);
+  const { stream, receive, deliver, close } = await assign({ nextOffset: 7n });
+  deliver(0, 7n);
+  await batch;
+  stream.write({ assignment: { epoch: 2n } });
+  const polling = consumer.poll(60_000);
+  const error = { code: status.UNAVAILABLE, retriable: true };
+  stream.write({ committed: { requestSeq: (await receive("commit")).requestSeq, offsets: [{ error }] } });
+  stream.write({ assignment: { epoch: 3n } });
+  const retry = await Promise.race([receive("commit"), polling.then(() => assert.fail("the poll has ended"))]);
+  assert.equal(retry.offsets[0]?.offset, 8n);
+  stream.write({ committed: { requestSeq: retry.requestSeq, offsets: [{}] } });
+  while ((await receive("heartbeat")).epoch !== 3n);
+  await close();
+});
+
+test("a seek fails if a new stream has interrupted the ownership", async (t) => {
+  const { consumer, assign, probe } = await start(t);
+  const batch = consumer.poll(60_000);
+  const first = await assign({ nextOffset: 7n });
+  first.deliver(0, 7n);
+  await batch;
+  const seeking = consumer.seek({ topic, partition: 0 }, "earliest");
+  const lookup = await probe();
+  first.stream.fail(status.UNAVAILABLE);
+  const second = await assign({ nextOffset: 7n });
+  await second.receive("seek");
+  lookup.respond({ offsets: [{}] });
+  await assert.rejects(seeking, { reason: "NOT_ASSIGNED" });
+  await second.close();
+});

@@ -174,7 +174,9 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     partition.lookupCount++;
     try {
       const offset = await this.#member.fetcher.lookUp(partition, position, this.#stop.signal);
-      if (this.#member.find(partition) !== partition) throw notAssigned(partition);
+      // After a loss, the partition restarts at its processed offset, which would undo the seek.
+      const wasLost = partition.ownership === "lost" || partition.wasInterrupted;
+      if (wasLost || this.#member.find(partition) !== partition) throw notAssigned(partition);
       partition.moveTo(offset);
       this.#member.fetcher.refetch(partition);
       return offset;

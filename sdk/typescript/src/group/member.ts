@@ -142,7 +142,7 @@ export class Member {
     for (const partition of this.partitions.values()) {
       if (assigned.has(partition)) continue;
       partition.dropPrefetched();
-      if (partition.ownership === "lost" || partition.wasInterrupted || !partition.isAnnounced) this.#lose(partition);
+      if (partition.ownership === "lost" || partition.wasInterrupted || !partition.wasAnnounced) this.#lose(partition);
       else partition.ownership = "revoked";
     }
     if ([...assigned].some(({ isPaused }) => isPaused)) this.fetcher.sendPauses();

@@ -25,6 +25,8 @@ export class Partition implements TopicPartition {
   ownership: "owned" | "revoked" | "lost" = "owned";
   /** The application has been told of the partition, and not yet of its end. */
   isAnnounced = false;
+  /** The application has been told of the partition at some time, so a hook or a commit may still need it. */
+  wasAnnounced = false;
   /** The partition was lost and regained, and the application has not been told yet. */
   wasInterrupted = false;
   isPaused = false;

@@ -87,7 +87,10 @@ export class Rebalancer {
     const added = candidates.filter(({ ownership }) => ownership === "owned");
     const { onAssign } = this.#hooks;
     if (signal.aborted) return;
-    for (const partition of added) partition.isAnnounced = true;
+    for (const partition of added) {
+      partition.isAnnounced = true;
+      partition.wasAnnounced = true;
+    }
     try {
       if (onAssign && added.length > 0) await this.#hooks.call(() => onAssign(describe(added)));
     } catch (error) {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Client, GroupConsumer } from "@headwater/client";
+import type { Client, ConsumerRecord, GroupConsumer } from "@headwater/client";
 import { start } from "./site.js";
 
 // Each finishes two records, and is closed with the third unfinished.
@@ -68,3 +68,28 @@ for (const method of ["commit", "commitAndClose"] as const) {
     }
   });
 }
+
+test("closing the client stores the outputs of all committed records, and those of onRevoke", async (t) => {
+  const { client, topic, fill, committed } = await start(t);
+  const outputs = await start(t);
+  await fill(1000);
+  const send = () => void client.producer(outputs.topic).send("tea");
+  await client.group(topic, topic, { onRevoke: send }).each(async ({ offset }) => {
+    if (offset === 10n) setImmediate(() => void client.close());
+    await sleep(1);
+    send();
+  });
+  await client.close();
+  assert.deepEqual(await committed(), [(await outputs.readAll()).length - 1]);
+});
+
+test("the record that has ended each cannot be committed afterwards", async (t) => {
+  const { client, topic, fill, committed } = await start(t);
+  await fill(10);
+  const consumer = client.group(topic, topic);
+  const seen: ConsumerRecord[] = [];
+  const running = consumer.each((record) => assert.ok(seen.push(record) < 3, "out of tea"));
+  await assert.rejects(running, /out of tea/);
+  await assert.rejects(consumer.commit(seen[2] as ConsumerRecord), { reason: "CLOSED" });
+  assert.deepEqual(await committed(), [2]);
+});
