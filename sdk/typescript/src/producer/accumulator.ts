@@ -19,10 +19,10 @@ interface Settings {
 export class Accumulator {
   /** The partitions with batches, starting with the one whose turn it is. */
   readonly active = new Set<PartitionSender>();
+  /** Holds the records while the layout is unknown. Only a `CursorSender` sends them from here. */
+  readonly unrouted: PartitionSender;
   readonly #settings: Settings;
   readonly #queue: RecordQueue;
-  /** Holds the records while the layout is unknown. It never sends. */
-  readonly #unrouted: PartitionSender;
   #senders: (PartitionSender | undefined)[] = [];
   #layout: Layout | undefined;
   #isLayoutValid = false;
@@ -34,7 +34,7 @@ export class Accumulator {
   constructor(settings: Settings, queue: RecordQueue) {
     this.#settings = settings;
     this.#queue = queue;
-    this.#unrouted = new PartitionSender(-1, queue, settings.retryTimeoutMs);
+    this.unrouted = new PartitionSender(-1, queue, settings.retryTimeoutMs);
     this.#batchBytesMax = settings.batchBytes;
   }
 
@@ -54,7 +54,7 @@ export class Accumulator {
   append(content: RecordContent, recordBytes: number, ticket: Ticket, createdAt?: number): void {
     const layout = this.#layout;
     if (!layout || !this.#isLayoutValid) {
-      this.#unrouted.append(content, recordBytes, ticket, this.#batchBytesMax, createdAt);
+      this.unrouted.append(content, recordBytes, ticket, this.#batchBytesMax, createdAt);
       return;
     }
     const { key } = content;
@@ -88,16 +88,23 @@ export class Accumulator {
       this.#keyless = undefined;
       this.#route(moved);
     }
-    this.#route(this.#unrouted.takeAll());
+    this.#route(this.unrouted.takeAll());
+  }
+
+  /** Applies the topic's limit without a layout. No unrouted batch may be outstanding or stored. */
+  limitUnrouted(batchBytesMax: number): void {
+    if (batchBytesMax >= this.#batchBytesMax) return;
+    this.#batchBytesMax = batchBytesMax;
+    this.#route(this.unrouted.takeAll());
   }
 
   expire(error: HeadwaterError, retryAt: number): void {
-    for (const sender of [...this.active, this.#unrouted]) sender.expire(error, retryAt);
+    for (const sender of [...this.active, this.unrouted]) sender.expire(error, retryAt);
   }
 
   /** No batch may be outstanding. */
   failAll(error: unknown): void {
-    for (const sender of [...this.active, this.#unrouted]) sender.failAll(error);
+    for (const sender of [...this.active, this.unrouted]) sender.failAll(error);
   }
 
   #route(batches: readonly Batch[]): void {

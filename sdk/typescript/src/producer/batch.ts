@@ -79,6 +79,10 @@ export class Batch {
     return this.tickets.map((ticket) => ({ content: reader.next() as RecordContent, ticket }));
   }
 
+  plainRecords(): WireRecord[] {
+    return this.entries().map(({ content }) => toWire(content));
+  }
+
   /** Encodes the batch for its `sequence`. Later calls return the same bytes, until `unnumber`. */
   payload(producer: Producer, compression: Compression): Payload {
     this.isOpen = false;
@@ -97,7 +101,7 @@ export class Batch {
       const batch = stamp(this.#builder.build(compression), producer, baseSequence);
       return { fields: { producer: undefined, records: [], batch }, creditBytes: batch.length };
     }
-    const records = this.entries().map(({ content }) => toWire(content));
+    const records = this.plainRecords();
     const creditBytes = records.reduce((sum, record) => sum + WireRecord.encode(record).finish().length, 0);
     return { fields: { producer, baseSequence, records, batch: NO_BYTES }, creditBytes };
   }

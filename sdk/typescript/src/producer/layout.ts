@@ -1,4 +1,5 @@
-// Looks up a topic's partitions and limits. Every call here is allowed to a login that may only write the topic.
+// Looks up a topic's partitions and limits. A login that may write the topic may make these calls, unless it is denied
+// `describe`.
 import type { Connection } from "../connection.js";
 import { unavailable } from "../errors.js";
 import { ClusterServiceService, type Metadata } from "../gen/headwater/v1/cluster_service.js";

@@ -18,12 +18,12 @@ export const TICKS_PER_TIMEOUT = 4;
 /** A partition may always have one batch in flight, and more within this share of the credit. */
 const PARTITION_CREDIT_SHARE = 0.25;
 
-interface Listener {
+export interface Listener {
   /** The link may have capacity. */
   onProgress(): void;
   onStored(): void;
   onRejection(error: HeadwaterError): void;
-  onFailure(error: HeadwaterError): void;
+  onFailure(error: unknown): void;
 }
 
 interface Outstanding {

@@ -5,7 +5,7 @@
 import { Backoff } from "../backoff.js";
 import type { RecordContent } from "../batch/builder.js";
 import { fromEntry, hasReason, type HeadwaterError, isTransient } from "../errors.js";
-import type { PartitionAck } from "../gen/headwater/v1/producer_service.js";
+import type { PartitionAck, RecordMetadata } from "../gen/headwater/v1/producer_service.js";
 import type { Producer } from "../gen/headwater/v1/types.js";
 import { Batch } from "./batch.js";
 import type { Ticket } from "./ledger.js";
@@ -109,7 +109,8 @@ export class PartitionSender {
     this.creditBytes -= creditBytes;
     let firstError: HeadwaterError | undefined;
     if (!error) {
-      this.#onStored(batch, baseOffset);
+      this.#onStored(batch);
+      this.#queue.succeed(batch, { partition: this.partition, offset: baseOffset });
     } else {
       batch.mayBeStored ||= UNKNOWN_REASONS.includes(error.reason);
       if (!this.#rejection) {
@@ -119,6 +120,21 @@ export class PartitionSender {
     }
     if (this.#outstandingCount === 0) this.#recover();
     return firstError;
+  }
+
+  /** Handles the success of the only outstanding batch, whose records the broker has partitioned. */
+  onLocated(batch: Batch, locations: readonly RecordMetadata[]): void {
+    this.#outstandingCount = 0;
+    this.#onStored(batch);
+    this.#queue.succeedEach(batch, locations);
+  }
+
+  /** Handles the failure of the only outstanding batch. */
+  onRejected(batch: Batch, error: HeadwaterError): void {
+    this.#outstandingCount = 0;
+    batch.mayBeStored ||= hasReason(error, ...UNKNOWN_REASONS);
+    this.#rejection = { batch, error };
+    this.#recover();
   }
 
   /** Handles the end of the stream, with the batches that it has not answered. */
@@ -156,12 +172,11 @@ export class PartitionSender {
     return this.#batches.splice(0);
   }
 
-  #onStored(batch: Batch, offset: bigint): void {
+  #onStored(batch: Batch): void {
     this.#batches.splice(this.#batches.indexOf(batch), 1);
     this.#storedAt = performance.now();
     this.#isProbing = false;
     this.#backoff.reset();
-    this.#queue.succeed(batch, { partition: this.partition, offset });
   }
 
   /** Acts on the window's rejection, whose batch is now the first. */

@@ -6,6 +6,7 @@ import { hasReason, HeadwaterError, isTransient, messageOf } from "../errors.js"
 import { ProducerServiceService } from "../gen/headwater/v1/producer_service.js";
 import type { Producer as Identity } from "../gen/headwater/v1/types.js";
 import { Accumulator } from "./accumulator.js";
+import { CursorSender } from "./cursor-sender.js";
 import { FailureLog } from "./failure-log.js";
 import { type Layout, LayoutSource, type Target } from "./layout.js";
 import type { Ticket } from "./ledger.js";
@@ -38,6 +39,8 @@ export class Pipeline {
   readonly #layouts: LayoutSource;
   readonly #backoff = new Backoff();
   #link: Link | undefined;
+  /** Takes the place of the link once the broker has denied a lookup. */
+  #cursorSender: CursorSender | undefined;
   #identity: Identity | undefined;
   #lookedUpAt = -Infinity;
   /** The calls in progress. They end with the last record, so that they do not keep the process alive. */
@@ -145,6 +148,7 @@ export class Pipeline {
 
   /** Returns the time at which more can be sent without another event. */
   #connectAndSend(now: number): number {
+    if (this.#cursorSender) return this.#cursorSender.send(now);
     if (this.#link?.isRetiring && this.#link.isIdle) this.#closeLink();
     const link = (this.#link ??= this.#openLink());
     // Requests wait for the stream's acceptance. Until then, a failure means that nothing was stored.
@@ -209,11 +213,25 @@ export class Pipeline {
       this.#lookedUpAt = performance.now();
     } catch (error) {
       // With a valid layout, the stream reports whatever concerns the records.
-      if (!signal.aborted && !this.#accumulator.isLayoutValid) this.#onFailure(error);
+      if (!signal.aborted && !this.#accumulator.isLayoutValid) this.#onLookupFailure(error);
       else if (!signal.aborted) this.#lookedUpAt = performance.now();
     }
     this.#lookup = undefined;
     this.#schedule();
+  }
+
+  #onLookupFailure(error: unknown): void {
+    // Records that have a partition cannot be sent without a layout, and must not be overtaken.
+    if (!hasReason(error, "DENIED") || [...this.#accumulator.active].some(({ isEmpty }) => !isEmpty)) {
+      this.#onFailure(error);
+      return;
+    }
+    this.#closeLink();
+    this.#cursorSender = new CursorSender(this.#connection, this.#settings, this.#accumulator, {
+      onProgress: () => this.#schedule(),
+      onStored: () => this.#onStored(),
+      onFailure: (failure) => this.#onFailure(failure),
+    });
   }
 
   #applyLayout(layout: Layout, creditBytes: number): void {
@@ -233,10 +251,7 @@ export class Pipeline {
   #openLink(): Link {
     return new Link(this.#connection, this.#settings, {
       onProgress: () => this.#schedule(),
-      onStored: () => {
-        this.#isFailing = false;
-        this.#backoff.reset();
-      },
+      onStored: () => this.#onStored(),
       onRejection: (error) => {
         if (hasReason(error, "UNKNOWN_PRODUCER", ...MISSING_REASONS)) this.#accumulator.invalidate();
         if (isTransient(error)) this.#onRetry(error);
@@ -251,6 +266,11 @@ export class Pipeline {
   #closeLink(): void {
     this.#link?.close();
     this.#link = undefined;
+  }
+
+  #onStored(): void {
+    this.#isFailing = false;
+    this.#backoff.reset();
   }
 
   /** Handles a failure that concerns all partitions. */
@@ -274,6 +294,8 @@ export class Pipeline {
 
   #failAll(error: unknown): void {
     this.#closeLink();
+    this.#cursorSender?.close();
+    this.#cursorSender = undefined;
     this.#accumulator.failAll(error);
     this.queue.failWaiters(error);
     this.#schedule();

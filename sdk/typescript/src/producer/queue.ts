@@ -97,6 +97,11 @@ export class RecordQueue {
     batch.tickets.forEach((ticket, index) => ticket.succeed(start, index));
   }
 
+  succeedEach(batch: Batch, locations: readonly RecordMetadata[]): void {
+    this.#remove(batch);
+    batch.tickets.forEach((ticket, index) => ticket.succeed(locations[index] as RecordMetadata, 0));
+  }
+
   fail(batch: Batch, cause: unknown, outcome: string): void {
     this.#remove(batch);
     const error = extend(cause, outcome);

@@ -1,0 +1,113 @@
+// Sends the records of a login that is denied `describe`, and so cannot learn the partitions. The broker chooses them.
+import type { Connection } from "../connection.js";
+import { hasReason, HeadwaterError, isTransient } from "../errors.js";
+import {
+  ProduceRecordsRequest,
+  type ProduceRecordsResponse,
+  ProducerServiceService,
+} from "../gen/headwater/v1/producer_service.js";
+import type { Record as WireRecord } from "../gen/headwater/v1/types.js";
+import type { Accumulator } from "./accumulator.js";
+import type { Batch } from "./batch.js";
+import type { Target } from "./layout.js";
+import type { Listener } from "./link.js";
+
+/** Has one `ProduceRecords` call in flight. A request that is repeated with its cursor stores each record once. */
+export class CursorSender {
+  readonly #connection: Connection;
+  readonly #target: Target;
+  readonly #accumulator: Accumulator;
+  readonly #listener: Omit<Listener, "onRejection">;
+  #cursor: Buffer | undefined;
+  /** The batch that was sent with the cursor. No other may use it. */
+  #cursorBatch: Batch | undefined;
+  #call: AbortController | undefined;
+
+  constructor(
+    connection: Connection,
+    target: Target,
+    accumulator: Accumulator,
+    listener: Omit<Listener, "onRejection">,
+  ) {
+    this.#connection = connection;
+    this.#target = target;
+    this.#accumulator = accumulator;
+    this.#listener = listener;
+  }
+
+  /** Returns the time at which more can be sent without another event. */
+  send(now: number): number {
+    const sender = this.#accumulator.unrouted;
+    const batch = sender.peek();
+    if (this.#call || !batch) return Infinity;
+    if (sender.retryAt > now) return sender.retryAt;
+    if (this.#cursorBatch && !(this.#cursorBatch === batch && batch.mayBeStored)) {
+      this.#cursor = undefined;
+      this.#cursorBatch = undefined;
+    }
+    void this.#attempt(batch);
+    return Infinity;
+  }
+
+  /** Returns an unanswered batch to the accumulator. */
+  close(): void {
+    if (!this.#call) return;
+    this.#call.abort();
+    if (this.#cursorBatch) this.#accumulator.unrouted.onDisconnect([this.#cursorBatch]);
+  }
+
+  async #attempt(batch: Batch): Promise<void> {
+    const { signal } = (this.#call = new AbortController());
+    try {
+      await (this.#cursor ? this.#store(batch, signal) : this.#open(signal));
+      this.#call = undefined;
+    } catch (error) {
+      this.#call = undefined;
+      if (!signal.aborted) this.#onError(error);
+    }
+    this.#listener.onProgress();
+  }
+
+  async #open(signal: AbortSignal): Promise<void> {
+    const { cursor, batchBytesMax, nearestAddress } = await this.#produce([], signal);
+    this.#cursor = cursor;
+    this.#accumulator.limitUnrouted(Number(batchBytesMax));
+    if (nearestAddress === "") return;
+    void this.#connection.prefer(nearestAddress, ProduceRecordsRequest.create({ ...this.#target, cursor }));
+  }
+
+  async #store(batch: Batch, signal: AbortSignal): Promise<void> {
+    const sender = this.#accumulator.unrouted;
+    this.#cursorBatch = batch;
+    batch.isOpen = false;
+    sender.number(batch);
+    sender.onSent(batch, 0);
+    const { cursor, records } = await this.#produce(batch.plainRecords(), signal);
+    this.#cursor = cursor;
+    this.#cursorBatch = undefined;
+    sender.onLocated(batch, records);
+    this.#listener.onStored();
+  }
+
+  async #produce(records: WireRecord[], signal: AbortSignal): Promise<ProduceRecordsResponse> {
+    const request = { ...ProduceRecordsRequest.create({ ...this.#target, cursor: this.#cursor }), records };
+    const options = { signal, retries: false };
+    const response = await this.#connection.call(ProducerServiceService.produceRecords, request, options);
+    signal.throwIfAborted();
+    return response;
+  }
+
+  #onError(error: unknown): void {
+    const sender = this.#accumulator.unrouted;
+    const batch = this.#cursorBatch;
+    if (!batch || !(error instanceof HeadwaterError) || isTransient(error)) {
+      if (batch) sender.onDisconnect([batch]);
+      this.#listener.onFailure(error);
+      return;
+    }
+    batch.mayBeStored ||= "stored_partitions" in error.metadata || hasReason(error, "INTERNAL");
+    // The next cursor is for the new topic.
+    if (hasReason(error, "TOPIC_REPLACED") && !batch.mayBeStored) sender.onDisconnect([]);
+    else sender.onRejected(batch, error);
+  }
+}
