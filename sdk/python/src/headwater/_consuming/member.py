@@ -73,6 +73,8 @@ class Member:
         self._seen_finished_count = 0
         self._is_reading = False
         self._is_closing = False
+        # The offsets after the delivered records, when closing began.
+        self._final_positions: dict[Partition, int] = {}
         self._has_said_farewell = False
         self._is_each_awaited = False
         self._is_closed = False
@@ -113,7 +115,9 @@ class Member:
     async def commit(self, record: Record | None) -> None:
         self._require_open()
         if record is None:
-            offsets = self._offsets_after(self.batch.delivered_count if self.batch else 0)
+            if self._closing.locked():
+                self._require_nothing_dropped()
+            offsets = self._delivered_offsets()
         else:
             offsets = {self._partition_of(record): record.offset + 1}
         for partition, offset in offsets.items():
@@ -164,6 +168,8 @@ class Member:
 
         Waits up to `patience` seconds for an `each` of another thread or task, including its hooks.
         """
+        if not self._is_closing:
+            self._final_positions = self._delivered_offsets()
         self._is_closing = True
         self.stop()
         if self.is_in_each and is_reader_elsewhere and patience:
@@ -188,6 +194,8 @@ class Member:
         self.stop()
         async with self._closing:
             if self._is_closed:
+                if commit:
+                    self._require_nothing_dropped()
                 return
             try:
                 self._settle()
@@ -343,6 +351,9 @@ class Member:
                 partition.finish(offset)
         self._committer.send_soon()
 
+    def _delivered_offsets(self) -> dict[Partition, int]:
+        return self._offsets_after(self.batch.delivered_count if self.batch else 0)
+
     def _offsets_after(self, count: int) -> dict[Partition, int]:
         rest = self.batch.remainder(count) if self.batch else {}
         return {it: rest[it][0].offset if it in rest else it.position for it in self.held.values()}
@@ -393,6 +404,8 @@ class Member:
         if self._has_said_farewell:
             return []
         self._has_said_farewell = True
+        # A hook's `commit()` must not cover the unfinished records.
+        self._settle()
         change = self._change
         # The hook has already lost those of a finished revocation, and has never got those of an unfinished gain.
         unknown = change.partitions if change and change.is_gain != change.is_done else []
@@ -425,6 +438,10 @@ class Member:
             message = f"{record.topic} was deleted and created again, so this record's offset does not apply to it"
             raise Error(StatusCode.NOT_FOUND, "TOPIC_REPLACED", message)
         return partition
+
+    def _require_nothing_dropped(self) -> None:
+        if any(partition.finished < position for partition, position in self._final_positions.items()):
+            raise closed("consumer")
 
     def _require_open(self) -> None:
         if self._is_closed:
