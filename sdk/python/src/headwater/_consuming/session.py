@@ -195,6 +195,10 @@ class Session:
             self.warn(failure)
             self._lose_all()
             await asyncio.sleep(_REJOIN_DELAY)
+        elif failure.reason in ("TOPIC_NOT_FOUND", "PARTITION_NOT_FOUND"):
+            # A request that names a deleted topic ends the stream. The next one has an assignment without that topic.
+            self.warn(failure)
+            await asyncio.sleep(_REJOIN_DELAY)
         else:
             await self._transport.recover(stream, failure)
 
