@@ -22,6 +22,8 @@ type commits struct {
 	// A target has changed.
 	hasProgress bool
 	unsent      []*commitRequest
+	// The offsets after the delivered records, when closing began. Nil before that.
+	finalPositions map[*assignedPartition]int64
 }
 
 // commitRequest waits until the broker has the targets that its partitions had when it was made.
@@ -83,7 +85,7 @@ func (g *Group) Commit(ctx context.Context, record Record) error {
 func (g *Group) CommitAll(ctx context.Context) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.isLeaving {
+	if g.isLeaving || g.hasDroppedRecords() {
 		return ErrClosed
 	}
 	var errs []error
@@ -145,6 +147,7 @@ func (g *Group) Close() error {
 }
 
 // CommitAndClose commits the last batch that the caller has received in full, and leaves the group.
+// It returns [ErrClosed] if an earlier Close has left that batch uncommitted.
 func (g *Group) CommitAndClose() error {
 	return g.leave(true)
 }
@@ -156,6 +159,9 @@ func (g *Group) leave(commitsDelivered bool) error {
 		// The first call may be waiting for the hook that makes this one.
 		if !g.isInHook {
 			awaitUnlocked(context.Background(), &g.mu, g.closed)
+		}
+		if commitsDelivered && g.hasDroppedRecords() {
+			return ErrClosed
 		}
 		return nil
 	}
@@ -183,6 +189,9 @@ func (g *Group) leave(commitsDelivered bool) error {
 	g.memberErr = nil
 	errs = append(errs, g.regainProgress(ctx, commitsDelivered))
 	errs = append(errs, g.commitTargets(ctx))
+	if commitsDelivered && g.isHalted && g.hasDroppedRecords() {
+		errs = append(errs, ErrClosed)
+	}
 	g.isLeaving = true
 	g.wake.signal()
 	for g.abort != nil && g.wait(ctx) {
@@ -205,9 +214,29 @@ func (g *Group) halt() error {
 	return g.runLastHooks()
 }
 
+// hasDroppedRecords is false within a hook, whose commits leave out the unfinished records.
+func (g *Group) hasDroppedRecords() bool {
+	for p, position := range g.finalPositions {
+		if p.committed < position {
+			return !g.isInHook
+		}
+	}
+	return false
+}
+
 func (g *Group) runLastHooks() error {
+	if g.finalPositions == nil {
+		g.finalPositions = map[*assignedPartition]int64{}
+		for _, p := range append(g.owned(), g.lost...) {
+			g.finalPositions[p] = p.position
+		}
+	}
 	if g.isHandling {
 		return nil
+	}
+	if g.hooks.OnRevoke != nil {
+		// Its CommitAll must not cover the unfinished records.
+		g.rewind()
 	}
 	lostErr := g.reportLost(context.Background())
 	_, err := g.release(context.Background(), g.owned())

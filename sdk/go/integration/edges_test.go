@@ -80,3 +80,53 @@ func TestOnRevokeMayProduceWhileTheClientCloses(t *testing.T) {
 	succeeds(s, client.Close())
 	equal(s, numbers(s.stored()), sequence(0, 2))
 }
+
+func TestAHookCommitsNoUnfinishedBatchDuringClose(t *testing.T) {
+	s := newSite(t, partitions(1))
+	s.fill(0, 10)
+	var group *headwater.Group
+	hooks := &headwater.GroupHooks{OnRevoke: func(ctx context.Context, _ []headwater.TopicPartition, _ bool) error {
+		return group.CommitAll(ctx)
+	}}
+	group = s.group(&headwater.GroupOptions{DisableAutoCommit: true, MaxRecords: 1, Hooks: hooks})
+	s.take(group, 3)
+	succeeds(s, group.Close())
+	equal(s, s.committed(), 2)
+}
+
+func TestACommitAfterCloseSucceedsOnlyIfTheDeliveredRecordsAreCommitted(t *testing.T) {
+	s := newSite(t, partitions(1))
+	s.fill(0, 1)
+	group := s.group(nil)
+	record := s.take(group, 1)[0]
+	succeeds(s, group.Close())
+	for _, err := range []error{group.Commit(s.ctx, record), group.CommitAll(s.ctx), group.CommitAndClose()} {
+		equal(s, err, error(headwater.ErrClosed))
+	}
+	group = s.group(nil)
+	s.take(group, 1)
+	succeeds(s, group.CommitAndClose())
+	succeeds(s, group.CommitAndClose())
+	equal(s, s.committed(), 1)
+}
+
+func TestAMemberThatPausesADeletedTopicContinuesInItsSuccessor(t *testing.T) {
+	s := newSite(t, partitions(1))
+	s.fill(0, 10)
+	group := s.group(nil)
+	s.take(group, 10)
+	assigned := group.Assignment()
+	succeeds(s, s.client.DeleteTopic(s.ctx, "orders"))
+	// The revocation may arrive first.
+	if err := group.Pause(assigned...); headwater.Reason(err) != "NOT_ASSIGNED" {
+		succeeds(s, err)
+	}
+	s.until("the partition is revoked", func() bool {
+		must(group.Poll(s.ctx, 0))
+		return len(group.Assignment()) == 0
+	})
+	must(s.client.CreateTopic(s.ctx, "orders", &headwater.TopicOptions{Partitions: 1}))
+	group.Resume(assigned...)
+	s.fill(0, 20)
+	equal(s, numbers(s.take(group, 20)), sequence(0, 20))
+}
