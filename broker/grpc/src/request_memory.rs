@@ -4,9 +4,10 @@
 //! therefore reads each request body at once, and reserves a message's length when its prefix
 //! arrives. While it waits for that memory, the connection's socket is not read.
 //!
-//! An incomplete message keeps its memory while its connection is paused, and cannot finish until
-//! the pause ends. So a connection with such a message may pause only while complete messages,
-//! which will free their memory, hold most of it. Otherwise the call fails.
+//! Such a pause also stops any other message that is still arriving on the connection, and that
+//! message keeps its memory. If such messages held the whole budget, none could finish. So a
+//! connection with an incomplete message may pause only while its tenant's incomplete messages use
+//! at most half of the tenant's limit. Otherwise the call that needs the memory fails.
 
 use std::pin::Pin;
 use std::sync::{Arc, Weak};

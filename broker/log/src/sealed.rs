@@ -10,8 +10,8 @@ use headwater_record::{LeaderEpoch, Offset};
 /// A local segment that is no longer appended to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SealedSegment {
-    /// The offset of its first record. If deleted records at its start are known to be damaged, it
-    /// is the first offset after the damage.
+    /// The offset of its first record. The segment may still begin with deleted records. If some of
+    /// those are known to be damaged, this is the first offset after the damage instead.
     pub base_offset: Offset,
     /// Offset after its last record.
     pub end_offset: Offset,

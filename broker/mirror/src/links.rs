@@ -11,9 +11,9 @@ use crate::host::Host;
 use crate::limits::POLL_INTERVAL_MS;
 use crate::source::SourcePartition;
 
-/// The value of [`MirrorLink::complete_time_ms`] that marks a copy as in doubt: it may have
-/// diverged, or have compacted records that the source keeps. Checkpoints never replace this value.
-/// The metadata stores it, so it must not change.
+/// The value of [`MirrorLink::complete_time_ms`] that marks a copy as in doubt: the copy may have
+/// diverged, or its compaction may have removed records that the source keeps. Checkpoints never
+/// replace this value. The metadata stores it, so it must not change.
 const IN_DOUBT_TIME_MS: i64 = 0;
 
 pub(crate) type Linked<'a> = (&'a Topic, &'a MirrorLink);

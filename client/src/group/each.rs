@@ -1,4 +1,5 @@
-//! The handler of single records, of which only the finished ones are committed.
+//! [`GroupConsumer::each`]: calls a handler for one record at a time, and commits only the records
+//! that the handler has finished.
 
 use std::future::pending;
 use std::pin::pin;

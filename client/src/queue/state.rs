@@ -1,8 +1,9 @@
 //! A worker's deliveries. Each is prefetched, then held by the application, then acknowledged.
 //!
-//! A crash fails all deliveries that the worker has locked. A delivery that must run alone therefore
-//! starts only once no other is locked or can arrive. The worker returns its other prefetched
-//! deliveries, withdraws its credit by draining the stream, and waits for the held jobs.
+//! A crash fails all deliveries that the worker has locked. A record that has failed often may be
+//! the cause of such crashes, so the broker asks the worker to run it alone. Its delivery starts
+//! only once no other is locked or can arrive. The worker returns its other prefetched deliveries,
+//! withdraws its credit by draining the stream, and waits for the held jobs.
 
 mod calls;
 
@@ -197,7 +198,8 @@ impl State {
             self.is_isolating = true;
             self.credit -= std::mem::take(&mut self.credit_unsent).min(self.credit);
             self.return_prefetched();
-            // The response may also have records of other partitions, which have never failed.
+            // `run_alone` applies to the whole response, which may also have records of other
+            // partitions that have never failed. Keep only the record with the most deliveries.
             deliveries.sort_by_key(|it| Reverse(it.delivery_count));
             self.prefetched.push_back(deliveries.remove(0));
         }

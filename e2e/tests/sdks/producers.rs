@@ -1,4 +1,5 @@
-//! Each record ends in a stored offset or a reported error, and shares no other record's fate.
+//! A producer reports an offset or an error for every record. A record that fails or is delayed
+//! does not affect unrelated records.
 
 use std::collections::BTreeSet;
 

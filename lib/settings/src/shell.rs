@@ -1,4 +1,4 @@
-//! Arguments of the commands that messages suggest.
+//! Shell quoting, for messages that suggest a command to run.
 
 use std::fmt::Write as _;
 

@@ -94,7 +94,7 @@ impl Security {
         self.accounts.get(principal).map(Arc::as_ref)
     }
 
-    /// Whether any principal has an account, so that callers may have different principals.
+    /// Whether any principal has an account. If none has, callers are not divided into tenants.
     pub fn has_accounts(&self) -> bool {
         !self.accounts.is_empty()
     }

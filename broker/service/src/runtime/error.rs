@@ -188,8 +188,8 @@ pub enum BrokerError {
     /// The metadata state machine rejected a change.
     #[error(transparent)]
     Metadata(#[from] Rejected),
-    /// An operation on a mirror has failed because of its source, or because of a part of this
-    /// cluster.
+    /// An operation on a mirror has failed. For example, the source is unreachable or does not
+    /// match the copy, or this cluster cannot serve a request now.
     #[error("{0}")]
     MirrorUnavailable(String),
     /// No majority of the quorum can be reached.

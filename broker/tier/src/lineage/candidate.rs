@@ -1,4 +1,5 @@
-//! The facts about a cluster in a bucket that the choice of a restore depends on.
+//! A bucket may hold several clusters. This module reads the facts about each one that are needed
+//! to choose which to restore.
 
 use uuid::Uuid;
 

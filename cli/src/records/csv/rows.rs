@@ -18,8 +18,8 @@ struct Recorder<R> {
 
 impl<R: Read> Read for Recorder<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        // The parser needs up to eight bytes of memory per input byte, and a larger row would not
-        // fit into a batch anyway.
+        // Limit the length of a row, because the parser needs up to eight bytes of memory per input
+        // byte. A row above this limit would not fit into a batch anyway.
         const ROW_BYTES_MAX: u64 = ITEM_BYTES_MAX / 4;
         if self.bytes.len() as u64 > ROW_BYTES_MAX {
             return Err(io::Error::other(format!(

@@ -94,8 +94,9 @@ impl Simulation {
         let since = world.topics[&TopicId(output.topic)].checkpointed_since;
         since.filter(|since| *since <= commit.serial && world.source.former_count(OUTPUT) == 0)?;
         let offset = commit.offsets.first()?;
-        // Skip a commit from a planned promotion of the input alone, which does not wait for other
-        // topics.
+        // A planned promotion of only the input topic commits the job's offset without waiting for
+        // the output topic. So check the commit only if the input was still being mirrored and
+        // checkpointed.
         world.topics[&TopicId(offset.partition.topic)]
             .checkpointed_since
             .filter(|since| *since <= commit.serial)?;

@@ -205,7 +205,7 @@ impl Simulation {
         })
     }
 
-    /// Returns the machine of a broker that responds to `id`.
+    /// Returns the machine of `broker`, if machine `id` can reach it and get a response now.
     pub(super) fn reach_broker(&mut self, id: MachineId, broker: BrokerId) -> Option<MachineId> {
         if self.metadata(id)?.own_id == broker {
             return Some(id);

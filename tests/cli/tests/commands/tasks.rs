@@ -90,7 +90,7 @@ fn record_tasks(sh: &Shell) {
         sh.out(&format!("headwater consume audit {flag}")),
         "alice tea\nbob rum\nalice \n"
     );
-    // 13: the first five records.
+    // 13: read only the first five records.
     sh.says("headwater consume default/orders -n 5", 0, "--max 5");
     assert!(
         !sh.says("headwater tail -n 5 orders", 3, "--from -5")

@@ -4,8 +4,8 @@ use std::fs;
 
 use super::{Broker, Shell};
 
-/// Two brokers, each with a mirror source file for the other. The CLI has a context for each, with
-/// the same name as its source.
+/// Two brokers, `primary` and `standby`. Each has a mirror source file named after the other. The
+/// CLI has a context named after each.
 pub struct Pair {
     pub primary: Broker,
     _standby: Broker,

@@ -73,8 +73,8 @@ impl GroupCoordinator<'_> {
         Ok(())
     }
 
-    /// Whether classic requests to this group are handled as those of a mixed group's members. That
-    /// requires members, because an empty mixed group becomes classic again.
+    /// Whether the group is mixed and has members. Only then is a classic request handled as one
+    /// from a mixed group's member, because an empty mixed group becomes classic again.
     pub(in crate::group) fn hosts_classic_members(&self, key: &GroupKey) -> bool {
         let group = self.state.groups.get(key);
         group.is_some_and(|group| group.kind == GroupKind::Mixed && !group.members.is_empty())

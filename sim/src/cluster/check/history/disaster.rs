@@ -40,7 +40,9 @@ impl History {
         self.inherited_end = end;
         self.mirrored = old.mirrored;
         self.keep_tiered_outcomes(tier_end);
-        // An empty log may start inside the first batch that it lacks.
+        // `end` is the base offset of the first missing batch. If the log is empty and starts
+        // inside that batch, `end` is below `start`. Only then does `truncate` need the log's
+        // start.
         self.truncate(end, if end < start { start } else { Offset::ZERO });
         self.forget_producers();
         self.first_epoch = epoch;

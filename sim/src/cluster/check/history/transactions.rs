@@ -85,8 +85,9 @@ impl History {
             for offset in offsets {
                 let ended = &self.batches[&offset];
                 let id = BatchId::of(ended);
-                // If a lost marker has aborted this batch, it stays aborted. Compaction may have
-                // removed the batch before that marker was lost.
+                // An earlier marker may have aborted this batch, and then been lost. Compaction may
+                // already have removed the batch, so it stays aborted, unless it is part of the
+                // transaction that the current marker ends.
                 if marker.first_offset.is_none_or(|first| offset < first)
                     && state.marked.contains(&(id, TransactionOutcome::Abort))
                 {

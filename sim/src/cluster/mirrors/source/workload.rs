@@ -1,4 +1,5 @@
-//! The source's producers, its job and its cleaner.
+//! The activity at the source: its producers, its log cleaner, and the job that copies `INPUT` to
+//! `OUTPUT`.
 
 use bytes::Bytes;
 use headwater_record::{
