@@ -1,4 +1,4 @@
-//! The API that release `17bcac56` added to producers, group consumers and records.
+//! The additions to producers, group consumers and records.
 
 use std::ops::Range;
 
