@@ -21,7 +21,7 @@ use headwater_sim::{scale, seeds};
 #[global_allocator]
 static ALLOCATOR: allocator::CachingAllocator = allocator::CachingAllocator;
 
-/// A run of this many seeds over all profiles implies `--coverage`.
+/// Running at least this many seeds over all profiles implies `--coverage`.
 const SEEDS_WITH_FULL_COVERAGE: u64 = 2_000;
 /// New seeds are drawn below this number. They are then short enough to read, and two runs
 /// practically never overlap.

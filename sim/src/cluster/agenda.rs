@@ -1,4 +1,4 @@
-//! The queue of future work.
+//! The simulator's queue of scheduled events.
 
 use std::cmp::Ordering;
 use std::collections::BinaryHeap;
@@ -40,7 +40,7 @@ impl<T> Entry<T> {
     }
 }
 
-/// Reversed, because the heap returns its greatest entry first.
+/// The order is reversed, because `BinaryHeap` pops its greatest entry, which must be the earliest.
 impl<T> Ord for Entry<T> {
     fn cmp(&self, other: &Entry<T>) -> Ordering {
         other.position().cmp(&self.position())

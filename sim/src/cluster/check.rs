@@ -39,7 +39,8 @@ pub(super) struct Checker {
     pub(super) voters: Voters,
     /// The last time at which the voters changed, or a decommission was requested.
     pub(super) membership_changed_ms: u64,
-    /// Until this time, a broker may wait for a call that the network has lost or delayed.
+    /// Until this time, a broker may still be waiting for a call to another broker, because the
+    /// network has lost or delayed that call.
     pub(super) calls_disturbed_until_ms: u64,
     /// Each broker's voters, and the time since which it has known them.
     known_voters: BTreeMap<BrokerId, (Voters, u64)>,
@@ -65,7 +66,8 @@ pub(super) struct Checker {
 }
 
 impl Checker {
-    /// Forgets a destroyed cluster, and returns its histories.
+    /// Resets the checker after a disaster has destroyed the cluster. Returns the histories of the
+    /// old cluster's partitions.
     pub(super) fn reset(&mut self) -> BTreeMap<PartitionKey, History> {
         let old = std::mem::take(self);
         self.counts = old.counts;

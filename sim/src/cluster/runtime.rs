@@ -111,7 +111,8 @@ pub(super) struct Task<F> {
 }
 
 impl<F: Send + 'static> Task<F> {
-    /// The event loop calls `on_wake` with `number` whenever the task needs a poll.
+    /// Creates a task for `future`. Whenever the task needs to be polled, the event loop calls
+    /// `on_wake` with `number`.
     pub(super) fn spawn(
         runtime: &Runtime<F>,
         number: u64,

@@ -1,5 +1,5 @@
-//! Simulates the transfer objects, through which topics replicate over the bucket, with their
-//! faults and checks. The tier's store has a faster clock, but this part runs at the speed of the
+//! Simulates replication through the bucket: the store of transfer objects, its faults and its
+//! checks. Unlike the tier's store, whose clock runs faster, this store runs at the speed of the
 //! brokers' clocks.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,13 +18,13 @@ pub(super) enum TransferFault {
     Rejected,
     /// A request takes up to three times its timeout.
     Delayed,
-    /// No request gets a response for longer than a follower may lag.
+    /// The store stops responding for longer than a follower may lag before it leaves the ISR.
     Silence,
-    /// An acknowledged object does not exist.
+    /// The store acknowledges an upload, but the object does not exist.
     Vanished,
     BitFlipped,
     Shortened,
-    /// The leader's memory ends during a flush.
+    /// The leader runs out of memory for transfer objects during a flush.
     MemoryExhausted,
 }
 
@@ -127,7 +127,8 @@ impl Simulation {
         }
     }
 
-    /// Checks that the current objects are deleted, including those of stopped processes.
+    /// Checks that all transfer objects that exist now are eventually deleted, including those of
+    /// stopped processes.
     pub(super) fn finish_transfers(&mut self) {
         let mut remaining: BTreeSet<ObjectId> = self.transfers.objects.keys().copied().collect();
         let deadline_ms = self.now_ms + 2 * TRANSFER_SWEEP_INTERVAL_MS;

@@ -30,8 +30,8 @@ macro_rules! command_kinds {
             }
 
             /// Whether only brokers, remedies and workloads propose this command, and the simulated
-            /// administrator never does. A run of many seeds fails if the command was never
-            /// proposed.
+            /// administrator never does. The coverage check over many seeds requires each such
+            /// command to have been proposed.
             pub(super) fn is_internal(self) -> bool {
                 matches!(self, $(CommandKind::$internal)|*)
             }

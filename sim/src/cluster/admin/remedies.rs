@@ -87,8 +87,8 @@ impl Simulation {
             let is_short =
                 |it: &Partition| it.final_replicas().len() < topic.min_in_sync() as usize;
             let mut partitions = topic.partitions.iter();
-            // A mirrored topic can be stuck too. The mirror cannot add partitions to it while its
-            // replication factor exceeds the number of brokers.
+            // A mirrored topic needs the same remedy if its replication factor exceeds the number
+            // of brokers, because the mirror then cannot add partitions to it.
             let blocks_mirror = topic.unpromoted_link().is_some()
                 && topic.replication_factor as usize > image.remaining_brokers().count();
             if partitions.any(|it| is_recovered(it) && (is_short(it) || blocks_mirror)) {
@@ -198,9 +198,10 @@ impl Simulation {
         let disk = machine.disk.snapshot();
         let survivor =
             Survivor::open(Arc::new(disk.clone())).expect("the quorum's log is readable");
-        // Recover only from a survivor that has all committed metadata. An older one could bring
-        // back a deleted topic, which the checker does not support. Compare digests too: a former
-        // leader can reach the same revision with other, uncommitted entries.
+        // Recover only from a survivor that has all committed metadata. Older metadata could bring
+        // back a deleted topic, which the checker does not support. Compare digests as well as
+        // revisions, because a former leader can reach the same revision with entries that were
+        // never committed.
         let committed = &self.check.image;
         let digest = survivor.digests.get(&committed.revision());
         let is_current = survivor.image.revision() >= committed.revision()

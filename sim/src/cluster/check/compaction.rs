@@ -113,8 +113,9 @@ impl Simulation {
             "compaction: replicas copied again after a loss"
         } else {
             let (end, progress) = (state.view.end(), state.view.compaction());
-            // A replica that is still copying may have to start again: a new leader may know a
-            // higher tombstone removal offset than the one at which its copy began.
+            // A replica that started from an empty log and is still catching up may have to start
+            // again. A new leader may know a higher tombstone removal offset than the one that
+            // applied when the replica's log was empty.
             let is_copying = history
                 .compaction
                 .tombstone_removal_offsets_when_empty
@@ -265,8 +266,8 @@ impl Simulation {
 }
 
 impl History {
-    /// Checks that `records` leave no value for a key whose last record is a tombstone within
-    /// `offsets`.
+    /// Checks that deleted keys stay deleted. If a key's last committed record is a tombstone
+    /// within `offsets`, then replaying `records` must leave no value for that key.
     pub(in crate::cluster) fn check_deleted<'a>(
         &self,
         records: impl IntoIterator<Item = &'a StoredRecord>,

@@ -76,7 +76,7 @@ impl Counts {
         *self.events.entry(event).or_default() += count;
     }
 
-    /// Returns the faults and commands that never occurred, and the cases that the checks of queues never met.
+    /// Returns the coverage gaps: the faults, commands and queue cases that never occurred.
     pub fn missing(&self) -> Vec<String> {
         let faults = Fault::value_variants().iter();
         let faults = faults.filter(|fault| !self.faults.contains_key(fault));

@@ -59,8 +59,8 @@ impl Simulation {
         let history = self.check.history(key);
         let end = match isolation {
             Isolation::Uncommitted => history.end,
-            // After a loss or a gap in the history, a replica may hold an open transaction that the
-            // history lacks. So require no progress.
+            // Require no progress from this consumer. After a loss of records or a gap in the
+            // history, it may be blocked by an open transaction that the history does not know.
             Isolation::Committed if history.may_lose() || history.has_gap => Offset::ZERO,
             Isolation::Committed => history.first_open(Offset::ZERO).unwrap_or(history.end),
         };

@@ -38,8 +38,9 @@ pub(in crate::cluster) struct History {
     sequences: BTreeMap<(i64, i16), i32>,
     /// Producer ids with the nonzero sequences at which their first batch may start.
     resume_points: BTreeSet<(i64, i32)>,
-    /// The producers that use `ProduceRecords` with a cursor. If their batches are lost, they
-    /// continue with the next sequence, which leaves a gap.
+    /// The ids of the producers that use `ProduceRecords` with a cursor. If the partition loses
+    /// their batches, they still continue with their next sequence number, which leaves a gap in
+    /// the sequence.
     cursor_producers: BTreeSet<i64>,
     /// Producers that a leader may not know, because it has reset its log after a loss.
     forgotten_producers: BTreeSet<i64>,
@@ -54,8 +55,9 @@ pub(in crate::cluster) struct History {
     pub(in crate::cluster) first_epoch: LeaderEpoch,
     /// The end of the records that were restored or recovered after the last disaster.
     inherited_end: Offset,
-    /// The transaction outcomes of the batches that were in the tier at a disaster or a loss. An
-    /// upload applies the outcome to a batch, so these batches need no marker.
+    /// The transaction outcome of each batch that was in the tier when a disaster or a loss of
+    /// records occurred. An upload applies the outcome to the batch, so the outcome holds even if
+    /// the marker is lost.
     tiered_outcomes: BTreeMap<Offset, TransactionOutcome>,
     /// The latest leader epoch that a replica has started.
     pub(super) started_epoch: LeaderEpoch,
@@ -84,8 +86,9 @@ pub(in crate::cluster) struct History {
     pub(in crate::cluster) is_abandoned: bool,
     /// Whether the records are those of group coordinators.
     pub(in crate::cluster) is_internal: bool,
-    /// A coordinator sometimes rewrites its state into its log, so that older records can be
-    /// deleted. This maps the first offset of each rewrite to the committed end after it.
+    /// A coordinator sometimes rewrites its whole state into its log, so that older records can be
+    /// deleted. This maps the first offset of each rewrite to the log's committed end when the
+    /// rewrite was complete.
     rewrite_ends: BTreeMap<Offset, Offset>,
     /// The machine whose replica has a flipped bit.
     pub(in crate::cluster) damaged_on: Option<MachineId>,
@@ -161,7 +164,9 @@ impl History {
             let is_same = known.bytes() == batch.bytes();
             return assert!(is_same, "{machine} has committed another batch at {offset}");
         }
-        // A new replica also copies the deleted records of the leader's first segment.
+        // A new replica copies the leader's whole first segment, including records below the log
+        // start. If the history has a gap, such a batch may precede all that the history knows, and
+        // cannot be checked.
         let is_before_history = match self.batches.first_key_value() {
             Some((first, _)) => offset < *first,
             None => header.end_offset() <= self.end,
@@ -207,18 +212,19 @@ impl History {
         self.batches.insert(offset, batch);
     }
 
-    /// Whether `batch` is a producer's retry of a batch that damage destroyed on the only in-sync
-    /// replica. After its restart, that replica did not know the original, so it could not detect
-    /// the duplicate. The original must be below the log start, so that no damage is left that
-    /// would cause a repair.
+    /// Whether `batch` is a producer's retry of a batch that was destroyed by damage on the only
+    /// in-sync replica. That replica forgot the original when it restarted, so it cannot detect the
+    /// duplicate. This is accepted only if the original is below the log start, because damage
+    /// above it would cause a repair.
     fn repeats_destroyed_batch(&self, batch: &Batch) -> bool {
         self.destroyed_batches().map(Batch::header).any(|first| {
             first.base_offset < self.highest_log_start && first.producer == batch.header().producer
         })
     }
 
-    /// Whether a producer resumes after its last committed batch was destroyed. No log has its sequence
-    /// then, so the leader cannot notice that later batches were lost.
+    /// Whether the producer resumes sending after damage has destroyed its last committed batch. No
+    /// log then has the producer's last sequence number, so the leader cannot detect a gap in the
+    /// sequence.
     fn resumes_after_destroyed(&self, producer: ProducerIdentity) -> bool {
         let next = self.sequences.get(&(producer.id, producer.epoch));
         let is_last = |header: &BatchHeader| {
@@ -236,9 +242,10 @@ impl History {
         ranges.flat_map(|range| self.batches.range(range).map(|(_, batch)| batch))
     }
 
-    /// Whether a producer may continue with a gap after its lost batches. Compaction may have
-    /// removed all its earlier batches from the elected log, and the leader then does not know the
-    /// producer.
+    /// Whether the producer may skip ahead to `sequence` because the partition has lost its
+    /// previous batches. Such a gap is allowed for a producer with a cursor. It is also allowed in
+    /// a compacted topic: compaction may have removed all of the producer's batches from the new
+    /// leader's log, so that the leader does not know the producer.
     fn may_skip_to(&self, producer: i64, sequence: i32) -> bool {
         let has_loss = self.has_lost() || self.loss_epoch > LeaderEpoch::default();
         let may_skip = self.compaction.is_keyed || self.cursor_producers.contains(&producer);
@@ -257,9 +264,10 @@ impl History {
         let offsets = end..std::mem::replace(&mut self.end, end);
         self.highest_log_start = log_start;
         let lost: Vec<Batch> = self.batches.split_off(&end).into_values().collect();
-        // A coordinator's new leader may have deleted all records that could be compared with the
-        // history. Its log may then hold a rewrite of the state from before an earlier loss. Count
-        // that as a new loss, which starts where the earlier one did.
+        // If a coordinator's new leader has deleted all records below `end`, its log cannot be
+        // compared with the history. It may then hold a rewrite of the coordinator's state from
+        // before an earlier loss. Count that as a new loss, which starts where the earliest one
+        // did.
         let earlier = self.losses.iter().map(|loss| loss.state_start).min();
         let fork = earlier.filter(|_| self.is_internal && end <= log_start);
         if !offsets.is_empty() || fork.is_some() {

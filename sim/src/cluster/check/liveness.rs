@@ -200,8 +200,8 @@ impl Simulation {
         let Some(mut brokers) = self.undisturbed_majority(RECORDS_BOUND_MS) else {
             return;
         };
-        // Leave out the damaged replica. No follower can copy past its damage, so the intact
-        // replicas must suffice.
+        // Do not count the broker with the damaged replica. No follower can copy past the damage,
+        // so progress is required only if there are enough intact replicas.
         let damaged = damaged_on.and_then(|id| self.machine(id).broker);
         brokers.retain(|id| Some(*id) != damaged);
         let may_lead = |(id, since_ms): (&BrokerId, &u64)| {

@@ -15,7 +15,8 @@ use crate::cluster::simulation::Simulation;
 /// continues after the other faults have ended, plus a failover.
 const STALL_MS_MAX: u64 = 60_000;
 
-/// An offset in a partition that rises during a recovery.
+/// Identifies an offset in a partition, such as a consumer's position, whose rise shows that a
+/// recovery makes progress.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cursor {
     Consumer(usize),
@@ -34,13 +35,14 @@ enum Cursor {
 /// only writes new records, counts as stalled.
 #[derive(Default)]
 pub(super) struct RecoveryProgress {
-    /// The committed ends when the recovery began.
+    /// Each partition's committed end when the recovery began. Offsets beyond it do not count as
+    /// progress.
     backlog: BTreeMap<PartitionKey, Offset>,
     cursors: BTreeMap<(PartitionKey, Cursor), Offset>,
     stage: Option<usize>,
     advanced_ms: u64,
-    /// Number of objects in the bucket that were written before `advanced_ms`. Deleting one counts
-    /// as progress, and `collected_ms` is the last time that this number changed.
+    /// Number of objects in the bucket that were written before `advanced_ms`. Deleting such an
+    /// object counts as progress too. `collected_ms` is the last time that this number changed.
     old_object_count: usize,
     collected_ms: u64,
 }
@@ -71,9 +73,10 @@ impl Simulation {
         stalled_ms > STALL_MS_MAX + self.open_transaction_ms_max()
     }
 
-    /// Returns the longest time for which a transaction may stay open. If a coordinator has lost a
-    /// transaction's state, no timeout aborts it. It then stays open for up to two of the periodic
-    /// checks for its owner.
+    /// Returns the longest time for which a transaction may stay open. Normally that is its
+    /// timeout. But if a coordinator has lost the transaction's state, the timeout never fires. The
+    /// transaction then stays open until the periodic check for its owner finds none, which can
+    /// take two intervals.
     fn open_transaction_ms_max(&self) -> u64 {
         let mut histories = self.check.histories.values();
         let may_have_orphans = self.scenario.transactions.is_some()

@@ -28,7 +28,8 @@ const STAGES: [Stage; 9] = [
 ];
 
 impl Simulation {
-    /// Applies the operator's remedies until all stages are complete at once.
+    /// Runs the simulation and applies the operator's remedies, until the checks of all stages pass
+    /// at the same time.
     pub(in crate::cluster) fn await_recovery(&mut self) {
         let mut progress = RecoveryProgress::default();
         while let Some((stage, missing)) = self.first_incomplete_stage() {

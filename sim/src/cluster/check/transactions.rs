@@ -1,4 +1,4 @@
-//! The last stable offset and the committed reads of each replica.
+//! Checks each replica's last stable offset, and its reads with `read_committed` isolation.
 
 use headwater_core::node::PublishedState;
 use headwater_log::{Log, PartitionKey};

@@ -1,8 +1,7 @@
-//! A client of `ProduceRecords`, with the production code that a broker runs for each of its calls.
-//!
-//! It repeats a request on a random broker until a response arrives. The history checks that no
-//! partition stores a batch twice. This file checks that a repeated record does not change its
-//! partition.
+//! Simulates a client of `ProduceRecords`, and runs the broker's production code for each call. The
+//! client repeats a request on random brokers until a response arrives. The partition's history
+//! checks that no batch is stored twice. This module checks that a repeated record goes to the same
+//! partition as before.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +17,7 @@ use super::{BatchId, BatchSource, ProduceRequest, ProduceResponse};
 use crate::cluster::network::Message;
 use crate::cluster::simulation::{Event, Phase, Simulation};
 
-/// The producer number in this client's batches until the first disaster. Each disaster adds 1. All
+/// The number that identifies this client in its batches. It increases by 1 with each disaster. All
 /// other producers have lower numbers.
 pub(super) const FIRST_NUMBER: usize = 1 << 19;
 const RESPONSE_LOST_PER_MILLE: u64 = 250;
@@ -33,7 +32,8 @@ pub(in crate::cluster) struct CursorProducer {
 struct PendingRequest {
     keys: Vec<Option<Bytes>>,
     created_ms: u64,
-    /// The batches that the request is split into. Empty until its first call.
+    /// The batches that the request is split into. Empty until the request is first sent to a
+    /// broker.
     batches: Vec<(Part, (BatchId, Batch))>,
     call: Option<Call>,
 }

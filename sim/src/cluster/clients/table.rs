@@ -14,7 +14,7 @@ pub(super) struct TableReader {
 
 struct LastValue {
     offset: Offset,
-    /// A time at or before which the value was read.
+    /// A lower bound for the time at which the value was read.
     read_ms: u64,
     /// The largest difference between the brokers' clocks at any leader change since `read_ms`.
     skew_ms: u64,
@@ -73,9 +73,9 @@ impl TableReader {
         let offsets = position..batch.header().end_offset();
         for (tombstone, key) in history.final_tombstones(offsets) {
             if let Some(value) = self.values.remove(key) {
-                // Allow for clock skew if the tombstone was removed in the tier. There, one
-                // leader's clock records the time of a compaction pass, and the next leader's clock
-                // may measure its age.
+                // Allow for clock skew if compaction removed the tombstone in the tier. There, one
+                // leader records the time of a compaction pass, and the next leader may compare
+                // that time with its own clock.
                 let is_removed_in_tier = tombstone < history.tier_tombstone_removal_offset;
                 let skew_ms = if is_removed_in_tier { value.skew_ms } else { 0 };
                 let offset = value.offset;

@@ -1,8 +1,9 @@
-//! Disasters: the cluster is destroyed twice, and each time rebuilt by the production planner.
+//! Simulates disasters. The cluster is destroyed twice, and each time the production code for
+//! restores and recoveries rebuilds it.
 //!
-//! [`oracle`] works out what must return, from the simulator's own records. The new cluster then
-//! inherits each partition's history, so the usual checks cover the old records through its
-//! retention and compaction.
+//! [`oracle`] uses the simulator's own data to work out what must survive. The new cluster then
+//! inherits each partition's history, so the usual checks keep covering the old records while
+//! retention and compaction process them.
 
 mod first_start;
 mod offsets;
@@ -42,7 +43,8 @@ pub(super) struct Disasters {
     images: Vec<Arc<Image>>,
     /// The old histories of the partitions whose first leader after a disaster has not started yet.
     pending: BTreeMap<PartitionKey, Inheritance>,
-    /// Committed batches that did not return, although no setting or command had deleted them.
+    /// Committed batches that a disaster has lost. Batches that a setting or a command had already
+    /// deleted do not count.
     pub(super) lost_batches: BTreeSet<BatchId>,
     /// The groups whose offsets an operator has moved back or deleted.
     pub(super) edited_groups: BTreeSet<GroupKey>,
@@ -70,12 +72,14 @@ struct PointInTime {
 struct SurvivingDisk {
     machine: MachineId,
     image: Arc<Image>,
-    /// The records below these offsets were synced, and known to be committed.
+    /// For each partition, the offset below which the records were synced to this disk and known to
+    /// be committed.
     ends: Ends,
 }
 
 impl Simulation {
-    /// Runs until the last disaster is over, and the last cluster has its load and faults.
+    /// Runs all disasters. Returns once the last cluster has been rebuilt, and its clients and
+    /// faults have started.
     pub(super) fn run_disasters(&mut self) {
         let message_faults = self.scenario.messages;
         for _ in 0..DISASTER_COUNT {
@@ -108,9 +112,9 @@ impl Simulation {
         }
     }
 
-    /// Waits until nothing has been committed for the duration of `tier.recovery_point`, within
-    /// which all records must reach the tier. A transaction without records can still time out, and
-    /// its marker restarts the wait.
+    /// Waits until nothing has been committed for a whole `tier.recovery_point`. All records must
+    /// have reached the tier by then. The wait can restart even while no records are produced,
+    /// because a transaction that times out writes a marker.
     fn await_idle_recovery_point(&mut self) {
         let mut earlier = None;
         loop {
@@ -168,7 +172,8 @@ impl Simulation {
         }
     }
 
-    /// Moves each leadership to a new replica, which does not know when the records were appended.
+    /// Moves each partition's leadership to a broker that had no replica of it. Such a leader does
+    /// not know when the existing records were appended.
     fn replace_leaders(&mut self) -> Option<()> {
         let id = self.random_accepting_machine()?;
         let image = self.check.image.clone();
@@ -248,7 +253,8 @@ impl Simulation {
         self.drain_tier();
     }
 
-    /// Does the operator's work in a rebuilt cluster.
+    /// Takes the steps that an operator must take after a restore or a recovery, such as resuming
+    /// retention and compaction.
     pub(super) fn tend_rebuilt_cluster(&mut self) {
         if self.disasters.count == 0 {
             return;

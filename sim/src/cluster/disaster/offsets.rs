@@ -89,8 +89,8 @@ impl Simulation {
         for (offsets, holder) in &expected.offsets {
             for (entry @ (group, key), offset) in offsets {
                 if keys.contains(key) && !self.disasters.edited_groups.contains(group) {
-                    // Compare from the log start on. A restore raises a lower offset to it, which
-                    // makes no difference to the group.
+                    // Treat an offset below the log start as the log start. A restore raises such
+                    // an offset in the same way, and the group reads the same records either way.
                     let start = self.check.history(*key).deletable_end;
                     let actual = stored.get(entry).map(|actual| start.max(*actual));
                     assert!(

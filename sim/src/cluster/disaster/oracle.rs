@@ -1,5 +1,6 @@
-//! Works out the minimum that must return after a disaster, independently of the production
-//! planner. The planner is used only to check that a recovery yields as much as a restore.
+//! Works out which metadata, records and offsets must survive a disaster. It does not rely on the
+//! production code that plans a restore, except to check that a recovery keeps at least as much as
+//! a restore would.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,11 +28,12 @@ pub(super) struct Expected {
     /// The metadata of single topics, which is uploaded to the bucket separately from the
     /// snapshots.
     pub(super) topic_images: Vec<Image>,
-    /// The images from `known` on. The new cluster may take its settings from any of them.
+    /// `known` and all later committed metadata images. The new cluster may take its settings from
+    /// any of them.
     pub(super) candidates: Vec<Arc<Image>>,
     pub(super) ends: BTreeMap<PartitionKey, Bound>,
-    /// For each partition that a restore reports as exact, the latest timestamp that its last batch
-    /// may have.
+    /// For a restore to a point in time, the latest timestamp that each partition's last batch may
+    /// have. Partitions for which the restore reports that it exceeds that time have no entry.
     pub(super) until_ms: BTreeMap<PartitionKey, i64>,
     /// Sets of offsets that the groups must reach. Each text, for failure messages, names the place
     /// that holds the set.
@@ -50,8 +52,9 @@ impl Expected {
         for scan in &restore.scan.partition_scans {
             self.require(scan.key, scan.seed.end, "a restore");
         }
-        // Require no more than the offset at which a group last resumed. A restore can use a backup
-        // from before the previous disaster, which has since rewound the group.
+        // Cap each required offset at the one with which the group resumed after the previous
+        // disaster. That disaster may have moved the group back, and the restore may use an older
+        // backup that still has the higher offset.
         let mut offsets = flatten(&restore.offsets.groups);
         for (entry, offset) in &mut offsets {
             *offset = resumed.get(entry).map_or(*offset, |it| *it.min(offset));

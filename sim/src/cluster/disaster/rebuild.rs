@@ -1,4 +1,5 @@
-//! `headwater restore` and `headwater quorum recover --tier`.
+//! Rebuilds the cluster after a disaster, as `headwater restore` or
+//! `headwater quorum recover --tier` does.
 
 use std::sync::Arc;
 
@@ -123,8 +124,8 @@ impl Simulation {
         let disk = machine.disk.clone();
         let own_id = machine.broker.expect("the survivor has served");
         let survivor = Survivor::open(Arc::new(disk.clone()))?;
-        // The survivor's log may end with deletions of topics that were never committed. Expect
-        // nothing of those topics.
+        // The survivor's metadata log may end with uncommitted entries that delete topics. Do not
+        // require such topics to survive.
         let own = &survivor.image;
         if own.revision() > expected.known.revision() {
             expected

@@ -30,8 +30,8 @@ impl Simulation {
     ) {
         for (key, history) in histories {
             if expected.last.topic_by_id(TopicId(key.topic)).is_none() {
-                // The topic was deleted. It may return if that deletion is lost, but some of its
-                // objects may be gone.
+                // The topic was deleted before the disaster. It reappears if the deletion is lost,
+                // but may then lack some of its objects, so do not check its records.
                 self.check.history(key).is_abandoned = true;
             } else if image.partition(key).is_none() {
                 self.record_lost_batches(&history, Offset::ZERO);

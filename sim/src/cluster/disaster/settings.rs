@@ -8,8 +8,9 @@ use crate::cluster::simulation::Simulation;
 const MONTH_MS: u64 = 30 * 86_400_000;
 
 impl Simulation {
-    /// Adapts a command to a run with disasters. It changes the settings that delete records more
-    /// often than usual, and keeps every topic synced and tiered.
+    /// Adapts a command that sets topic settings to a run with disasters. Settings that delete
+    /// records are changed more often than in other runs. Durability and tiering keep their
+    /// defaults, so that every topic is synced and tiered.
     pub(in crate::cluster) fn adapt_to_disasters(&mut self, command: &mut Command) {
         let Some(tier) = self.tier.as_ref().filter(|_| self.scenario.has_disasters) else {
             return;

@@ -41,8 +41,8 @@ pub(super) struct Exchange<'a> {
 #[derive(Debug, Default)]
 pub(super) struct GroupCheck {
     sequence: Sequence,
-    /// For each millisecond in which requests arrived, the sequence number just before the last of
-    /// them.
+    /// For each millisecond in which requests arrived, the value of `sequence` just before the last
+    /// of them. It is used to convert a time to a sequence number.
     arrivals: BTreeMap<u64, Sequence>,
     offsets: OffsetCheck,
     ownership: OwnershipCheck,
@@ -54,12 +54,13 @@ pub(super) struct GroupCheck {
     initial_partitions: BTreeMap<TopicId, u32>,
     /// The time at which each member's last request reached a broker.
     last_request_ms: BTreeMap<MemberId, u64>,
-    /// The number of losses in the group's log.
+    /// The number of times that the coordinator's log has lost committed records.
     loss_count: usize,
-    /// The sequence number at which the group's log last lost records. Epochs repeat after a loss,
-    /// so those from before it cannot be compared with later ones.
+    /// The sequence number at which the coordinator's log last lost records. The group's epochs may
+    /// repeat after a loss, so earlier epochs cannot be compared with later ones.
     last_loss: Sequence,
-    /// The partitions whose commits were all lost, so that a member may start at the log end.
+    /// The partitions in which a loss has removed all of the group's committed offsets. A member
+    /// may then start at the log end, and so skip records.
     reset_partitions: BTreeSet<PartitionKey>,
 }
 

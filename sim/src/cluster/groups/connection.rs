@@ -55,8 +55,9 @@ impl Call {
         }
     }
 
-    /// Checks a heartbeat against the group as its deposed coordinator knew it. A heartbeat needs
-    /// no write, so that coordinator does not notice its successor's joins until its lease ends.
+    /// Makes the checks treat a heartbeat as if it had arrived at `deposed_ms`, when its
+    /// coordinator was deposed. A heartbeat needs no write, so that coordinator may accept it until
+    /// its lease ends, unaware of members that have joined at the new coordinator.
     pub(super) fn allow_stale_heartbeat(&mut self, check: &GroupCheck, deposed_ms: u64) {
         let is_heartbeat = matches!(
             self.query,

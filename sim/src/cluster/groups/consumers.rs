@@ -132,8 +132,8 @@ impl Simulation {
     /// heartbeat also delivers the assignment.
     pub(super) fn notify_assigned(&mut self, key: &GroupKey, id: &MemberId) {
         let group = self.groups.groups.iter().position(|it| it.key == *key);
-        // The group may be unknown here, because a survivor remembers the members from before a
-        // disaster.
+        // After a disaster, the surviving broker still has the old cluster's groups, which the
+        // simulator has discarded. Ignore their notifications.
         if group.is_none() && self.disasters.count > 0 {
             return;
         }

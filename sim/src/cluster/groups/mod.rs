@@ -231,7 +231,8 @@ impl Simulation {
         let consumers: Vec<_> = (0..member_count).map(consumer).collect();
         // The keys map to few partitions, so that groups often share a coordinator.
         let number = self.groups.groups.len();
-        // The groups from before a disaster keep their offsets, and get no new members.
+        // Use new names after each disaster, so that the old groups get no new members and their
+        // offsets stay unchanged.
         let mut keys = (self.disasters.count * 10_000..).map(|suffix| {
             GroupKey::new("sim", &format!("group-{number}-{suffix}")).expect("the name is valid")
         });

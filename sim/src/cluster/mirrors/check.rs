@@ -20,7 +20,8 @@ use crate::cluster::simulation::Simulation;
 pub(super) struct TopicFacts {
     pub(super) source_name: String,
     source_id: Option<TopicId>,
-    /// The number of times that the source was truncated or recreated before the copy began.
+    /// The number of times that the source topic had been truncated or recreated when the copy
+    /// began. A higher count later means that the copy may have diverged.
     former_count: usize,
     was_writable: bool,
     /// Whether the topic was linked to its source again, by an adoption or a restore, after it had
@@ -45,8 +46,8 @@ impl Simulation {
             if let Some(link) = topic.link.as_deref().or(first_link) {
                 let name = &link.source_name;
                 let source = &world.source;
-                // The link may be outdated: its command may have been planned before the source's
-                // topic was recreated.
+                // The link may refer to an earlier source topic of this name, if the source
+                // recreated the topic after the mirror had planned its command.
                 let is_current = link.source_id == source.topics[name].id
                     && topic.partitions.len() <= source.topics[name].logs.len();
                 let facts = world.topics.entry(topic.id).or_insert_with(|| TopicFacts {
@@ -84,14 +85,16 @@ impl Simulation {
         }
     }
 
-    /// Whether the source has lost records since the copy began, or clients may have written to it.
+    /// Whether the copy may differ from the source. It may if the source has lost records since the
+    /// copy began, or if the copy has been writable for clients.
     pub(super) fn may_have_diverged(&mut self, topic: TopicId) -> bool {
         let world = self.mirror_world();
         let facts = &world.topics[&topic];
         facts.was_writable || world.source.former_count(&facts.source_name) > facts.former_count
     }
 
-    /// Checks the batches that a history has gained from `from` on.
+    /// Compares a mirrored partition's committed batches from offset `from` on with the source's
+    /// records.
     pub(in crate::cluster) fn check_mirrored_history(
         &mut self,
         key: PartitionKey,
@@ -233,7 +236,8 @@ impl Simulation {
     }
 }
 
-/// Whether the log has committed all these records, and has no others at these offsets.
+/// Whether `records` are a correct copy of the source's `log` at `offsets`. Each must be committed
+/// in `log`, and none of the records that are still readable there may be missing.
 fn is_copy(log: &SourceLog, offsets: Range<Offset>, records: &[StoredRecord]) -> bool {
     offsets.end <= log.last_stable_offset()
         && records
@@ -265,7 +269,8 @@ fn continues(log: &SourceLog, history: &History, end: Offset, is_compacted: bool
     is_copy(log, last.offset..end, &[last])
 }
 
-/// Returns the offset of each key's value.
+/// Replays `records` as a table. Returns the offset of the latest value of each key that is not
+/// deleted.
 fn table<'a>(
     records: impl Iterator<Item = (Offset, &'a Record)>,
 ) -> BTreeMap<Option<Bytes>, Offset> {

@@ -20,9 +20,10 @@ pub(in crate::cluster) enum MirrorFault {
     /// A request fails, and the next one has a new connection.
     SourceConnectionReset,
     SourceSlow,
-    /// A fetch response has no partitions.
+    /// The source throttles a fetch, so its response has no data for any partition.
     SourceThrottled,
-    /// A task's thread is not scheduled between its last check and an append.
+    /// A fetcher stalls after it has checked that it may append a batch, and before it submits the
+    /// batch.
     FetcherStalled,
 }
 

@@ -1,4 +1,4 @@
-//! The mirror's interface to a simulated broker process.
+//! Gives the mirror's production tasks access to the simulated broker process in which they run.
 
 use std::pin::pin;
 use std::sync::{Arc, Mutex};
@@ -55,7 +55,8 @@ pub(super) struct SimHost {
 }
 
 impl SimHost {
-    /// Runs `work` a little later, unless the process has exited.
+    /// Runs `work` in the simulator's event loop after a short random delay. Returns `None` if the
+    /// process has exited by then.
     pub(super) async fn call<T: Send + 'static>(
         &self,
         work: impl FnOnce(&mut Simulation, MachineId) -> Option<T> + Send + 'static,

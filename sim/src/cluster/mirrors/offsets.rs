@@ -68,7 +68,8 @@ impl Simulation {
         let mut broker = coordinator::coordinator_of(&image, partition);
         match &request {
             Request::CommitMirrored(commit) => _ = self.check_checkpoint(commit),
-            // A deposed coordinator may return older offsets.
+            // Send any other request to the current coordinator, because a deposed one may return
+            // outdated offsets.
             _ => broker = coordinator::coordinator_of(&self.check.image, partition),
         }
         let target = self
@@ -86,8 +87,9 @@ impl Simulation {
         )
     }
 
-    /// Checks that the job's output is committed before its offset is. A promotion may be forced at
-    /// any time, so this must always hold.
+    /// Checks that the mirror commits the copy job's offset only after it has committed the job's
+    /// output up to that point. This must hold at all times, because a promotion may be forced at
+    /// any time.
     fn check_checkpoint(&mut self, commit: &CommitMirrored) -> Option<()> {
         let output = self.first_partition(OUTPUT)?;
         let world = self.mirror_world();
@@ -133,7 +135,8 @@ impl Simulation {
         Some(())
     }
 
-    /// Returns the offset that the job must have, if its input was promoted as planned.
+    /// After a planned promotion of the input topic, returns the copy job's last offset at the
+    /// source. The mirrored offset must equal it.
     pub(super) fn final_offset(&mut self) -> Option<Offset> {
         let entry = (self.disasters.count, self.first_partition(INPUT)?);
         let link = local_topic(&self.check.image, INPUT)?.link.clone()?;
@@ -167,7 +170,8 @@ impl Simulation {
         }
     }
 
-    /// Whether a loss, the topic's deletion or an expiry may have removed a commit.
+    /// Whether the group's committed offset may legitimately be gone: through a loss of records,
+    /// the topic's deletion, or the offset's expiry.
     fn may_have_lost_commit(&mut self, group: &str, key: PartitionKey) -> bool {
         let partition = group_key(group).partition(GROUPS_TOPIC_PARTITIONS);
         let log = coordinator::partition_key(&self.check.image, partition);

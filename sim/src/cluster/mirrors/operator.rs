@@ -1,4 +1,5 @@
-//! An operator who runs the mirror's commands through random brokers, also concurrently.
+//! Simulates an operator who runs mirror commands. Each goes to a random broker, and several may
+//! run at once.
 
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::metadata::{Command, MirrorChange, MirrorConfig, NameFilter};
@@ -115,8 +116,8 @@ impl Simulation {
         self.start_mirror_operation(id, operation, topic);
     }
 
-    /// Makes the read-only topics writable that no mirror owns. Topics that were once mirrored are
-    /// included only with `includes_copies`.
+    /// Makes all read-only topics writable, except those that the mirror still writes. Topics that
+    /// were once mirrored are included only if `includes_copies` is set.
     pub(super) fn make_topics_writable(&mut self, id: MachineId, includes_copies: bool) {
         let image = self.check.image.clone();
         for topic in image.topics().filter(|it| it.is_read_only) {
@@ -210,7 +211,8 @@ async fn run_promotion(host: SimHost, request: PromoteRequest) {
     });
 }
 
-/// Checks that `verify` reports no difference without a cause.
+/// Runs `verify` on a random partition. If it reports a difference, checks that a known cause
+/// explains it, such as a loss of records or a missed tombstone.
 async fn run_verification(host: SimHost, name: &'static str) -> Option<()> {
     let image = host.image();
     let topic = local_topic(&image, name)?;
@@ -230,7 +232,8 @@ async fn run_verification(host: SimHost, name: &'static str) -> Option<()> {
         let log = world.source.topics[name].logs.get(index as usize);
         let lacks_tombstone = world.topics[&id].has_missed_tombstone
             || log.is_some_and(|it| it.has_removed_tombstone(end));
-        // A deposed leader's copy can end before a tombstone that the current leader has.
+        // `verify` may have read a deposed leader, whose copy ends before a tombstone. If the
+        // source has since removed that tombstone and the key's value, only the copy has the value.
         let ends_before_tombstone =
             log.is_some_and(|it| it.has_removed_tombstone_of(difference.0, result.offsets.end));
         assert!(

@@ -32,7 +32,7 @@ pub(super) struct MirrorTask {
     stalled_until_ms: u64,
 }
 
-/// A batch that waits for its replica.
+/// A mirrored batch that has been submitted to a replica, and awaits the result.
 pub(in crate::cluster) struct MirroredAppend {
     reply: oneshot::Sender<Result<(), Rejection>>,
     /// Set to the partition if it had already been promoted when the batch was submitted. The
@@ -183,7 +183,8 @@ impl Simulation {
         Some(())
     }
 
-    /// Returns a running process, with its current state published.
+    /// Returns the mirror's state in the process on machine `id`, if that is running. It first
+    /// refreshes the broker state that the mirror's tasks see.
     pub(super) fn mirror_process(&mut self, id: MachineId) -> Option<MirrorProcess> {
         let published = self.publish_to_mirror(id)?;
         let process = self.process(id)?.id;
@@ -242,7 +243,8 @@ impl Simulation {
         response
     }
 
-    /// Sets small local settings, because segments of the cluster's default size would never fill.
+    /// Chooses the settings of a mirrored topic that do not come from the source. Segments are
+    /// small, because those of the default size would never fill in a simulation.
     fn randomize_local_settings(&mut self, config: &mut TopicConfig) {
         let mut drawn = TopicConfig::default();
         if let Some(tier) = &self.tier {

@@ -62,8 +62,9 @@ impl Simulation {
         let may_have_diverged = self.may_have_diverged(topic.id);
         if let Err(missing) = self.has_caught_up(name, topic) {
             let findings = self.mirror_findings();
-            // A topic without a link is excused too. The mirror cannot adopt it if the source has
-            // deleted or compacted too many of the records to compare.
+            // Besides divergence, a missing link also excuses the lag. The mirror cannot adopt an
+            // unlinked topic if the source has deleted or compacted too many of the records that it
+            // must compare.
             let has_cause = may_have_diverged || topic.link.is_none();
             if !has_cause
                 || !findings
@@ -87,7 +88,8 @@ impl Simulation {
             || is_in_doubt
             || self.mirror_world().topics[&topic.id].has_missed_tombstone
         {
-            // The checks may rightly block a planned promotion of this topic, so try both kinds.
+            // The copy may differ from the source, so the promotion's own checks may rightly block
+            // a planned promotion. Choose at random between a planned and a forced one.
             let operations = [Operation::PromoteAsPlanned, Operation::PromoteWithLoss];
             return Ok(Some(
                 self.mirror_world()
@@ -125,7 +127,8 @@ impl Simulation {
         Ok(())
     }
 
-    /// Returns the messages of all brokers about topics that are not copied.
+    /// Returns the messages of all brokers' findings that report a failed topic or a stalled
+    /// mirror.
     fn mirror_findings(&mut self) -> Vec<String> {
         let processes = self
             .machine_ids()

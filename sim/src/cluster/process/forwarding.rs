@@ -304,8 +304,9 @@ impl Simulation {
             .count("ticks at which forwarded batches wait for memory");
         let disturbed = self.machines.iter().map(|it| it.faults.disturbed_until_ms);
         let is_excused = since_ms < disturbed.max()? + FAULT_EFFECT_MS;
-        // If the network has lost or delayed a call, extend the deadline. A transactional batch
-        // holds its memory until the call to its coordinator ends.
+        // Start the deadline only after any lost or delayed call between brokers has ended. A
+        // transactional batch holds its memory until the call to its coordinator ends, so other
+        // batches may have to wait that long.
         let unblocked_ms = since_ms.max(self.check.calls_disturbed_until_ms);
         assert!(
             is_excused || self.now_ms < unblocked_ms + MEMORY_WAIT_MS_MAX,

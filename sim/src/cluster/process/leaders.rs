@@ -1,4 +1,5 @@
-//! The states that a process's serving leaders have published, for the tasks of the tier and the mirrors.
+//! Collects the published state of each partition that a process leads. The tasks of the tier and
+//! of the mirrors read it.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

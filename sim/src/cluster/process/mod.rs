@@ -64,9 +64,10 @@ pub(super) struct Process {
     address: Address,
     rack: String,
     addresses: AddressBook,
-    /// Set if the process has started as a member of a quorum. The registration is the one from the
-    /// process's start. A newer one would name an incarnation that the quorum has not confirmed, so
-    /// this process would be taken for another one.
+    /// The state of peer discovery, and the registration that it sends. Set if the process started
+    /// as a member of a quorum. The registration must be the one from the process's start. A newer
+    /// one would name an incarnation that the quorum has not confirmed, so peers would take this
+    /// process for another one.
     discovery: Option<(Discovery, RegisterBroker)>,
     /// `None` once the logs are open.
     startup: Option<Startup>,

@@ -152,8 +152,8 @@ impl Simulation {
                 serving.replication.wake(&partition);
                 let shards = serving.replicas.shards.iter();
                 let replicas = shards.filter_map(|it| it.shard.replica(partition.key));
-                // Check only if the disk cannot fail. A failed truncation leaves the log unusable
-                // until it is opened again.
+                // Run this check only if the disk cannot fail, because a failed truncation leaves
+                // the log unusable until it is opened again.
                 if !may_disk_fail {
                     replicas.for_each(|replica| check_open_transactions(id, replica.log()));
                 }

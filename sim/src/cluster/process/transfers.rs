@@ -1,4 +1,5 @@
-//! The flushes, uploads, downloads and sweeps of a process.
+//! Simulates a broker's work for replication through the bucket: it flushes batches into transfer
+//! objects, and uploads, downloads and deletes those objects.
 
 use headwater_core::node::transfer::{Flush, Offer, Sweep, Upload};
 
@@ -9,8 +10,8 @@ use crate::cluster::stream::{Direction, Frame, StreamId};
 use crate::cluster::transfers::TransferFault;
 
 pub(in crate::cluster) enum TransferEvent {
-    /// A flush builds its next transfer object. That runs on another thread, so the logs may have
-    /// changed since the tick that started the flush.
+    /// A flush builds its next transfer object. A real broker does that on another thread, so the
+    /// logs may have changed since the tick that started the flush.
     Pack(Flush),
     Put(Upload),
     Uploaded(u64, Result<(), String>),

@@ -1,4 +1,5 @@
-//! The invariants of one queue. A request without a response may or may not have had its effect.
+//! Checks the invariants of one queue. The checks allow both outcomes for a request that got no
+//! response: it may or may not have taken effect.
 
 mod deliveries;
 mod order;
@@ -22,7 +23,8 @@ use super::connection::Call;
 use super::settings::Settings;
 use crate::cluster::check::{Checker, History};
 
-/// A situation that a check has met. A large run must meet all.
+/// A situation that the checks of queues can encounter. The coverage check over many seeds requires
+/// each to have occurred.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, ValueEnum)]
 pub(in crate::cluster) enum QueueCase {
     FirstDelivery,
@@ -43,7 +45,8 @@ pub(in crate::cluster) enum QueueCase {
     PartitionFull,
     MemoryFull,
     StartRestored,
-    /// This and the following cases are reasons for which the start offset has passed a record.
+    /// This and the following cases name the reason why the queue's start offset was allowed to
+    /// move past a record.
     PassedAccepted,
     PassedDeadLetter,
     PassedDiscarded,
@@ -56,7 +59,8 @@ pub(in crate::cluster) enum QueueCase {
 pub(super) struct QueueCheck {
     context: Context,
     partitions: BTreeMap<PartitionKey, PartitionCheck>,
-    /// Each topic's partition count at its first confirmed subscription.
+    /// For each topic, its partition count when the queue first subscribed to it, and the response
+    /// that confirmed the subscription. Partitions added later must start at their first record.
     subscriptions: BTreeMap<TopicId, (u32, Stamp)>,
     /// From the last description.
     pub(super) member_count: usize,
@@ -77,7 +81,8 @@ impl QueueCheck {
         }
     }
 
-    /// Returns the last start offset that was described and checked.
+    /// Returns the queue's start offset in `partition`, from the last description of the queue.
+    /// `None` if that offset could not be checked.
     pub(super) fn start(&self, partition: PartitionKey) -> Option<Offset> {
         self.partitions.get(&partition)?.start.current
     }
@@ -178,7 +183,8 @@ impl QueueCheck {
                     "each acknowledgement has one result"
                 );
                 for (entry, result) in entries.iter().zip(results) {
-                    // The deletion of a topic ends its locks.
+                    // Skip the check if the topic was deleted, because the deletion also ends the
+                    // locks on its records.
                     if checker.image.partition(entry.partition).is_some() {
                         let (partition, context) = self.partition(entry.partition);
                         partition.on_acknowledged(

@@ -76,8 +76,8 @@ impl Simulation {
         self.push_to_coordinator(broker, partition, DriverInput::Coordinator(input));
     }
 
-    /// Whether `broker` may handle the call. The checks assume the queue's settings, so a broker
-    /// whose metadata lacks them rejects the queue's requests.
+    /// Whether `broker` is the queue's coordinator and may handle the call. A broker whose metadata
+    /// lacks the queue's settings may not, because the checks assume that those settings apply.
     fn coordinates_queue(&mut self, broker: MachineId, call: &Call) -> bool {
         let Some(image) = self.accepting_image(broker) else {
             return false;

@@ -1,4 +1,4 @@
-//! Simulates a worker's fetch. It replaces the production code in
+//! Simulates the broker's side of a worker's fetch. It replaces the production code in
 //! `broker/service/src/facade/queue`.
 
 use headwater_core::epoch_history::EpochHistory;

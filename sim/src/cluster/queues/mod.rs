@@ -1,6 +1,6 @@
-//! Queues. Workers read the simulated replicas, and lock records at the production coordinators.
-//!
-//! [`check`] sees only requests, responses and the partitions' histories.
+//! Simulates queues. Workers read records from the simulated replicas, and lock them at
+//! coordinators that run the production code. [`check`] sees only requests, responses and the
+//! partitions' histories.
 
 mod check;
 mod connection;
@@ -82,7 +82,7 @@ impl Queue {
 pub(super) struct Queues {
     queues: Vec<Queue>,
     workers: Vec<Worker>,
-    /// The requests that wait in coordinators.
+    /// The requests that a coordinator has received and not yet responded to.
     calls: BTreeMap<(ProcessId, Ticket), (Call, Arrival)>,
     /// The coordinators that each partition of the groups topic has had, oldest first.
     coordinators: BTreeMap<PartitionIdx, Vec<(MachineId, CoordinatorId)>>,
@@ -151,7 +151,8 @@ impl Simulation {
         let first = self.rng.below(topics.len() as u64);
         topics.rotate_left(first as usize);
         topics.truncate(2);
-        // Use one of the few coordinators that groups and transactions use too.
+        // Choose a key that maps to one of the first three partitions of the groups topic. Groups
+        // and transactions do the same, so they often share a coordinator with the queue.
         let number = self.queues.queues.len();
         let partition = PartitionIdx(self.rng.below(3) as u32);
         let key = (0..u32::MAX)
@@ -173,8 +174,8 @@ impl Simulation {
         });
     }
 
-    /// Declares the queue again, because topics may have been recreated, and a loss can remove the
-    /// queue.
+    /// Declares the queue again. That is needed because its topics may have been recreated, or its
+    /// coordinator may have lost the queue's records.
     fn operate_queue(&mut self, index: usize) {
         let delay_ms = self.rng.within(100, 700);
         self.after_queue_event(delay_ms, QueueEvent::Operate(index));

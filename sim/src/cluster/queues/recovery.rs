@@ -1,4 +1,5 @@
-//! The state of queues after the faults and after a disaster, and the bound of their memory.
+//! Checks the state of queues once the faults have ended, and after a disaster. Also checks that
+//! their coordinators' memory stays bounded.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +45,8 @@ impl Simulation {
         Ok(())
     }
 
-    /// Returns the start offset of each queue that has one, with the queue's index.
+    /// Returns the index and the start offset of each queue whose start offset in partition `key`
+    /// is known.
     pub(in crate::cluster) fn queue_starts(
         &self,
         key: PartitionKey,

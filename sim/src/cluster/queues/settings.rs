@@ -12,7 +12,7 @@ pub(super) const SESSION_TIMEOUT_MS: u32 = 5_000;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Settings {
-    /// Always differs from the default lock duration.
+    /// The time for which a delivery locks a record. It always differs from the default.
     pub(super) lock_duration_ms: u32,
     pub(super) delivery_limit: u32,
     pub(super) unfinished_max: u32,
@@ -45,7 +45,7 @@ impl Settings {
         }
     }
 
-    /// Returns the delay after the failure of a delivery.
+    /// Returns the retry delay after a record's delivery number `delivery_count` has failed.
     pub(super) fn backoff_ms(&self, delivery_count: u32) -> u32 {
         (self.backoff_ms << (delivery_count - 1)).min(BACKOFF_MS_MAX)
     }

@@ -27,7 +27,7 @@ pub(super) struct Worker {
     /// The positions from the response that arrived last. Responses can be reordered, so newer
     /// positions may exist.
     pub(super) positions: BTreeMap<PartitionKey, Position>,
-    /// The timeout of each partition's read or request.
+    /// For each partition, the time at which the pending read or request times out.
     pub(super) deadlines_ms: BTreeMap<PartitionKey, u64>,
     pub(super) watch_deadline_ms: u64,
     /// The time at which the worker finishes each record. It keeps working on one even after the

@@ -9,7 +9,8 @@ use crate::rng::Rng;
 pub(in crate::cluster) const RECOVERY_POINT_MS: u64 = 10_000;
 
 impl Scenario {
-    /// Leaves out the faults and commands that lose records, so that only a disaster explains a loss.
+    /// Turns this into a scenario with disasters. It leaves out the faults and commands that lose
+    /// records, so that any loss must be due to a disaster.
     pub(super) fn with_disasters(mut self, profile: Profile, seed: u64, rng: &mut Rng) -> Scenario {
         self.faults.retain(|fault| {
             !matches!(
@@ -41,7 +42,8 @@ impl Scenario {
             broker_count: *rng.choose(&[1, 3, 3, 3, 3, 4, 4, 5]),
             topic_count: rng.within(1, 2),
             replication_factor_max: 3,
-            // The smallest divisor makes segments so large that they roll by age.
+            // Segment sizes are divided by this number. With 2, segments are so large that they
+            // roll by age instead of by size.
             segment_bytes_divisor: Some(*rng.choose(&[2, 16, 64])),
             duration_ms: rng.within(20_000, 40_000),
             fault_interval_ms_max: Some(*rng.choose(&[6_000, 15_000, 40_000])),

@@ -3,8 +3,8 @@
 use super::{Profile, Scenario};
 use crate::rng::Rng;
 
-/// Seeds that are multiples of this number have disasters. Those need a tier, which even seeds
-/// have, so the number must be even.
+/// Seeds that are multiples of this number have disasters. It must be even, because disasters need
+/// a tier, and even seeds have one.
 const DISASTER_SEED_INTERVAL: u64 = 4;
 
 impl Scenario {

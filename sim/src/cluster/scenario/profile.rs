@@ -1,4 +1,5 @@
-//! Profiles: the features that a run may use. Its seed draws everything else.
+//! A profile selects the features that a run may use. All other parameters are drawn at random from
+//! the run's seed.
 
 use std::fmt;
 

@@ -4,8 +4,8 @@ use super::{Profile, Scenario};
 use crate::cluster::admin::{Action, CommandKind};
 use crate::rng::Rng;
 
-/// Seeds that are multiples of this number have disasters. Those need a tier, which even seeds
-/// have, so the number must be even.
+/// Seeds that are multiples of this number have disasters. It must be even, because disasters need
+/// a tier, and even seeds have one.
 const DISASTER_SEED_INTERVAL: u64 = 6;
 /// A memory limit that fits one queue with about 100 unfinished records.
 const SCARCE_MEMORY_BYTES: usize = 12 << 10;
@@ -27,8 +27,7 @@ impl Scenario {
             self = self.with_compaction(rng);
         }
         if let Some(compaction) = &mut self.compaction {
-            // Do not delay the upgrade of the feature level. Queues need it too, and could not
-            // start until then.
+            // Do not delay the upgrade of the feature level, because queues cannot start before it.
             compaction.is_upgraded_late = false;
         }
         match rng.below(5) {

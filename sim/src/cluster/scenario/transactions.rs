@@ -27,8 +27,9 @@ pub(in crate::cluster) struct TransactionScenario {
 }
 
 impl Scenario {
-    /// Lets stale replicas take over. With the usual parameters, an election rarely loses a marker, and
-    /// never a coordinator's records.
+    /// Makes the scenario elect stale replicas, so that committed records are lost. In other
+    /// scenarios, an election rarely loses a transaction marker, and never loses a coordinator's
+    /// records.
     pub(super) fn with_losses(self) -> Scenario {
         Scenario {
             broker_count: 5,

@@ -8,8 +8,8 @@ use super::{MessageFaults, Scenario};
 use crate::cluster::transfers::TransferFault;
 use crate::rng::Rng;
 
-/// Seeds that are multiples of this number have only faults of transfers, so no ISR may shrink in
-/// them.
+/// Seeds that are multiples of this number inject faults only into transfers. Those alone must
+/// never make an ISR shrink.
 const HEALTHY_SEED_INTERVAL: u64 = 5;
 /// Minimum memory budget for forwarded batches in this profile. A forwarded batch holds its memory
 /// until it is committed, which here waits for a flush to the bucket. With the smallest budget of
@@ -22,7 +22,7 @@ pub(in crate::cluster) struct TransferScenario {
     pub(in crate::cluster) packer: PackerConfig,
     pub(in crate::cluster) latency_ms_max: u64,
     pub(in crate::cluster) faults: Vec<TransferFault>,
-    /// The chance of each fault, for each request.
+    /// The probability that a given fault hits a request, in thousandths.
     pub(in crate::cluster) fault_per_mille: u64,
 }
 

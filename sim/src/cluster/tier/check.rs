@@ -252,7 +252,8 @@ pub(super) fn check_segment(
         "a head references the damaged {object}"
     );
     let mut records = bytes.slice(..entry.segment_bytes as usize);
-    // A restore to a point in time may have ended the entry within its object.
+    // After a restore to a point in time, the manifest entry may end before its object does. Ignore
+    // the batches beyond the entry's end.
     if history.is_inherited(entry.leader_epoch) {
         let kept = batches(records.clone())
             .flatten()

@@ -11,8 +11,8 @@ use crate::cluster::check::records_of;
 use crate::cluster::simulation::Simulation;
 
 impl Simulation {
-    /// Tells the checks how far compaction in the tier may have got, from the first dirty offset
-    /// and the tombstone removal offset in a partition's new [`Head`].
+    /// Tells the checks which records compaction may have removed from the tier. The limits come
+    /// from `head`, which points to the partition's new manifest.
     pub(super) fn allow_tier_compaction(&mut self, key: PartitionKey, head: Head) {
         if head.first_dirty_offset == Offset::ZERO {
             return;

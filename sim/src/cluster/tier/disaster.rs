@@ -1,4 +1,4 @@
-//! The tier between a disaster and the next cluster.
+//! Controls and checks the tier between a disaster and the start of the next cluster.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -17,7 +17,8 @@ use super::store::LATE_MS_MAX;
 use crate::cluster::simulation::Simulation;
 
 impl Simulation {
-    /// Lets the last requests of a destroyed cluster arrive.
+    /// Runs until all requests that the destroyed cluster has sent to the object store have
+    /// arrived.
     pub(in crate::cluster) fn drain_tier(&mut self) {
         self.end_tier_faults();
         self.run_until(self.now_ms + LATE_MS_MAX);

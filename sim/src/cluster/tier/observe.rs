@@ -128,7 +128,7 @@ impl Simulation {
     }
 }
 
-/// Returns the limits on age and size, which do not apply while a mirror owns the topic.
+/// Returns a partition's retention limits on age and size. A topic has none while it is mirrored.
 fn retention_limits(image: &Image, key: PartitionKey) -> Option<(Option<u64>, Option<u64>)> {
     match image.topic_by_id(TopicId(key.topic))?.unpromoted_link() {
         Some(_) => Some((None, None)),

@@ -99,8 +99,9 @@ impl Simulation {
                 let now_ms = simulation.store_now_ms();
                 let (world, history) = simulation.tier_and_history(key);
                 match &result {
-                    // Normally only finished transactions are uploaded. But after a loss of
-                    // records, one can be open below the tier's end.
+                    // `limit` can be at or below `from`, and the read must then be empty. Normally
+                    // the tier holds only finished transactions, but after a loss of records one
+                    // can be open below the tier's end.
                     Ok(slice) if limit <= from => {
                         assert!(slice.bytes.is_empty(), "{request:?} exceeds {limit}")
                     }

@@ -438,8 +438,9 @@ impl Simulation {
                 );
                 let number = instance.transaction.expect("a transaction is open");
                 // With version 1 of the transaction protocol, a delayed `AddPartitions` may have
-                // opened another transaction since the first attempt. If the retry fails and the
-                // producer aborts, both then concern that other transaction.
+                // opened another transaction since the first attempt. The retry's error and the
+                // producer's abort then refer to that other transaction, and say nothing about this
+                // one.
                 let is_ambiguous = version == Version::V1 && is_retry;
                 if step_outcome.is_some() && !is_ambiguous {
                     self.check_outcome(number, TransactionOutcome::Abort, "an error");

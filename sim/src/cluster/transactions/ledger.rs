@@ -1,8 +1,10 @@
-//! Every transaction has one outcome: for its producer, in each partition and in its group.
+//! Checks that every transaction has a single outcome: the same for its producer, in each partition
+//! and in its group.
 //!
-//! A committed transaction may be aborted in a partition that has lost its marker, and anywhere if its
-//! coordinator has lost the decision. No loss lets a transaction commit without its producer's request.
-//! A transaction is exempt only if version 1 of the protocol cannot tell a late request from a current one.
+//! Lost records permit two exceptions. A committed transaction may be aborted in a partition that
+//! has lost its marker, and in any partition if its coordinator has lost the decision. But a
+//! transaction must never commit unless its producer has requested that. A transaction is exempt
+//! from the checks only if version 1 of the protocol cannot tell a late request from a current one.
 
 use std::collections::BTreeMap;
 use std::collections::BTreeSet;
@@ -50,7 +52,8 @@ pub(in crate::cluster) struct CoordinatorRecords {
     end: Offset,
 }
 
-/// The outcome in the first marker that a coordinator has sent for a transaction's serial number.
+/// The outcome that a coordinator decided for a transaction, taken from the first marker that it
+/// sent with the transaction's serial number.
 #[derive(Clone, Copy)]
 struct SentDecision {
     outcome: TransactionOutcome,
@@ -253,9 +256,10 @@ impl Simulation {
     }
 
     /// Whether a batch has become part of its producer's previous transaction. That happens on a
-    /// deposed leader that has missed the previous transaction's marker: it adds the next batch of
-    /// the same producer epoch to the transaction that is still open there. Only the marker or its
-    /// receipt could separate the two, and both are lost.
+    /// deposed leader that has missed the previous transaction's marker. It still sees that
+    /// transaction as open, and adds the next batch of the same producer epoch to it. The two
+    /// transactions cannot be told apart if both the marker and the coordinator's receipt for it
+    /// are lost.
     fn has_joined_predecessor(
         &mut self,
         key: PartitionKey,
@@ -283,8 +287,9 @@ impl Simulation {
             self.check
                 .counts
                 .count("transactions: batches that have lost their marker");
-            // A batch below the log start may get any outcome. The leader can no longer compare it
-            // with the receipt of a marker, and no reader sees it.
+            // A batch below the log start may get any outcome. No reader sees it, and the leader
+            // can no longer compare it with the receipt that the coordinator keeps for each written
+            // marker.
             let is_deleted = self.check.history(key).is_deleted(batch);
             if marker.outcome == TransactionOutcome::Abort || is_deleted {
                 return;
@@ -361,7 +366,7 @@ impl Simulation {
                 || self.may_have_lost_decision(number)
                 || self.may_have_lost_offset(number)
             {
-                // The next commit may repeat or skip this transaction's input.
+                // This transaction is exempt, so the next commit may repeat or skip its input.
                 self.check
                     .counts
                     .count("transactions: exempt from the check of copies");

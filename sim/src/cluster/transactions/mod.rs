@@ -123,7 +123,8 @@ impl Simulation {
         if has_faults && input.is_none() {
             return self.after_transaction_event(500, TransactionEvent::Create);
         }
-        // Jobs outlive a disaster, even if the next cluster never gets a topic.
+        // Restart the jobs from before a disaster, even if the new cluster has no topic to use as
+        // input.
         let existing_count = self.transactions.jobs.len();
         for job in 0..existing_count {
             self.start_instance(job, 0);

@@ -71,8 +71,8 @@ pub(in crate::cluster) enum Requester {
     /// The result is discarded.
     Detached,
     Producer(Attempt),
-    /// The verification of an offset commit. The broker then stores the offset, also if the
-    /// producer has moved on.
+    /// A check that the transaction includes this offset commit. If it passes, the broker stores
+    /// the offset, even if the producer has moved on meanwhile.
     OffsetCommit(Attempt, CommittedOffset),
     /// Offsets that reached the group's coordinator only after their transaction's marker. The
     /// `CoordinatorRecords` locate that marker in the coordinator's log.

@@ -176,7 +176,8 @@ impl Simulation {
     }
 }
 
-/// Finds a tombstone before the last record, or a record whose key occurs again.
+/// Returns the offset of the first record that compaction could still remove: a record whose key
+/// occurs again or, unless `keeps_tombstones` is set, a tombstone before the last record.
 fn first_removable(records: &[StoredRecord], keeps_tombstones: bool) -> Option<Offset> {
     let mut keys = BTreeSet::new();
     let last = records.last().map(|it| it.offset);

@@ -190,9 +190,9 @@ impl History {
                 && (header.is_filler() || is_subset(&records, first))
         });
         let compaction = &self.compaction;
-        // Compaction can also change batches beyond the first dirty offset. A pass over the tier
-        // applies the outcomes of transactions to its whole last object, and merges that object's
-        // fillers.
+        // Compaction normally changes only batches below the first dirty offset. But in the tier it
+        // rewrites whole objects. So beyond that offset, it may also merge fillers and apply
+        // transaction outcomes to batches.
         let is_covered = offsets.start < compaction.first_dirty_offset
             || (compaction.first_dirty_offset > Offset::ZERO
                 && (filler.is_some() || known.is_some_and(|it| it.header().needs_marker())));
@@ -202,7 +202,8 @@ impl History {
         if !header.is_filler() && !header.needs_marker() {
             known.map_or(Ok(()), |it| self.check_committed(it))?;
         }
-        // The log's last record and the markers after it stay, even if a leader allows more.
+        // Compaction must keep the log's last record and the markers after it, even if the
+        // tombstone removal offset is higher.
         let tombstone_removal_offset = compaction
             .disk_tombstone_removal_offset
             .max(compaction.tier_tombstone_removal_offset)

@@ -1,4 +1,5 @@
-//! Continues a history in the cluster that a restore or a recovery has built.
+//! Carries a partition's history over to the new cluster that a restore or a recovery has built
+//! after a disaster.
 
 use std::ops::Range;
 
@@ -22,8 +23,8 @@ impl History {
         missing.map_or(self.end, |batch| batch.header().base_offset)
     }
 
-    /// Takes over the records below `end` from the old history. All checks continue to apply to
-    /// them.
+    /// Takes over the records below `end` from `old`, the partition's history before the disaster.
+    /// All checks continue to apply to these records.
     pub(in crate::cluster) fn inherit(
         &mut self,
         old: History,
@@ -50,8 +51,8 @@ impl History {
         self.deletable_end = old.deletable_end.min(self.end);
         let compaction = &mut self.compaction;
         let old = old.compaction;
-        // No loss affects compaction here: the tier removes a record only if the record that
-        // replaces it is in the tier too.
+        // Compaction needs no exemption for the lost records. It removes a record from the tier
+        // only if the newer record for that key is in the tier too, so the newer one has survived.
         compaction.loss_end = Offset::ZERO;
         compaction.first_dirty_offset = old.first_dirty_offset.min(end);
         compaction.tier_tombstone_removal_offset = old.tier_tombstone_removal_offset.min(end);

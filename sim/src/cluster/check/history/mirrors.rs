@@ -17,7 +17,8 @@ impl History {
             .contains(&(batch.header().base_offset, batch.header().crc))
     }
 
-    /// Returns the mirrored filler that covers an offset. Unlike other batches, it can be split.
+    /// Returns the filler that covers `offset`, if any. Unlike other batches, a filler can be
+    /// split, so `offset` need not be its base offset.
     pub(super) fn filler_at(&self, offset: Offset) -> Option<&Batch> {
         let (_, batch) = self.batches.range(..=offset).next_back()?;
         Some(batch).filter(|it| it.header().is_filler() && offset < it.header().end_offset())

@@ -66,7 +66,8 @@ pub(in crate::cluster) struct TransactionHistory {
 }
 
 impl TransactionHistory {
-    /// Forgets the state that follows from the batches, so that they can be applied again.
+    /// Forgets the state that was derived from the history's batches, so that it can be rebuilt
+    /// after a truncation. Only `marked` is kept.
     pub(super) fn reset(&mut self) {
         *self = TransactionHistory {
             marked: std::mem::take(&mut self.marked),
@@ -130,7 +131,8 @@ impl History {
         self.tiered_outcomes.extend(outcomes);
     }
 
-    /// Returns the first batch from `from` on whose transaction has never had a marker.
+    /// Returns the offset of the first batch at or after `from` whose transaction has never had a
+    /// marker.
     pub(in crate::cluster) fn first_open(&self, from: Offset) -> Option<Offset> {
         let is_unmarked = |offset: &Offset| {
             let outcomes = [TransactionOutcome::Abort, TransactionOutcome::Commit];
@@ -159,7 +161,7 @@ impl History {
             && lost.any(|marker| marker.producer_id == producer_id)
     }
 
-    /// Whether the log has lost a committed marker of the same transaction.
+    /// Whether the log has lost a committed marker for the same transaction as `marker`.
     pub(in crate::cluster) fn has_lost_copy_of(&self, marker: &Marker) -> bool {
         let mut lost = self.lost_batches().filter_map(Batch::marker);
         lost.any(|it| (it.producer_id, it.serial) == (marker.producer_id, marker.serial))

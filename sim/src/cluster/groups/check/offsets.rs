@@ -37,8 +37,9 @@ enum Writer {
     /// Epochs fence its delayed requests, so its commits take effect in the order of their numbers.
     NativeMember,
     ClassicMember,
-    /// A member that uses `Poll`. It has no stream that orders its requests, so only the condition
-    /// in a commit keeps a delayed commit from overwriting a newer one.
+    /// A member that uses `Poll`. Its requests can be reordered, because they are not on one
+    /// stream. Its commits are therefore conditional, so that a delayed one cannot overwrite a
+    /// newer one.
     PollMember,
     Admin,
 }
@@ -66,8 +67,9 @@ impl Write {
 #[derive(Debug, Default)]
 struct History {
     writes: BTreeMap<Sequence, Write>,
-    /// For each acknowledgement: its own sequence number, that of its write, and the committed end
-    /// of the coordinator's log. All three ascend.
+    /// One entry per acknowledged write: the sequence number of the acknowledgement, the sequence
+    /// number of the write, and the committed end of the coordinator's log at that time. The list
+    /// is sorted by all three.
     acknowledged: Vec<(Sequence, Sequence, Offset)>,
 }
 
@@ -95,7 +97,8 @@ pub(super) struct OffsetCheck {
 }
 
 impl OffsetCheck {
-    /// Withdraws the acknowledgements of the writes that a loss from `start` on may have removed.
+    /// Handles the loss of the coordinator's log from `start` on. Forgets the acknowledgements of
+    /// all writes that may have been in that part.
     pub(super) fn forget_from(&mut self, start: Offset) {
         for history in self.histories.values_mut() {
             history

@@ -77,9 +77,9 @@ fn committed_state(
     Some(responses).filter(|it| it.len() == 2)
 }
 
-/// Checks that a coordinator does not report offsets that it has only replayed from its log as
-/// received from the producer. Otherwise the broker would not notice a producer that is still
-/// waiting for its old coordinator.
+/// Checks that a coordinator that has just replayed its log responds to `HasReceivedOffsets` with
+/// false. Offsets from the log must not count as received from the producer. Otherwise the broker
+/// would not notice a producer that is still waiting for its old coordinator.
 fn check_no_offsets_received(replayed: &mut Coordinator, producer_id: i64, context: &StepContext) {
     let ticket = Ticket(2);
     let request = Request::HasReceivedOffsets(producer_id);

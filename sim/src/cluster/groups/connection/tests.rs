@@ -1,4 +1,4 @@
-//! The requests that a deposed coordinator may accept.
+//! Tests which requests the checks allow a deposed coordinator to accept.
 
 use headwater_core::group::{Caller, GroupEpoch, MemberId, Topology};
 use headwater_log::PartitionKey;

@@ -23,7 +23,7 @@ struct Call {
     /// call.
     is_obsolete: bool,
     timeout_ms: u64,
-    /// The time at which the coordinator sent the cursor's assignment.
+    /// The sequence number of the coordinator's response that carried the cursor's assignment.
     assigned: Sequence,
 }
 
@@ -211,7 +211,8 @@ impl Member for PollMember {
 
     fn heartbeat(&mut self, _: &mut Context<'_>) {}
 
-    /// `Poll` has no separate commit, so this action delivers an old request again instead.
+    /// `Poll` has no separate commit request. So when the simulator asks for a commit, repeat an
+    /// old request instead, as if the network had delayed it.
     fn commit(&mut self, context: &mut Context<'_>) {
         if self.call.is_none() {
             self.start_call(context, true);

@@ -34,9 +34,10 @@ pub(in super::super) struct SourceLog {
     open: BTreeMap<i64, Vec<StoredRecord>>,
     /// The aborted transactions, by the offsets of their markers.
     aborted: BTreeMap<Offset, AbortedTransaction>,
-    /// The batch boundaries that no transaction spans.
+    /// The offsets between batches at which no transaction is open.
     boundaries: Vec<Offset>,
-    /// Every record that was ever committed. The checks use these, and never the batches.
+    /// Every record that was ever committed, even if it has been removed since. The checks compare
+    /// the copy with these records instead of with `batches`.
     pub(in super::super) committed: BTreeMap<Offset, Record>,
     /// The committed records that the cleaner has removed.
     removed: BTreeSet<Offset>,
@@ -147,7 +148,8 @@ impl SourceLog {
         self.append(&marker.to_kafka_batch(wall_ms));
     }
 
-    /// Like Kafka, truncates the last batch at `bytes_max`, unless it is the first of the response.
+    /// Returns the batches from `from` on. As in Kafka, the last batch is cut off at `bytes_max`,
+    /// but the first batch of a response is always complete.
     pub(super) fn fetch(
         &self,
         from: Offset,
@@ -182,7 +184,7 @@ impl SourceLog {
         })
     }
 
-    /// Returns the log of a replica that lacks the last batches.
+    /// Returns a copy of this log without its last few batches, as a lagging replica would have it.
     pub(super) fn truncated(&self, rng: &mut Rng) -> Option<SourceLog> {
         let earlier = self.boundaries.iter().rev().filter(|it| **it < self.end);
         let end = *earlier.take(rng.within(1, 4) as usize).last()?;
@@ -230,7 +232,8 @@ impl SourceLog {
     }
 }
 
-/// Encodes a batch as Kafka's cleaner leaves it.
+/// Encodes a batch with only the records at the offsets in `kept`, as Kafka's log cleaner would
+/// rewrite it.
 fn filter(batch: &Batch, kept: &BTreeSet<Offset>, has_tombstone: bool) -> Bytes {
     let decoded = batch.decode(1 << 20).expect("the batch is small");
     let retained = decoded.retain(|record| kept.contains(&record.offset));

@@ -22,7 +22,8 @@ pub(super) const INPUT: &str = "input";
 pub(super) const OUTPUT: &str = "output";
 pub(super) const JOB_GROUP: &str = "job";
 /// A second group, which has the same offset at the source as the job's group. Its consumer moves
-/// to the Headwater cluster too early, before the promotion.
+/// to the Headwater cluster before the promotion, and so commits offsets there that the mirror must
+/// not overwrite.
 pub(super) const EARLY_GROUP: &str = "early";
 
 const BROKER_COUNT: u64 = 2;
@@ -65,8 +66,8 @@ pub(super) struct Topic {
     first_leader: u64,
     /// `None` unless the topic is compacted.
     pub(super) delete_retention_ms: Option<u64>,
-    /// The source only reports this setting, and does not apply it. Its log start moves only as a
-    /// fault.
+    /// The source reports this setting, but does not apply it. Only an injected fault advances the
+    /// source's log start.
     pub(super) retention_ms: i64,
 }
 
@@ -111,7 +112,7 @@ impl SourceCluster {
         }
     }
 
-    /// Returns the former and the current logs of a partition.
+    /// Returns a partition's current log, and its logs from before each truncation and recreation.
     pub(super) fn logs(&self, name: &str, id: Option<TopicId>, index: u32) -> Vec<&SourceLog> {
         let former = self.former_topics.iter().filter(|it| it.0 == name);
         let topics = former.map(|it| &it.1).chain([&self.topics[name]]);
@@ -158,9 +159,9 @@ impl SourceCluster {
                 self.former_topics.push((name.to_owned(), topic.clone()));
                 topic.id = topic.id.map(|_| TopicId(rng.uuid()));
                 topic.logs = vec![SourceLog::default()];
-                // A source without topic ids cannot show that the topic is new. Break the
-                // connection, because the resulting errors are then the mirror's only sign that
-                // leader epochs may have restarted.
+                // Without topic ids, the mirror cannot see that the topic is new. Break the
+                // connection in that case, because the resulting errors are the mirror's only sign
+                // that leader epochs may have restarted.
                 self.connection += u64::from(topic.id.is_none());
                 self.restart_job();
             }

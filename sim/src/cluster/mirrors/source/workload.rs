@@ -26,7 +26,8 @@ pub(super) struct Workload {
     /// The input offset that the job's open transaction will commit.
     pub(super) pending: Option<JobOffset>,
     /// The producer id, epoch and sequence that a producer of the Headwater cluster will use next.
-    /// Both clusters count producer ids from 0, so a producer of the source can have the same ones.
+    /// The source sometimes uses them too. Such a collision is realistic, because both clusters
+    /// count producer ids from 0.
     colliding: Option<ProducerIdentity>,
 }
 
@@ -57,8 +58,8 @@ impl Simulation {
             .producers
             .get(source.rng.below(self.producers.len() as u64) as usize);
         source.workload.colliding = producer.and_then(|it| it.next_identity());
-        // Pass a margin for clock drift, because the mirror measures the age of tombstones by the
-        // clocks of different brokers.
+        // The second argument is a margin for clock drift. It is needed because the mirror measures
+        // the age of tombstones with the clocks of different brokers.
         source.step(
             self.now_ms,
             2 * self.scenario.clock_drift_max * self.now_ms / 1_000,

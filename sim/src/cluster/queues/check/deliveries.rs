@@ -40,7 +40,8 @@ pub(super) struct Deliveries {
 }
 
 impl Deliveries {
-    /// Returns the last delivery that the coordinator of `stamp` made before that request arrived.
+    /// Returns the last delivery that the same coordinator made before the request of `stamp`
+    /// arrived.
     pub(super) fn before(&self, stamp: &Stamp) -> Option<&Delivery> {
         self.granted.iter().rfind(|it| {
             it.stamp.coordinator == stamp.coordinator && it.stamp.arrival < stamp.arrival
@@ -92,7 +93,8 @@ impl Deliveries {
         start_ms + context.shortest_ms(context.settings.lock_duration_ms)
     }
 
-    /// Whether the owner can have held the lock when the coordinator applied a request.
+    /// Whether `owner` may have held the record's lock when the coordinator applied the request of
+    /// `stamp`.
     pub(super) fn may_hold(&self, context: &Context, owner: &MemberId, stamp: &Stamp) -> bool {
         let Some(delivery) = self.before(stamp).filter(|it| it.holder.owner == *owner) else {
             return false;
@@ -113,7 +115,8 @@ impl Deliveries {
         stamp.arrival.time_ms <= start_ms + context.longest_ms(context.settings.lock_duration_ms)
     }
 
-    /// Whether nothing can have ended the owner's lock.
+    /// Whether `owner` certainly held the record's lock when the coordinator applied the request of
+    /// `stamp`.
     pub(super) fn must_hold(&self, context: &Context, owner: &MemberId, stamp: &Stamp) -> bool {
         self.before(stamp).is_some_and(|delivery| {
             delivery.holder.owner == *owner
@@ -162,8 +165,8 @@ impl Deliveries {
 }
 
 impl Attempt {
-    /// This acknowledgement belongs to the delivery `own`. Checks that it permits `other`, another
-    /// delivery of the same record. For example, no delivery may follow a confirmed accept.
+    /// Checks that this acknowledgement of the delivery `own` permits `other`, another delivery of
+    /// the same record. For example, no delivery may follow a confirmed accept.
     pub(super) fn check_respected(
         &self,
         context: &Context,
@@ -182,8 +185,8 @@ impl Attempt {
             Outcome::Renew | Outcome::Return => return Ok(None),
             Outcome::Release => {}
         }
-        // A stored delay is measured by the wall clock, so each failover can shorten it by the
-        // clock skew.
+        // A retry delay is stored as a wall-clock time, so each failover can shorten it by the
+        // clock skew between the two coordinators.
         let failovers = other
             .stamp
             .coordinator

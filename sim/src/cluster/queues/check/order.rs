@@ -1,4 +1,5 @@
-//! The order of a queue's events across coordinators. Times are the simulation's.
+//! Types that let the checks order a queue's requests and responses, even across a change of
+//! coordinator. All times are those of the simulation, and not of a broker's clock.
 
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -33,10 +34,12 @@ pub(in super::super) struct Stamp {
     pub(in super::super) arrival: Arrival,
     pub(in super::super) coordinator: CoordinatorId,
     pub(in super::super) time_ms: u64,
-    /// The committed end of the coordinator's log, and the number of its losses.
+    /// The committed end of the coordinator's log at the response. `loss_count` is the number of
+    /// times that this log had lost records by then.
     pub(in super::super) log_end: Offset,
     pub(in super::super) loss_count: usize,
-    /// Whether an unclean election has replaced the coordinator without waiting for it.
+    /// Whether an unclean election has already replaced this coordinator. It may then still
+    /// respond, although its writes may be discarded.
     pub(in super::super) is_superseded: bool,
     /// The greatest difference between two wall clocks. `None` if they may jump.
     pub(in super::super) clock_skew_ms: Option<u64>,
@@ -47,7 +50,7 @@ pub(super) struct Context {
     pub(super) settings: Settings,
     /// The maximum drift of a clock, in milliseconds per second.
     pub(super) clock_drift_max: u64,
-    /// The first offset of each loss in the coordinator's log.
+    /// The first lost offset for each time that the coordinator's log has lost records.
     pub(super) loss_starts: Vec<Offset>,
     pub(super) closed_sessions: Vec<(u64, Arrival)>,
 }

@@ -14,16 +14,17 @@ use crate::cluster::check::{Checker, History, Isolation, records_of};
 
 #[derive(Default)]
 pub(super) struct StartCheck {
-    /// The requests to set the first start offset. Each has the partition's leader epoch, and the
-    /// offset that the reset policy has chosen.
+    /// The requests to initialize the queue's start offset in this partition. Each has the
+    /// partition's leader epoch, and the offset that the reset policy has chosen.
     pub(super) requests: Vec<(Arrival, LeaderEpoch, Offset)>,
     /// A response that proves that a start offset is committed. Later requests to set one have no
     /// effect.
     confirmed: Option<Stamp>,
     /// The log starts that workers have seen, each with its leader's epoch.
     pub(super) log_starts: BTreeSet<(LeaderEpoch, Offset)>,
-    /// The leader epoch in the newest position that a coordinator has returned, and that
-    /// coordinator's first response with this epoch.
+    /// The partition's leader epoch in the newest position that a coordinator has returned, and the
+    /// stamp of that coordinator's first response with this epoch. It shows whether the coordinator
+    /// knows about the partition's latest loss of records.
     aligned: Option<(LeaderEpoch, Stamp)>,
     pub(super) current: Option<Offset>,
     /// The records below this offset have been checked. `loss_count` is the number of the
@@ -97,7 +98,8 @@ impl PartitionCheck {
         self.start.confirmed = None;
         self.start.aligned = None;
         self.start.current = None;
-        // A restore raises an offset to the log start.
+        // A restore raises a start offset that is below the log start. Record that log start, so
+        // that the check accepts the skipped records.
         let history = checker.history(self.key);
         self.start
             .log_starts
@@ -140,7 +142,8 @@ impl PartitionCheck {
         }
     }
 
-    /// Returns the way in which workers may have finished a record.
+    /// Returns how the record may have been finished: accepted, written as a dead letter, or
+    /// discarded. `None` if it cannot be finished yet.
     fn outcome(&self, context: &Context, offset: Offset, record: LeaderEpoch) -> Option<QueueCase> {
         let deliveries = self.offsets.get(&offset)?;
         let mut granted = deliveries.granted.iter().filter(|it| it.record == record);
@@ -161,7 +164,8 @@ impl PartitionCheck {
         }
     }
 
-    /// Returns the reason for which a record needs no delivery.
+    /// Returns the reason, if any, why the record never had to be delivered. For example, the reset
+    /// policy may have started the queue after it.
     fn absence(
         &self,
         context: &Context,
