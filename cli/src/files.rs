@@ -15,7 +15,8 @@ pub(crate) enum Access {
 /// Replaces a file, so that a reader sees either all of the old text or all of the new one.
 pub(crate) fn write_atomically(path: &Path, text: &str, access: Access) -> io::Result<()> {
     let temporary = path.with_added_extension("new");
-    // A leftover would keep its mode.
+    // Remove any file left by an earlier attempt, because the mode is set only when a file is
+    // created.
     drop(fs::remove_file(&temporary));
     let mut file = OpenOptions::new()
         .write(true)

@@ -1,4 +1,5 @@
-//! The credentials of a command, from flags, the environment or a context. No secret is a flag.
+//! The credentials of a command, from flags, the environment or a context. Flags name files with
+//! secrets, and never hold a secret themselves.
 
 use std::path::{Path, PathBuf};
 
@@ -80,8 +81,8 @@ impl Login {
         self.secret_file.is_some()
     }
 
-    /// Returns this login, or `other` if it is empty. A user and a password file complete each
-    /// other, but a user never gets the password file of a different one.
+    /// Returns this login, or `other` if this one is empty. If only a user or only a password file
+    /// is set, the missing one is taken from `other`, unless `other` names a different user.
     pub(crate) fn or(&self, other: &Login) -> Login {
         let mut login = if self.is_empty() { other } else { self }.clone();
         let is_other_user = matches!((&login.user, &other.user), (Some(a), Some(b)) if a != b);
@@ -151,6 +152,7 @@ impl Login {
 
 fn check_certificate(certificate: &Path, key: &Path) -> Result<(), TlsError> {
     let client = (Pem::read(certificate)?, Pem::read(key)?);
-    // A connector needs a root. The certificate serves as one, since no connection is made.
+    // Building a connector validates the certificate and its key, but needs a root CA. No
+    // connection is made, so pass the certificate itself as the root.
     Connector::from_pem(Some(&client.0), Some(&client)).map(drop)
 }

@@ -255,8 +255,8 @@ pub trait Brokers: Send + Sync + 'static {
         endpoint: &BrokerEndpoint,
         request: internal::RestoreClusterRequest,
     ) -> ResponseFuture<()>;
-    /// Records the Cluster's name in its tier, by which a later restore finds it. If the cluster
-    /// was itself created by a restore, returns that origin.
+    /// Records the Cluster's name in its tier, so that a later restore can find the cluster by that
+    /// name. If the cluster was itself created by a restore, returns the origin of that restore.
     fn name_cluster(
         &self,
         endpoint: &BrokerEndpoint,

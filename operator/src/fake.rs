@@ -179,7 +179,8 @@ where
     resource
 }
 
-/// Parsing drops a misspelt field silently, whereas `kubectl apply` rejects it.
+/// Asserts that `parsed` still has every field of `declared`. Parsing drops a misspelt field
+/// silently, whereas `kubectl apply` would reject it.
 fn assert_keeps_fields(declared: &Value, parsed: &Value) {
     match declared {
         Value::Object(fields) => {

@@ -13,7 +13,8 @@ use crate::output::print_line;
 use crate::session::Session;
 use crate::signal::stop_signal;
 
-/// A browser's session ends with the token behind it, and after this time at the latest.
+/// Maximum lifetime of a browser session. It ends earlier if the token that it was created with
+/// expires.
 const SESSION_LIFETIME: Duration = Duration::from_secs(8 * 3_600);
 
 /// Open the web console
@@ -95,7 +96,8 @@ fn is_loopback(host: &str) -> bool {
             .is_ok_and(|it: IpAddr| it.is_loopback())
 }
 
-/// Loopback needs no TLS, which spares the browser a certificate that it may not trust.
+/// Builds the console's URL. A loopback address gets plain HTTP, so that the browser is not shown a
+/// certificate that it may not trust.
 fn url(link: &CreateConsoleLinkResponse, address: SocketAddr, host: &str) -> String {
     let is_local = address.ip().is_loopback() || address.ip().is_unspecified() && is_loopback(host);
     let scheme = if link.tls && !is_local {
@@ -109,7 +111,7 @@ fn url(link: &CreateConsoleLinkResponse, address: SocketAddr, host: &str) -> Str
     format!("{scheme}://{address}{}", link.path)
 }
 
-/// A failure is harmless, because the link is printed too.
+/// Tries to open `url` in a browser. A failure is harmless, because the link is printed too.
 fn open_browser(url: &str) {
     let opener = if cfg!(target_os = "macos") {
         "open"

@@ -187,7 +187,8 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
         return access::check_rules(&client, &permissions, report).await;
     }
 
-    // The internal listener carries no records of clients.
+    // Skip the test of producing and consuming. It writes records, and the internal listener does
+    // not serve clients' records.
     if args.read_only || config.internal_listener {
         return Some(());
     }

@@ -17,7 +17,7 @@ use crate::units::pluralize;
 /// Before logins become required, the command lists the anonymous clients that have called within
 /// this time.
 const RECENT_MS: i64 = 3_600_000;
-/// Just over the brokers' timeout for fetching an issuer's keys.
+/// Time to wait for the brokers to fetch a new issuer's keys. It is just over their own timeout.
 const KEYS_TIMEOUT: Duration = Duration::from_secs(6);
 const KEYS_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -241,7 +241,7 @@ struct StatusView {
     login_required: bool,
     issuers: Vec<IssuerView>,
     anonymous_clients: Vec<ClientView>,
-    /// The brokers whose clients are missing.
+    /// The brokers that did not respond. Their clients are missing from `anonymous_clients`.
     unanswered: Vec<i32>,
 }
 

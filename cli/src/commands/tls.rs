@@ -46,7 +46,8 @@ client logs in as the principal cert:NAME.")]
     },
 }
 
-/// The name is also that of two files.
+/// Validates a client's name. It must be safe as a file name, because the certificate and key files
+/// are named after it.
 fn parse_client_name(name: &str) -> Result<String, &'static str> {
     let is_allowed = |it: char| it.is_ascii_alphanumeric() || "-_.@".contains(it);
     let is_valid = (1..=64).contains(&name.len()) && name.chars().all(is_allowed) && name != "ca";

@@ -1,4 +1,4 @@
-//! `headwater top`: the figures of the console's overview.
+//! `headwater top`: shows the same figures as the web console's overview page.
 
 use std::io::IsTerminal as _;
 use std::time::Duration;
@@ -46,7 +46,8 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     }
 }
 
-/// Connects each time, so that the view outlasts any broker.
+/// Fetches and prints the overview. It connects anew each time, so that `top` keeps working if a
+/// broker stops.
 async fn print_once(session: &Session, format: Format, clears: bool) -> Outcome {
     let action = "ask the cluster";
     let (admin, _, coverage) = session.connect_for_report(action).await?;

@@ -135,7 +135,7 @@ struct TransactionList {
     transactions: Vec<TransactionView>,
 }
 
-/// Field names match the API.
+/// The output view of a transaction. Field names match the API.
 #[derive(Serialize)]
 struct TransactionView {
     transactional_id: String,

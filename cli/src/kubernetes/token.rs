@@ -1,4 +1,5 @@
-//! Short-lived tokens of a Cluster's administrator, which Kubernetes' own permissions guard.
+//! Requests short-lived tokens for a Cluster's administrator. Kubernetes permissions decide who may
+//! obtain one.
 
 use std::time::Duration;
 
@@ -31,7 +32,8 @@ impl Brokers {
                 .await
                 .is_err()
             {
-                // After a failure, the previous token outlasts further attempts.
+                // Ignore a failed renewal. The previous token stays valid long enough for further
+                // attempts.
                 if let Ok(token) = brokers.request_token(lifetime).await {
                     sender.send_replace(token);
                 }

@@ -25,7 +25,7 @@ struct Opened {
     forward: PortForward,
     brokers: Brokers,
     pod: ReadyPod,
-    /// A further port of the same pod.
+    /// The forward to a second port of the same pod, started by [`Tunnel::forward`].
     second: OnceCell<PortForward>,
 }
 
@@ -51,7 +51,8 @@ impl Tunnel {
         }
     }
 
-    /// Forwards a second port, from the same local port if that is free.
+    /// Forwards a local port to `port` of the tunnel's pod. The local port has the same number if
+    /// that is free.
     pub(crate) async fn forward(&self, port: u16, session: &Session) -> Outcome<SocketAddr> {
         let opened = self
             .0

@@ -312,7 +312,8 @@ async fn stream_ranges(
     }
     let mut consumer: Consumer = builder.build().await.map_err(failed)?;
     loop {
-        // A range can end in offsets that compaction has removed.
+        // Use `next_progress`, which also reports progress without records. A range can end in
+        // offsets whose records compaction has removed.
         let batch = flush_if_pending(sink, consumer.next_progress()).await?;
         let Some(batch) = batch.map_err(failed)? else {
             break;

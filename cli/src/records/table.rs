@@ -31,7 +31,8 @@ pub(crate) async fn read_table(
         }
         error => read_failure(plan, &error),
     };
-    // Records carry the name given here, and other reads print the full name.
+    // Open the table under the topic's full name. Its records carry the name that is passed here,
+    // and should show the full name as in other reads.
     let full_name = client.admin().get_topic(topic).await.map_err(failed)?.name;
     let table = client
         .table(full_name)

@@ -50,7 +50,7 @@ const THREE_BROKERS: &[&str] = &[
 /// Pages whose `headwater` commands run against a broker that mirrors another.
 const TWO_CLUSTERS: &[&str] = &["docs/guides/migration.md", "docs/operations/standby.md"];
 
-/// Stands in for the migration guide's export from Kubernetes.
+/// Strimzi resources that stand in for those that the migration guide exports from Kubernetes.
 const STRIMZI: &str = "
 apiVersion: kafka.strimzi.io/v1
 kind: Kafka
@@ -246,7 +246,7 @@ fn headwater_arguments(pipeline: &str) -> Option<&str> {
     let command = pipeline
         .split(" | ")
         .find_map(|part| part.strip_prefix("headwater "))?;
-    // A redirection belongs to the shell.
+    // Drop any output redirection, which is not an argument of the command.
     command.split(" > ").next()
 }
 

@@ -1,4 +1,4 @@
-//! Everyday tasks that need the full build.
+//! Tests of everyday CLI tasks that need a build with all features.
 
 use headwater_test_support::cli::AuthenticatedBroker;
 use headwater_test_support::free_port;

@@ -11,10 +11,11 @@ use super::{
     BrokerEndpoint, Connection, GrpcBrokers, RESPONSE_BYTES_MAX, ResponseFuture, with_deadline,
 };
 
-/// The timeout is long because a planned promotion may compare whole topics with the source. Pings
-/// detect a dead broker meanwhile.
+/// Timeout of a planned promotion. It is long because the promotion may compare whole topics with
+/// the source. Pings detect a dead broker meanwhile.
 const PLANNED_PROMOTION_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
-/// A forced promotion waits only for this cluster's leaders.
+/// Timeout of a forced promotion, which waits only for this cluster's leaders and not for the
+/// source.
 const FORCED_PROMOTION_TIMEOUT: Duration = Duration::from_secs(120);
 
 #[derive(Clone, Debug, PartialEq)]

@@ -41,8 +41,8 @@ pub(super) async fn reconcile(
         .name_cluster(observed.serving.first()?, request);
     let origin = match tokio::time::timeout(NAME_TIMEOUT, named).await {
         Ok(Ok(origin)) => origin,
-        // The call has failed. Either the brokers are too old, or the tier is down, which they
-        // report as a finding.
+        // The call has failed, so use the origin from the status. The failure needs no report here:
+        // either the brokers are too old, or the tier is down, which they report as a finding.
         _ => reported.map(|origin| Origin {
             request: Some(desired.clone()),
             ..origin

@@ -133,8 +133,8 @@ pub(super) fn reclaimable_slots<'a>(
     };
     let (remaining, surplus) = observed.split_slots_at(required_pod_count(cluster, observed));
     // Delete the claim of a broker that has left only after the StatefulSet has shrunk, or the
-    // StatefulSet would recreate it. The claim of an empty volume is deleted at once, because only
-    // its running broker can prove that it is empty.
+    // StatefulSet would recreate it. An empty volume's claim cannot wait that long: only the
+    // running broker can confirm that the volume is empty.
     let surplus = surplus.iter().filter(|slot| {
         has_left(slot, quorum) && !is_in_stateful_set(slot, observed) || is_empty(slot)
     });

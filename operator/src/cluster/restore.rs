@@ -29,7 +29,7 @@ pub(super) fn until_ms(spec: &RestoreSpec) -> Result<Option<i64>, String> {
     Ok(time.transpose()?.map(|it| it.as_millisecond()))
 }
 
-/// Returns the cluster's name in its tier.
+/// Returns the name under which the cluster is recorded in its tier: `namespace/name`.
 pub(super) fn name(cluster: &Cluster) -> String {
     format!(
         "{}/{}",

@@ -18,7 +18,8 @@ const DECLARED_ANNOTATION: &str = "headwater.dev/declared";
 /// Annotation with the last `spec.topicDefaults.retention.time`.
 pub(super) const RETENTION_ANNOTATION: &str = "headwater.dev/default-retention";
 
-/// Annotation with the fingerprints of the first CAs that clients trust, separated by commas.
+/// Annotation with the comma-separated fingerprints of the CAs that clients trust, up to
+/// [`RECORDED_CAS_MAX`].
 pub(super) const CA_ANNOTATION: &str = "headwater.dev/ca";
 /// Maximum number of CAs in [`CA_ANNOTATION`]. A bundle that the user provides may have hundreds.
 /// The operator's own CAs are among the first, so they are always recorded.

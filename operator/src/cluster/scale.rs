@@ -20,7 +20,8 @@ use crate::{apply, events};
 /// The result of executing the membership steps.
 #[derive(Default)]
 pub(super) struct ScaleOutcome {
-    /// The readiness that describes the last step that succeeded or awaits the status update.
+    /// The readiness that describes the last step that has succeeded, or that must wait until the
+    /// Cluster's status is updated.
     pub(super) applied: Option<Readiness>,
     /// The readiness that describes the last step that was rejected.
     pub(super) rejected: Option<Readiness>,

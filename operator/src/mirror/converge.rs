@@ -137,7 +137,8 @@ impl Target<'_> {
         }
         if !mirror.spec.paused && actual.paused {
             self.change(mirror, MirrorChange::Resume).await?;
-            // Report the status next time, because `actual` still shows the topics as paused.
+            // Leave the mirror's status to the next reconciliation, because `actual` was read
+            // before the resume and still shows the topics as paused.
             return Err(Readiness::Reconciling {
                 reason: Reason::Applying,
                 message: "resuming".to_owned(),

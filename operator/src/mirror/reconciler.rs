@@ -157,8 +157,8 @@ fn versions(mirrors: &[Arc<Mirror>]) -> Versions {
         .collect()
 }
 
-/// Writes the files of each Mirror's source to the Secret. If a source's files cannot be rendered,
-/// it keeps its previous ones, and the result has the problem under the Mirror's name.
+/// Writes the files of each Mirror's source to the Secret. A source whose files cannot be rendered
+/// keeps its previous files. Returns these problems by Mirror name.
 async fn publish_sources(
     target: &Target<'_>,
     cluster: &Cluster,

@@ -174,8 +174,8 @@ async fn apply(
     Ok(updated)
 }
 
-/// Applies `spec.replicationTransport`. If the cluster rejects the value, returns the field as
-/// skipped.
+/// Applies `spec.replicationTransport`. If the cluster rejects the value, returns a `SkippedFields`
+/// that reports the field as not applied.
 async fn apply_transport(
     context: &Context,
     topic: &Topic,

@@ -12,8 +12,9 @@ use super::plan::{self, Step};
 use super::validate::ValidTopic;
 use crate::brokers::{BrokerError, Brokers};
 
-/// Checks whether resetting an omitted cleanup setting would delete records, and if so returns the
-/// cleanup settings as skipped. Only the brokers know the defaults, so this needs a dry run.
+/// Checks whether resetting an omitted cleanup setting to its default would delete records. If so,
+/// returns a `SkippedFields` that reports the cleanup settings as not applied. Only the brokers
+/// know the defaults, so the check needs a dry run.
 pub(super) async fn check(
     brokers: &dyn Brokers,
     valid: &ValidTopic,

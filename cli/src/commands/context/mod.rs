@@ -121,7 +121,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     Ok(())
 }
 
-/// Returns a path that works from every directory.
+/// Checks that the CA file is usable, and returns its absolute path.
 fn check_ca_file(path: &Path) -> Outcome<PathBuf> {
     let failed = |why: String| Failure::usage("the CA file is unusable").why(why);
     Connector::new(Some(path)).map_err(|error| failed(error.to_string()))?;

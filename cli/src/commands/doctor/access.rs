@@ -38,7 +38,8 @@ pub(super) async fn check_login(config: &ClientConfig, report: &mut Report) -> O
         Err(error @ Error::Connection { .. }) if config.client_certificate.is_some() => {
             Err(failed(&error).fix("check that the certificate is valid, and that its CA is in the brokers' tls.client_ca_file"))
         }
-        // An older broker has no logins. The next step reports any other error.
+        // Record no login step. Either no login is in use, or the broker is too old to have logins,
+        // or there is another error, which the next step reports.
         Ok(_) | Err(_) => return Some(client),
     };
     report
@@ -51,7 +52,8 @@ fn certificate_ignored() -> Failure {
         .fix("set tls.client_ca_file on the brokers")
 }
 
-/// True unless the broker says otherwise, so that a later step reports its errors.
+/// Whether the login may perform `action`. Returns true if the check itself fails, so that a later
+/// step runs and reports the error.
 pub(super) async fn is_allowed(
     client: &Client,
     action: Action,

@@ -10,7 +10,8 @@ use tokio::net::TcpStream;
 use super::Report;
 use crate::failure::Failure;
 
-/// Returns `None` if a step fails. A handshake checks the chain first, and the name last.
+/// Runs both steps, and returns `None` if one fails. A TLS handshake checks the certificate chain
+/// before the host name.
 pub(super) async fn check(
     config: &ClientConfig,
     server: SocketAddr,

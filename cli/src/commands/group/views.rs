@@ -25,7 +25,7 @@ pub(super) struct GroupList {
 struct ListedGroup {
     #[serde(flatten)]
     summary: SummaryView,
-    /// As in [`LagView`].
+    /// The group's total lag, with the same meaning as in [`LagView`].
     lag: Option<u64>,
     #[serde(skip)]
     total: LagTotal,

@@ -21,7 +21,8 @@ impl Selection {
         self.topics.iter().map(String::as_str).collect()
     }
 
-    /// Fails if a pattern matches no topic, or the mirror has none.
+    /// Returns the selected topics. Fails if a pattern matches no topic, or if the mirror has no
+    /// topics.
     pub(super) fn resolve<'a>(&self, mirror: &'a Mirror) -> Outcome<Vec<&'a MirroredTopic>> {
         let name = &mirror.name;
         let mut patterns = self.patterns();

@@ -78,7 +78,8 @@ impl LocalBroker {
             ("listen.kafka", &kafka.to_string()),
             ("listen.http", &http.to_string()),
             ("listen.web", &web.to_string()),
-            // An address from `--console` is as open as the other ports of the quickstart.
+            // Serve the console without a login if `--console` gives a non-loopback address. The
+            // quickstart's other ports need no login either.
             (
                 "web.anonymous",
                 if web.ip().is_loopback() {

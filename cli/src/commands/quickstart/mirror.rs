@@ -60,7 +60,8 @@ pub(super) fn source_file(data_dir: &Path) -> PathBuf {
         .with_extension("properties")
 }
 
-/// Creates the mirror, or resumes that of an earlier run. With `--once`, it waits for the copy.
+/// Creates the mirror, or resumes the one from an earlier run. With `--once`, waits until the copy
+/// has caught up.
 pub(super) async fn tour(console: &Console<'_>, servers: &str, args: &super::Args) -> Outcome {
     let started = Instant::now();
     let session = console.session;

@@ -1,4 +1,5 @@
-//! `--set KEY=VALUE`: a topic setting under Kafka's name, or under any name that we print.
+//! Parses `--set KEY=VALUE`. The key is a topic setting's name in Kafka, or any name that this CLI
+//! prints for it.
 
 use headwater_settings::{Form, Setting, TOPIC_SETTINGS, parse_number};
 

@@ -32,7 +32,8 @@ impl From<PartitionCompaction> for CompactionView {
 }
 
 impl CompactionView {
-    /// Whether the partition may have fewer records than offsets.
+    /// Whether compaction has processed any records, so that the partition may have fewer records
+    /// than offsets.
     pub(super) fn has_started(&self) -> bool {
         self.compacted_end_offset > 0
     }

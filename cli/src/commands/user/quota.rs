@@ -38,7 +38,7 @@ pub(crate) struct Args {
     storage: Option<Limit>,
 }
 
-/// `None` removes the limit.
+/// The value of a quota flag. `None`, written as `none`, removes the limit.
 #[derive(Clone, Copy, Debug)]
 struct Limit(Option<u64>);
 

@@ -64,7 +64,8 @@ pub(crate) struct Resources {
 }
 
 impl Resources {
-    /// The names are qualified with the target's namespace, if it has one.
+    /// Returns the selected resources. Their names are qualified with the target's namespace, if it
+    /// has one.
     fn list(&self, target: &Target) -> Vec<(ResourceKind, String)> {
         let named = [
             (ResourceKind::Topic, &self.topic),

@@ -10,10 +10,12 @@ use tokio::task::block_in_place;
 use crate::failure::{Failure, Outcome};
 use crate::ui::Ui;
 
-/// Binary data that starts with a zero byte can look like any number of unknown schemas.
+/// Maximum number of distinct warnings. Binary data that starts with a zero byte looks like a
+/// schema id, so each such record could cause a new warning.
 const WARNINGS_MAX: usize = 20;
 
-/// Shorter than the registry's timeout, so that the warning names the connection as the cause.
+/// Timeout for connecting to the registry. It is shorter than the timeout of a whole request, so
+/// that the warning names the connection as the cause.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(4);
 
 pub(crate) struct Decoder {

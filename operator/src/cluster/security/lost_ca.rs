@@ -1,6 +1,6 @@
 //! Decides, without I/O, what to do if clients trust a CA whose key the operator no longer has.
-//! Switching to a new CA at once would cut them off, so it needs the same two confirmations as a
-//! planned replacement.
+//! Switching to a new CA at once would cut them off. So the user must confirm twice, as for a
+//! planned replacement: first to publish the new CA, and then to sign with it.
 
 use headwater_crds::{Cluster, Readiness, Reason};
 use kube::ResourceExt as _;

@@ -74,8 +74,8 @@ async fn read_external_ca(api: &Api<Secret>, cluster: &Cluster) -> kube::Result<
                 .filter(|ca| ca.fingerprints().is_ok());
             ca.map(|ca| certificates::only_certificates(&ca))
         }
-        // Keep the last known CA, because the brokers still present the certificate that they have
-        // mounted.
+        // The Secret is gone. Keep the last known CA, because the brokers still present the
+        // certificate that they have mounted.
         None => cluster
             .status
             .as_ref()

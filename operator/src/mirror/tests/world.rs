@@ -30,7 +30,7 @@ pub(super) struct FakeBrokers {
     pub(super) changes: Vec<MirrorChange>,
     /// If set, every change fails with this error.
     pub(super) error: Option<BrokerError>,
-    /// The calls that await a response.
+    /// The promotion requests that await a response, each with the sender for that response.
     pub(super) promotions: Vec<(
         v1::PromoteMirrorRequest,
         oneshot::Sender<v1::PromoteMirrorResponse>,

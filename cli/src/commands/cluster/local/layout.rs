@@ -184,7 +184,8 @@ fn write_broker_config(dir: &Path, broker: &LocalBroker) -> io::Result<()> {
         "groups": { "first_rebalance_delay": "0s" },
     });
     if broker.listen.client.port() != CLIENT_PORT {
-        // The default port is for one broker; `headwater console` finds the others.
+        // Only one broker can have the console's default port, so the others take a free one.
+        // `headwater console` still finds it.
         config["listen"]["web"] = json!("127.0.0.1:0");
     }
     let text = serde_yaml::to_string(&config).map_err(io::Error::other)?;

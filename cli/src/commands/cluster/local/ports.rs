@@ -94,7 +94,7 @@ impl PortAllocator {
 
     fn allocate(&mut self, first: SocketAddr, step: usize) -> Option<SocketAddr> {
         let ports = (first.port()..=u16::MAX).step_by(step).take(ATTEMPTS_MAX);
-        // With port 0 the system picks one at each attempt.
+        // If the first port is 0, use 0 for every attempt, so that the system picks a free port.
         ports
             .map(|port| if first.port() == 0 { 0 } else { port })
             .filter_map(|port| {

@@ -90,7 +90,9 @@ pub(super) fn warnings(
     deduplicate(warnings)
 }
 
-/// Whether the event occurs whenever a pod waits for its volume, opens its log or stops.
+/// Whether the event is expected while a broker starts or stops. Scheduling fails while the pod
+/// waits for its volume, and the readiness probe fails while the broker opens its logs or shuts
+/// down.
 fn is_part_of_a_start(event: &Event) -> bool {
     let message = event.message.as_deref().unwrap_or_default();
     event.reason.as_deref() == Some("FailedScheduling")

@@ -1,4 +1,4 @@
-//! The output of a check.
+//! The report that `headwater migrate check` prints.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -16,7 +16,7 @@ use crate::units::{format_bytes, format_duration, pluralize};
 /// output has all of them.
 const LISTED_MAX: usize = 10;
 
-/// `None` marks a value that the source has not reported.
+/// The result of checking a source. A value that the source has not reported is `None`.
 #[derive(Default, Serialize)]
 pub(super) struct Report {
     pub(super) cluster_id: Option<String>,

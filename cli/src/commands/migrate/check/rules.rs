@@ -1,4 +1,5 @@
-//! Decides which facts of a source are blockers or warnings.
+//! The rules that decide whether a fact about the source blocks a migration, or only causes a
+//! warning.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! The rules and the output. `tests/cli/migrate_check.rs` runs the command.
+//! Tests of the rules and the output. `tests/cli/migrate_check.rs` tests the whole command.
 
 use std::time::Duration;
 

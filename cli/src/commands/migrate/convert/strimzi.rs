@@ -156,7 +156,7 @@ pub(super) struct Acl {
     pub(super) operations: Option<Vec<Operation>>,
 }
 
-/// Deny rules sort first.
+/// Whether an ACL allows or denies. `Deny` is declared first, so that deny rules sort first.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Effect {
@@ -190,7 +190,7 @@ pub(super) enum PatternType {
     Prefix,
 }
 
-/// Serializes as an action of `headwater user`.
+/// An operation in an ACL. It serializes to the name of the same action in `headwater user`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize, serde::Serialize)]
 #[serde(rename_all(serialize = "kebab-case"))]
 pub(super) enum Operation {

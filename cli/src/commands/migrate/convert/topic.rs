@@ -71,7 +71,7 @@ pub(super) fn convert(
         .or(number(kafka, "default.replication.factor")?)
     {
         spec["replicationFactor"] = json!(in_range("replicas", replicas, REPLICAS_MAX)?);
-        // Kafka also caps the minimum at the number of replicas.
+        // Cap `minInSyncReplicas` at the number of replicas, as Kafka does.
         if spec["minInSyncReplicas"].as_i64() > Some(replicas) {
             spec["minInSyncReplicas"] = json!(replicas);
         }
@@ -103,7 +103,8 @@ fn inherited<'a>(kafka: &Kafka) -> Result<BTreeMap<&'a str, String>, String> {
             );
         }
     }
-    // Kafka 4.0 has introduced the default limit of one hour.
+    // Kafka 4.0 introduced a default limit of one hour for timestamps in the future. Older versions
+    // have no limit by default.
     let is_older = kafka
         .version
         .as_ref()
