@@ -97,10 +97,10 @@ impl Client {
     /// Creates a [`Producer`] with its own connections, which it opens when the first record is
     /// sent. Must be called within a Tokio runtime.
     ///
-    /// Create one producer and clone it: records keep their order only within a producer. A loop
-    /// that creates and drops one for each record keeps it too, because a new producer takes over
-    /// the buffer, connections and producer id of the last dropped one with equal settings, unless
-    /// those have a `name` or `stop_on_failure`.
+    /// Create one producer and clone it: records keep their order only within a producer. The order
+    /// also holds in a loop that creates and drops a producer for each record, because a new
+    /// producer takes over the buffer, connections and producer id of the last dropped one with
+    /// equal settings. This does not apply to producers with a `name` or with `stop_on_failure`.
     ///
     /// # Errors
     ///

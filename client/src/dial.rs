@@ -199,8 +199,9 @@ async fn dial_tls(
     Err(tls_failure.map_or(failure, BoxError::from))
 }
 
-/// Whether the server of `tcp` responds to HTTP/2's preface within `timeout`. The probe has its own
-/// connection, because a broker lets a silent one wait in case an HTTP/1 request follows.
+/// Whether the server of `tcp` responds to HTTP/2's preface within `timeout`. The probe opens a
+/// second connection and sends the preface there. Waiting on `tcp` would not work: a broker stays
+/// silent at first, because it does not know yet whether the client speaks HTTP/1.
 async fn sends_preface(tcp: &TcpStream, timeout: Duration) -> bool {
     let probe = async {
         let mut probe = TcpStream::connect(tcp.peer_addr()?).await?;

@@ -185,8 +185,8 @@ pub enum Error {
         /// The error of the earlier batch.
         cause: String,
     },
-    /// Records that [`flush_within`](crate::Producer::flush_within) covers have failed. The
-    /// [`reason`](Error::reason) is that of the first failure.
+    /// Some of the records that [`flush_within`](crate::Producer::flush_within) waited for have
+    /// failed. The [`reason`](Error::reason) is that of the first failure.
     #[error("records have failed, {records} in all{}", first_failure(failures))]
     #[non_exhaustive]
     RecordsFailed {
@@ -223,7 +223,7 @@ pub enum Error {
     #[error("{message}")]
     #[non_exhaustive]
     InvalidJson {
-        /// The record and the problem.
+        /// A description of the record and of the problem.
         message: String,
     },
     /// Another producer has taken over this producer's name. This producer has stopped permanently.

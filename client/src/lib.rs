@@ -201,7 +201,8 @@ pub use transaction::{CommitOutcome, Transaction, TransactionConfig, Transaction
 /// Protobuf messages used by [`Admin`]: topics, partitions, groups, health findings and tiered
 /// storage.
 ///
-/// These types gain no fields and no variants, so literals and patterns may name all of them.
+/// Future versions add no fields or variants to these types, so struct literals and exhaustive
+/// patterns keep compiling.
 pub mod types {
     /// The strategy by which a group assigns partitions to its members.
     pub use headwater_proto::v1::Assignor as GroupAssignor;

@@ -38,19 +38,20 @@ pub(crate) const BUFFER_BYTES_DEFAULT: usize = 32 << 20;
 /// Maximum size of a producer's buffer.
 pub(crate) const BUFFER_BYTES_MAX: usize = 2 << 30;
 
-/// A partition gets no more records while it holds this multiple of the buffer's free space. So `n`
-/// stalled partitions leave about `1 / (4n + 1)` of the buffer to the others.
+/// Limits one partition's share of the producer's buffer. A partition accepts no more records while
+/// it holds more than this multiple of the buffer's free space. With a ratio of 4, `n` stalled
+/// partitions leave about `1 / (4n + 1)` of the buffer to the others.
 pub(crate) const PARTITION_BUFFER_RATIO: usize = 4;
 
-/// Time for which the pipeline of a dropped producer waits for a new one. It spans the iterations of
-/// a loop, and keeps unused connections only briefly.
+/// Time for which a dropped producer's buffer and connections are kept for a new producer to take
+/// over. It is long enough for a loop that creates a producer in each iteration.
 pub(crate) const PRODUCER_REUSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Maximum failures that a flush lists. Further ones are only counted.
 pub(crate) const FAILURES_LISTED_MAX: usize = 100;
 
-/// Maximum tasks whose failures a producer keeps for their own flush. A task that never flushes
-/// leaves an entry of a few hundred bytes.
+/// Maximum number of tasks for which a producer remembers failed records, to report them when that
+/// task flushes. A task that never flushes leaves an entry of a few hundred bytes.
 pub(crate) const FAILED_CALLERS_MAX: usize = 10_000;
 
 /// Minimum interval between a producer's log lines for one topic and reason.
@@ -60,11 +61,12 @@ pub(crate) const FAILURE_LOG_INTERVAL: Duration = Duration::from_secs(1);
 /// which lets it distinguish a retried batch from a gap in the sequence.
 pub(crate) const BATCHES_IN_FLIGHT_MAX: usize = 16;
 
-/// A producer paces its batches from this latency on. Direct replication is usually faster, and
-/// replication through the bucket slower.
+/// If acknowledgements take at least this long, a producer adds a linger to space out its batches.
+/// Direct replication is usually faster than this, and replication through the bucket slower.
 pub(crate) const PACING_LATENCY_MIN: Duration = Duration::from_millis(50);
 
-/// Maximum linger from pacing, so that one stall barely delays later records.
+/// Maximum linger that slow acknowledgements can add. It keeps a single very slow one from delaying
+/// later records much.
 pub(crate) const PACING_LINGER_MAX: Duration = Duration::from_millis(20);
 
 /// Maximum delivery timeout. Batches older than this are never resent. Leaders forget idle
@@ -103,21 +105,24 @@ pub(crate) const FOLLOWER_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum topics in one metadata lookup.
 pub(crate) const TOPICS_MAX: usize = 1_000;
 
-/// Retries of a first join or a leave, [`LEADER_LOOKUP_INTERVAL`] apart, while a group has no
-/// coordinator. They outlast a handover, but not an outage.
+/// Maximum retries of a member's first join, or of its leave, while the group has no coordinator.
+/// They are [`LEADER_LOOKUP_INTERVAL`] apart, which is enough to wait for a change of coordinator,
+/// but not for an outage.
 pub(crate) const HANDOVER_RETRIES_MAX: u32 = 30;
 
 /// Deadline of a mirror's verification or promotion, which can read whole partitions from both
 /// clusters. Keepalive pings detect a dead broker meanwhile.
 pub(crate) const MIRROR_SCAN_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// Default prefetch of a queue's worker. It hides a round trip, and leaves a short backlog to others.
+/// Default number of jobs that a queue's worker prefetches. It is enough to hide a round trip, and
+/// small enough that one worker does not take all of a short backlog.
 pub(crate) const PREFETCH_DEFAULT: u32 = 4;
 
-/// The most credit that a broker allows on a stream.
+/// Maximum prefetch of a queue's worker. A broker allows no more credit than this on a stream.
 pub(crate) const PREFETCH_MAX: u32 = 10_000;
 
-/// A job that has not started within this time returns to the queue, where a worker may be idle.
+/// A prefetched job that has not started within this time is returned to the queue, because another
+/// worker may be idle.
 pub(crate) const PREFETCH_AGE_MAX: Duration = Duration::from_secs(10);
 
 /// Interval between checks of a worker's locks: a tenth of the shortest lock.
@@ -126,14 +131,16 @@ pub(crate) const LOCK_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Maximum `Acknowledge` calls in flight per worker. Each waits for a replicated write.
 pub(crate) const ACKNOWLEDGE_CALLS_MAX: usize = 4;
 
-/// Keeps a request below 1 MiB, even if each acknowledgement has the longest reason.
+/// Maximum acknowledgements per call. It keeps a request below 1 MiB, even if each has the longest
+/// reason.
 pub(crate) const ACKNOWLEDGEMENTS_PER_CALL_MAX: usize = 2_500;
 
-/// This many acknowledgements justify a call of their own while another is in flight.
+/// While an `Acknowledge` call is in flight, further acknowledgements normally wait for its end.
+/// Once this many are waiting, they are sent in a concurrent call.
 pub(crate) const ACKNOWLEDGEMENTS_PIPELINED_MIN: usize = 256;
 
 /// A broker truncates the reason of a release or a rejection to this length.
 pub(crate) const REASON_BYTES_MAX: usize = 256;
 
-/// Bounds the warnings of a worker whose application never takes them.
+/// Maximum warnings that a worker keeps until the application takes them.
 pub(crate) const WORKER_WARNINGS_MAX: usize = 64;

@@ -1,4 +1,5 @@
-//! Warnings about lost work, which must be visible in a program that has not set up logging.
+//! Logs warnings about lost work. They must be visible even in a program that has not set up
+//! logging.
 
 use std::fmt;
 use std::io::Write as _;

@@ -15,7 +15,8 @@ pub(crate) fn validate(client: &ClientConfig, rack_aware: bool) -> Result<(), Er
     Ok(())
 }
 
-/// Prefers the partitions whose leader is in `rack`, and then those that have a leader.
+/// Returns the partitions for records without a key. Prefers those whose leader is in `rack`, and
+/// then those that have any leader.
 pub(crate) fn keyless_partitions(
     brokers: &[Broker],
     topic: &TopicMetadata,

@@ -97,7 +97,8 @@ impl TestBroker {
     /// Kills the broker, and keeps its data.
     pub fn stop(&mut self) {
         if let Some(Process { broker, watchdog }) = self.process.take() {
-            // Once the broker has ended, another process may get the id that the watchdog has.
+            // Stop the watchdog first. It kills by process id, and the broker's id may be reused
+            // once the broker has ended.
             drop(watchdog);
             drop(broker);
         }
@@ -140,7 +141,8 @@ impl TestBroker {
 
     fn spawn(&self, log: File) -> io::Result<Process> {
         let mut command = Command::new(&self.program);
-        // The program runs as a broker under this name.
+        // The program `headwater` acts as a broker if it is started under the name
+        // `headwater-broker`.
         command
             .arg0("headwater-broker")
             .args(["--form", "--log-format", "json", "--data-dir"])
@@ -163,7 +165,8 @@ impl TestBroker {
             );
             io::Error::new(error.kind(), message)
         })?);
-        // The pipe closes when this process ends, which ends the shell's `read`.
+        // The watchdog is a shell that reads from a pipe. When this process ends, the pipe closes,
+        // `read` returns, and the shell kills the broker.
         let watchdog = Command::new("/bin/sh")
             .args(["-c", r#"read -r line; kill -KILL "$0""#])
             .arg(broker.0.id().to_string())

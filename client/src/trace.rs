@@ -39,7 +39,8 @@ impl ClientConfig {
         };
         let mut context = HashMap::new();
         inject(&mut context);
-        // The headers of two contexts must not be mixed.
+        // Leave a record alone if it already has one of these headers, so that the headers of two
+        // trace contexts are never mixed.
         let is_injected = |header: &Header| context.contains_key(&header.name);
         if record.headers.iter().any(is_injected) {
             return;

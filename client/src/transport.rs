@@ -296,7 +296,8 @@ fn connector(
 #[derive(Clone, Debug)]
 pub(crate) struct ClientMetadata {
     client_id: MetadataValue<Ascii>,
-    /// Only the broker's metrics need it, so a rack that is no valid header is omitted.
+    /// The client's rack. It is omitted if it is not a valid header value, which is harmless
+    /// because the broker uses it only for metrics.
     rack: Option<MetadataValue<Ascii>>,
     /// If true, a broker that does not lead the partition rejects the request with an error that
     /// names the leader, instead of forwarding it.

@@ -1,4 +1,5 @@
-//! Topics with the settings that were added after `TopicConfig`.
+//! Admin operations for the newer topic settings. `TopicConfig` cannot gain fields without breaking
+//! applications, so those settings are in `ExtendedTopicConfig`.
 
 use headwater_proto::v1;
 
@@ -20,18 +21,20 @@ pub struct ExtendedTopic {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ExtendedTopicConfig {
-    /// Its path in an update is `config.replication_transport`.
+    /// How records reach followers in other racks. To update it, name the path
+    /// `config.replication_transport`.
     pub replication_transport: Option<ReplicationTransport>,
 }
 
-/// The path of records from a leader to its followers in other racks.
+/// How a leader sends records to its followers in other racks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ReplicationTransport {
-    /// The connections between the brokers.
+    /// Over the connections between the brokers.
     #[default]
     Direct = 1,
-    /// The tier's bucket, while it works and is cheaper. Commits take longer.
+    /// Through the bucket of tiered storage, as long as the bucket works and costs less than the
+    /// direct connections. Commits take longer.
     Bucket = 2,
 }
 
@@ -148,8 +151,8 @@ impl Admin {
         }
     }
 
-    /// Like [`update_topic`](Admin::update_topic), with further settings. An older broker rejects
-    /// them if they are named in `paths`, and otherwise ignores them.
+    /// Like [`update_topic`](Admin::update_topic), with the extended settings. A broker that is too
+    /// old for those rejects them if they are named in `paths`, and otherwise ignores them.
     pub async fn update_extended_topic(
         &self,
         topic: Topic,

@@ -15,7 +15,7 @@ use crate::wire::{non_empty, partition_number, unsigned};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MirrorVerification {
-    /// The first offset that both sides have.
+    /// The first offset that both the source and the copy have.
     pub start_offset: u64,
     /// The offset after the last one that both sides have.
     pub end_offset: u64,
@@ -43,13 +43,14 @@ pub struct PromoteOptions {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Promotion {
-    /// The checks that failed, each with its remedy. If there is any, no topic was promoted.
+    /// The checks that failed, each with its remedy. If any has failed, no topic was promoted.
     pub blockers: Vec<String>,
     /// Facts that do not prevent the promotion, such as a group whose local offsets differ.
     pub warnings: Vec<String>,
-    /// The selected topics after the call, with the last known ends of the source.
+    /// The state of the selected topics after the call, with the source's last known end offsets.
     pub topics: Vec<MirroredTopic>,
-    /// As in [`Mirror`].
+    /// The time at which the last copied group offsets were read from the source, in milliseconds
+    /// since the Unix epoch.
     pub checkpoint_time_ms: Option<i64>,
 }
 
@@ -77,7 +78,8 @@ impl Admin {
         Ok(())
     }
 
-    /// Replaces a mirror's configuration. Unpromoted topics that no longer match stay read-only.
+    /// Replaces a mirror's configuration. A topic that no longer matches its patterns stays
+    /// read-only, unless it was promoted.
     pub async fn update_mirror(&self, name: &str, config: MirrorConfig) -> Result<(), Error> {
         let request = self.transport().unary_request(v1::UpdateMirrorRequest {
             name: name.to_owned(),
@@ -107,7 +109,8 @@ impl Admin {
         Ok(mirrors.map(Mirror::from_wire).collect())
     }
 
-    /// Stops copying the topics that match these patterns, or the whole mirror if there is none.
+    /// Stops copying the topics that match the patterns in `topics`. If `topics` is empty, pauses
+    /// the whole mirror.
     pub async fn pause_mirror(&self, name: &str, topics: &[&str]) -> Result<(), Error> {
         let request = self.transport().unary_request(v1::PauseMirrorRequest {
             name: name.to_owned(),
@@ -118,7 +121,8 @@ impl Admin {
         Ok(())
     }
 
-    /// Resumes the topics that match these patterns, or the mirror and all topics if there is none.
+    /// Resumes copying the topics that match the patterns in `topics`. If `topics` is empty,
+    /// resumes the mirror and all its topics.
     pub async fn resume_mirror(&self, name: &str, topics: &[&str]) -> Result<(), Error> {
         let request = self.transport().unary_request(v1::ResumeMirrorRequest {
             name: name.to_owned(),
@@ -193,8 +197,8 @@ impl Admin {
         Ok(())
     }
 
-    /// Returns whether a topic is read-only, and which mirror writes it. All topics of an older
-    /// broker are writable.
+    /// Returns whether a topic is read-only, and which mirror writes it. If the broker is too old
+    /// to have read-only topics, every topic is reported as writable.
     pub async fn topic_read_only(&self, topic: &str) -> Result<TopicReadOnly, Error> {
         let request = self.transport().unary_request(v1::GetTopicReadOnlyRequest {
             topic: topic.to_owned(),
@@ -210,7 +214,8 @@ impl Admin {
         })
     }
 
-    /// Rejects or allows writes to a topic that no mirror writes.
+    /// Makes a topic read-only for clients, or writable again. The topic must not be one that a
+    /// mirror writes.
     pub async fn set_topic_read_only(&self, topic: &str, read_only: bool) -> Result<(), Error> {
         let request = self.transport().unary_request(v1::SetTopicReadOnlyRequest {
             topic: topic.to_owned(),

@@ -28,15 +28,17 @@ pub struct RedriveOptions {
 pub struct Redrive {
     /// The number of records that were appended to their topics.
     pub redriven: u64,
-    /// The number of dead letters whose record no longer exists, or whose topic is not in the queue.
+    /// The number of dead letters that were skipped, because their record no longer exists or their
+    /// topic is not in the queue.
     pub skipped: u64,
 }
 
 impl Admin {
-    /// Creates a queue, or adds topics and changes settings. Unset settings keep their values.
+    /// Creates a queue, or adds topics to an existing one and changes its settings. Unset settings
+    /// keep their values.
     ///
-    /// The topics must exist, but a missing dead-letter topic is created. Without topics, the queue
-    /// must exist. The call is safe to repeat.
+    /// The topics must exist, but a missing dead-letter topic is created. If no topics are given,
+    /// the queue must already exist. The call is safe to repeat.
     pub async fn declare_queue(
         &self,
         queue: &str,
@@ -94,7 +96,8 @@ impl Admin {
         error.map_or(Ok(()), |error| Err(error.into()))
     }
 
-    /// Returns a queue with the state of each partition. A missing one is `GROUP_NOT_FOUND`.
+    /// Returns a queue with the state of each partition. Fails with `GROUP_NOT_FOUND` if the queue
+    /// does not exist.
     pub async fn get_queue(&self, queue: &str) -> Result<Queue, Error> {
         let (namespace, queue) = split_group_name(queue);
         let request = self
@@ -129,7 +132,8 @@ impl Admin {
         }
     }
 
-    /// Deletes a queue with its state and settings, but no topic. No Kafka client may be a member.
+    /// Deletes a queue with its state and settings. Its topics stay. Fails while a Kafka client is
+    /// a member of the queue.
     pub async fn delete_queue(&self, queue: &str) -> Result<(), Error> {
         let (namespace, queue) = split_group_name(queue);
         let request = self

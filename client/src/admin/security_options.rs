@@ -12,17 +12,18 @@ use crate::types::SecurityChange;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SecurityOptions {
-    /// By issuer name.
+    /// The claim mapping of each token issuer, by the issuer's name.
     pub claim_mappings: BTreeMap<String, ClaimMapping>,
     /// The bytes that each namespace's logs may take on a broker's disk. `None` removes the quota.
     pub storage_quotas: BTreeMap<String, Option<i64>>,
 }
 
-/// Adapts an issuer to tokens without the usual `sub` and single `aud`.
+/// Tells the broker how to read an issuer's tokens, if they differ from the usual form: the
+/// principal in `sub`, and one expected audience in `aud`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ClaimMapping {
-    /// Accepted besides the issuer's `audience`.
+    /// Audiences that are accepted in addition to the issuer's `audience`.
     pub extra_audiences: Vec<String>,
     /// The claim that holds the audience. Empty means `aud`.
     pub audience_claim: String,
@@ -64,7 +65,8 @@ impl Admin {
         })
     }
 
-    /// Like [`Admin::change_security`], with options. `changes` must set the issuer of each mapping.
+    /// Like [`Admin::change_security`], but also changes the given options. If there is a claim
+    /// mapping for an issuer, `changes` must set that issuer too.
     pub async fn change_security_options(
         &self,
         changes: Vec<SecurityChange>,

@@ -25,7 +25,8 @@ pub struct EffectiveSetting {
     pub value: String,
     /// `default`, or the file, variable or flag that sets it.
     pub source: String,
-    /// The value that `auto` stands for, if it follows from the machine's name, cores or memory.
+    /// If the value is `auto`, the value that the broker has derived from the machine's name, cores
+    /// or memory.
     pub resolved_value: Option<String>,
 }
 

@@ -12,7 +12,7 @@ use crate::error::Error;
 use crate::limits;
 use crate::record::Position;
 
-/// The broker's default.
+/// The rebalance timeout that the broker applies if the member sets none.
 const REBALANCE_TIMEOUT_DEFAULT: Duration = Duration::from_secs(60);
 
 /// A builder for a [`GroupConsumer`], created by [`Client::group`].
@@ -120,8 +120,9 @@ impl GroupBuilder {
 
     /// Sets the maximum time between calls for more records, like Kafka's `max.poll.interval.ms`.
     /// If it is exceeded, the member leaves the group and rejoins on the next call. It then
-    /// continues after its batch, unless another member has got further. Later batches are sized to
-    /// take a quarter of this time or of the rebalance timeout, whichever is shorter.
+    /// continues after the batch that it has processed, unless another member has committed a later
+    /// offset. Later batches are sized to take a quarter of this time or of the rebalance timeout,
+    /// whichever is shorter.
     ///
     /// Default: 5 min.
     pub fn processing_max(mut self, time: Duration) -> GroupBuilder {

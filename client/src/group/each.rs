@@ -41,7 +41,7 @@ impl GroupConsumer {
     ///
     /// # Errors
     ///
-    /// The same as for [`each`](GroupConsumer::each). Also fails if the last commit does, or
+    /// The same as for [`each`](GroupConsumer::each). Also fails if the final commit fails or
     /// exceeds the request timeout.
     pub async fn each_until<E: From<Error>, F: Future<Output = Result<(), E>>>(
         &mut self,
@@ -67,7 +67,8 @@ impl GroupConsumer {
         let mut stop = pin!(stop);
         self.shared.update(|member| member.finish_current());
         loop {
-            // A loop over prefetched records must not starve the task that sends the heartbeats.
+            // Yield now and then. Prefetched records are ready at once, so this loop could
+            // otherwise starve the task that sends the heartbeats.
             tokio::task::coop::consume_budget().await;
             let event = tokio::select! {
                 biased;
@@ -98,7 +99,8 @@ impl GroupConsumer {
     }
 }
 
-/// Returns an unfinished record to the member, however the handler has ended.
+/// A guard around one call of the handler. If the handler fails, panics or is cancelled, dropping
+/// the guard makes the member deliver the record again.
 struct Attempt<'a> {
     shared: &'a Shared,
     offset: u64,

@@ -24,7 +24,8 @@ use crate::error::Error;
 use crate::record::{ConsumerRecord, Position};
 use crate::wire::{partition_number, wire_offset};
 
-/// The reason and the remedy for a member that leaves after `processing_max`.
+/// The explanation that is logged if a member leaves its group because the application has exceeded
+/// `processing_max`.
 const OVERDUE: &str = "the application has not polled within processing_max; raise that, or use \
     GroupConsumer::each, which applies it to single records";
 
@@ -52,7 +53,8 @@ pub(super) enum Queued {
 pub(super) struct Decoded {
     pub(super) partition: GroupPartition,
     pub(super) records: VecDeque<ConsumerRecord>,
-    /// The offset after the records, and after the offsets without records that follow them.
+    /// The offset at which reading continues after `records`. It also skips any following offsets
+    /// that have no records.
     pub(super) next_offset: u64,
     pub(super) high_watermark: u64,
     /// Fetched from a partition leader other than the group's coordinator.
@@ -117,7 +119,8 @@ pub(super) struct Member {
     revocation_processed: bool,
     /// The current stream has delivered its first assignment.
     has_assignment: bool,
-    /// The broker's read positions are ahead of the member's, which a new stream corrects.
+    /// Set if the member has dropped records that the broker has already sent. It needs a new
+    /// stream, which starts at the member's own positions, to receive them again.
     pub(super) needs_new_stream: bool,
     /// A leave request was sent on the current stream.
     leave_sent: bool,
@@ -129,7 +132,7 @@ pub(super) struct Member {
     /// The offsets of the commit in flight.
     commit_in_flight: Option<BTreeMap<GroupPartition, u64>>,
     commit_requested: bool,
-    /// The only partition that the application's last commit has named.
+    /// Set if the application's last commit was for a single partition: that partition.
     commit_scope: Option<GroupPartition>,
     /// Whether the application waits for the result of a commit.
     is_commit_awaited: bool,
@@ -230,7 +233,8 @@ impl Member {
         self.resume_lost();
     }
 
-    /// Delivers the current item, a record at `offset`, again instead of marking it as processed.
+    /// Abandons the record at `offset`, which the application was processing. It does not count as
+    /// processed, and is delivered again.
     pub(super) fn repeat_current(&mut self, offset: u64) {
         for lost in self.lost.values_mut() {
             lost.batch_end = None;
@@ -281,7 +285,8 @@ impl Member {
         };
         match &next {
             Ok(GroupEvent::Revoked(_)) => self.in_progress = Some(InProgress::Revoked),
-            // An application that commits by itself may now discard the records that it has buffered.
+            // An application that commits manually may react to `Lost` by discarding the records
+            // that it has buffered. They must then be delivered again, so forget its progress.
             Ok(GroupEvent::Lost(_)) if !self.has_auto_commit() => self.lost.clear(),
             _ => {}
         }
@@ -289,7 +294,8 @@ impl Member {
         Some(next)
     }
 
-    /// Decodes a response's records, up to the decoding limit, and queues them first.
+    /// Decodes a response's records, up to the decoding limit, and puts them at the front of the
+    /// queue.
     fn decode(&mut self, partition: GroupPartition, data: v1::PartitionData) -> Result<(), Error> {
         let Some(owned) = self.partitions.get_mut(&partition) else {
             return Ok(());
@@ -327,8 +333,9 @@ impl Member {
         Ok(())
     }
 
-    /// Starts a batch of up to `records_max` records, and queues the others first. Returns `None`
-    /// if there are no records, or the partition is no longer assigned.
+    /// Returns a batch of up to `records_max` records, and puts the remaining records back at the
+    /// front of the queue. Returns `None` if there are no records, or the partition is no longer
+    /// assigned.
     fn deliver(&mut self, mut decoded: Decoded, records_max: usize) -> Option<ConsumerBatch> {
         let partition = decoded.partition.clone();
         let owned = self.partitions.get_mut(&partition)?;
@@ -390,7 +397,8 @@ impl Member {
         }
     }
 
-    /// Keeps the partition's batch in progress from counting as processed.
+    /// If the application is processing a batch of this partition, ensures that the batch is not
+    /// marked as processed when the application polls again.
     fn forget_batch_of(&mut self, partition: &GroupPartition) {
         self.in_progress
             .take_if(|item| matches!(item, InProgress::Batch(taken, _) if taken == partition));
@@ -633,7 +641,7 @@ impl Member {
         self.queue
             .push_back(Queued::Data(partition, Box::new(data)));
         if is_paused {
-            // The broker has sent this before it has learnt of the pause.
+            // The broker sent these records before it learnt of the pause.
             self.pause_update_pending = true;
             self.return_paused_records();
         }
@@ -654,7 +662,8 @@ impl Member {
             .busy_since
             .is_some_and(|since| now >= since + self.settings.processing_max);
         if let Some(commit) = self.take_due_commit(now, is_overdue) {
-            // The broker accepts offsets of new partitions only after their acknowledgement.
+            // The broker accepts offsets of newly assigned partitions only after the member has
+            // acknowledged the assignment. So send that acknowledgement before the commit.
             let has_revoked = self.partitions.values().any(|owned| owned.is_revoked);
             if self.assigned_epoch > self.acked_epoch && !has_revoked {
                 self.acked_epoch = self.assigned_epoch;
@@ -698,7 +707,8 @@ impl Member {
 
     /// Whether the revoked partitions can be released to other members.
     fn is_done_with_revoked(&self) -> bool {
-        // A busy member always has a commit of its other partitions in flight.
+        // Wait only for the commits of revoked partitions. A busy member may always have a commit
+        // of its other partitions in flight, and would then never be done.
         let is_done = |(partition, owned): (&GroupPartition, &AssignedPartition)| {
             let is_current = owned.processed_offset == owned.committed_offset;
             let is_committed = match &self.commit_in_flight {

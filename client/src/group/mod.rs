@@ -102,7 +102,7 @@ impl GroupPartition {
 #[derive(Debug)]
 pub struct GroupConsumer {
     shared: Arc<Shared>,
-    /// Has the request timeout and its error.
+    /// Provides the request timeout, and the error to return when it expires.
     transport: Transport,
     /// The assignment epoch under which the last batch was read.
     batch_epoch: i64,
@@ -273,7 +273,8 @@ impl GroupConsumer {
     /// members take over after this member's session timeout.
     pub async fn close(self) -> Result<(), Error> {
         self.shared.update(|member| {
-            // A batch without a mark may have failed at its first record.
+            // The last batch counts as processed only if the application never uses marks. If it
+            // does, a batch without a mark may have failed at its first record.
             if !self.uses_marks {
                 member.finish_current();
             }

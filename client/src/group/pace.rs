@@ -1,4 +1,5 @@
-//! Sizes batches by the application's speed, so that a slow one finishes each within its timeouts.
+//! Limits the size of batches according to the application's measured speed, so that a slow
+//! application finishes each batch before the group's timeouts expire.
 
 use std::time::Duration;
 
@@ -14,7 +15,8 @@ pub(super) struct Pace {
 }
 
 impl Pace {
-    /// A quarter of the timeout leaves a margin for records that are slower than the measured ones.
+    /// Aims for batches that take a quarter of `timeout`. That leaves a margin for records that are
+    /// slower than the measured ones.
     pub(super) fn new(timeout: Duration) -> Pace {
         Pace {
             target: timeout / 4,

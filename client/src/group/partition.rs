@@ -15,9 +15,10 @@ pub(super) struct AssignedPartition {
     pub(super) delivered_end: u64,
     /// All records below this offset were processed.
     pub(super) processed_offset: u64,
-    /// The group's committed offset, or a rejected one, which automatic commits do not repeat.
+    /// The group's committed offset. After the broker has rejected a commit, this is the rejected
+    /// offset instead, so that automatic commits do not send it again.
     pub(super) committed_offset: u64,
-    /// The group's committed offset, if `committed_offset` was rejected.
+    /// The group's actual committed offset, while `committed_offset` holds a rejected one.
     offset_before_rejection: Option<u64>,
     /// The broker also announces offset 0 if it cannot look up the start. Until records or a seek
     /// confirm that offset, it must not be read from elsewhere.
@@ -82,7 +83,7 @@ impl AssignedPartition {
         }
     }
 
-    /// The read position, once the start is resolved.
+    /// The read position, or `None` while the start position is not yet resolved to an offset.
     pub(super) fn position(&self) -> Option<u64> {
         let is_resolved = self.remote.as_ref().is_none_or(|it| it.start.is_none());
         is_resolved.then_some(self.cursor.position)

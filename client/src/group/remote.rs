@@ -93,7 +93,9 @@ impl Member {
         match event {
             ReadEvent::Started(offset) => {
                 owned.cursor.position = offset;
-                // Otherwise the reader has only resumed, possibly after a batch in progress.
+                // Only a seek or the first start sets the processed offset. In any other case the
+                // reader has merely resumed, and the application may still be processing the batch
+                // before `offset`.
                 if owned.seek.take().is_some() || remote.start.is_some() {
                     owned.processed_offset = offset;
                 }
@@ -104,7 +106,7 @@ impl Member {
                     // different offset.
                     self.start_offsets.insert(partition, offset);
                 }
-                // A seek also starts a partition that is paused.
+                // A seek starts the reader even for a paused partition, so apply the pause again.
                 self.reconcile_remote();
             }
             ReadEvent::Batch(batch) => self.queue.push_back(Queued::Decoded(Decoded {
@@ -117,7 +119,8 @@ impl Member {
             ReadEvent::Failed(error) if owned.is_stopped => {
                 (owned.is_stopped, owned.seek) = (false, None);
                 self.seek_error = Some(error);
-                // The reader would continue after the records that the seek has dropped.
+                // The seek has failed, so the reader would continue after the records that were
+                // dropped for it. A new stream fetches them again.
                 self.needs_new_stream = true;
             }
             ReadEvent::Failed(error) => self.queue.push_back(Queued::Failed(error)),

@@ -70,9 +70,10 @@ struct State {
     /// lingering.
     flush_before_ticket: u64,
     failures: Failures,
-    /// The number of producers that have used this accumulator before the current one.
+    /// Identifies the current producer. It increases each time that a new producer takes over this
+    /// accumulator from a dropped one.
     owner: u64,
-    /// Set while the producer is dropped, and another can take over.
+    /// The time at which the producer was dropped. Set only while another producer can take over.
     released_at: Option<BootTime>,
     /// Once set, new records are rejected with this error.
     close_error: Option<Error>,
@@ -486,7 +487,8 @@ impl State {
         id
     }
 
-    /// Accounts for records of the current caller, which has reserved `bytes` for them.
+    /// Adds `count` records to a pending batch, and notes the calling task as their sender. `bytes`
+    /// is the buffer space that was reserved for them.
     fn add_records(&mut self, ticket_id: u64, count: u32, bytes: usize) -> BatchDelivery {
         let batch = self.pending.get_mut(&ticket_id);
         let batch = batch.expect("an unsent batch is pending");

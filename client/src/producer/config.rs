@@ -41,8 +41,9 @@ pub struct ProducerConfig {
     /// sixteenth of that time, and at most 20 ms.
     pub linger: Duration,
     /// Maximum bytes of records that are buffered or awaiting acknowledgement. Beyond this, `send`
-    /// waits. It also waits for one of several partitions that holds four times the free space, so
-    /// that an offline partition cannot fill the buffer. Default: 32 MiB.
+    /// waits. If the producer has several partitions, `send` also waits while the record's
+    /// partition holds over four times the buffer's free space. So an offline partition cannot fill
+    /// the buffer. Default: 32 MiB.
     pub buffer_bytes_max: usize,
     /// Maximum time from `send` to acknowledgement, including retries. Older records are never
     /// resent. Default and maximum: 2 minutes.

@@ -63,7 +63,8 @@ impl Future for BatchDelivery {
     type Output = Outcome;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Outcome> {
-        // A batch that the caller has built is never split.
+        // Only batches that the application has built are awaited as a whole. Those are never
+        // split, so there is exactly one part.
         Poll::Ready(ready!(self.poll_outcomes(cx))[0].outcome.clone())
     }
 }

@@ -60,7 +60,7 @@ pub(super) struct Driver {
     failure_log: FailureLog,
 }
 
-/// The driver is dropped with pending records if its runtime shuts down.
+/// Fails the records that are still pending. There can be some if the runtime shuts down.
 impl Drop for Driver {
     fn drop(&mut self) {
         let records = self.accumulator.abandon();

@@ -1,4 +1,5 @@
-//! Logs failed records at a limited rate. Each record is in the count of one line.
+//! Logs failed records at a limited rate. Failures are summed up between lines, so every failed
+//! record is counted exactly once.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,7 +11,7 @@ use crate::log;
 
 #[derive(Debug, Default)]
 pub(super) struct FailureLog {
-    /// By topic and reason.
+    /// The failures that are not logged yet, by topic and reason.
     unwritten: BTreeMap<(Arc<str>, String), FailedRecords>,
     written_at: Option<BootTime>,
 }
@@ -24,7 +25,8 @@ impl FailureLog {
             .or_insert(failed);
     }
 
-    /// Writes the lines if they are due. Otherwise returns the time at which they are.
+    /// Logs the collected failures, unless the last lines were written too recently. In that case,
+    /// returns the time at which to call again.
     pub(super) fn write_if_due(&mut self, now: BootTime) -> Option<BootTime> {
         if self.unwritten.is_empty() {
             return None;

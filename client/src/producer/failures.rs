@@ -1,8 +1,10 @@
-//! The failed records that a flush still has to report.
+//! Remembers failed records until a flush reports them.
 //!
-//! A flush covers all batches below a ticket id. It reports the failures that no earlier flush has
-//! covered. It also reports those of its own task's records, because a flush of another task may
-//! have covered them before this one has started.
+//! Each batch has a ticket id, and the ids increase. A flush covers all batches that exist when it
+//! starts, and reports the failures that no earlier flush has covered.
+//!
+//! That alone could hide a failure from the task that sent the record, because another task's flush
+//! may cover it first. So a flush also reports the failures of its own task's records.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -43,7 +45,7 @@ impl Caller {
 /// The failures of one flush.
 #[derive(Debug, Default)]
 pub(super) struct Report {
-    /// Includes the records that are not listed.
+    /// The number of failed records, including those that are not in `listed`.
     pub(super) records: u64,
     pub(super) listed: Vec<FailedRecords>,
 }
@@ -59,16 +61,16 @@ impl Report {
 
 #[derive(Debug, Default)]
 pub(super) struct Failures {
-    /// Not yet covered by a flush, in the order of failure. The entry after the listed ones also
-    /// counts all later failures.
+    /// The failures that no flush has covered yet, in order. Once there are more than a flush can
+    /// list, one last entry counts all the rest.
     unreported: Vec<Tally>,
-    /// Not yet covered by a flush of the caller that has sent the records.
+    /// For each caller, the failures of its records that none of its own flushes has covered yet.
     by_caller: HashMap<Caller, Tally>,
     /// A finished flush has covered the tickets below this id.
     reported_before: u64,
 }
 
-/// A first failure, whose count includes later ones.
+/// One or more failures, summed up. It has the details of the first, and the record count of all.
 #[derive(Debug)]
 struct Tally {
     failed: FailedRecords,
@@ -83,7 +85,7 @@ impl Tally {
 }
 
 impl Failures {
-    /// `callers` has the number of these records that each caller has sent.
+    /// Stores a failure. `callers` tells how many of the failed records each caller has sent.
     pub(super) fn add(
         &mut self,
         ticket: u64,
@@ -111,8 +113,9 @@ impl Failures {
         }
     }
 
-    /// Returns the past failures for a flush that starts now. They stay until it has finished, so
-    /// concurrent flushes all get them, and a cancelled flush loses none.
+    /// Returns the earlier failures that a flush starting now must report. They stay stored until
+    /// that flush has finished, so concurrent flushes all get them, and a cancelled flush loses
+    /// none.
     pub(super) fn start_flush(&self, caller: Caller) -> Report {
         let own = self.by_caller.get(&caller);
         let reported_to_others = own.filter(|it| it.last_ticket < self.reported_before);
@@ -133,7 +136,8 @@ impl Failures {
         }
     }
 
-    /// Most of the older half are tasks that have ended without a flush.
+    /// Bounds `by_caller` by forgetting the half with the oldest failures. Most of those callers
+    /// are tasks that have ended without a flush.
     fn forget_older_callers(&mut self) {
         let mut tickets: Vec<_> = self.by_caller.values().map(|it| it.last_ticket).collect();
         let (_, &mut median, _) = tickets.select_nth_unstable(self.by_caller.len() / 2);

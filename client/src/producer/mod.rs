@@ -169,9 +169,9 @@ impl Producer {
     /// # Errors
     ///
     /// Returns the error of the first of these records that has failed. Concurrent flushes all
-    /// report it. After them, only the next flush of the task that has sent the record does. So a
-    /// task that sends and then flushes learns of its own failures, and may fail for those of
-    /// others. The producer remembers up to 10,000 such tasks.
+    /// report that error. Later flushes do not, except for the next flush of the task that sent the
+    /// record. So a task that sends and then flushes always learns of its own failures, and may
+    /// also get those of other tasks. The producer remembers the failures of up to 10,000 tasks.
     pub async fn flush(&self) -> Result<(), Error> {
         let accumulator = &self.inner.pipeline.accumulator;
         let mut flush = accumulator.start_flush();
@@ -198,7 +198,8 @@ impl Producer {
                     pending,
                 });
             }
-            // The last outcome has arrived just in time.
+            // No record is pending any more, so this returns at once and only collects the
+            // outcomes.
             flush.wait().await;
         }
         let Report { records, listed } = accumulator.finish_flush(flush);

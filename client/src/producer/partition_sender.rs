@@ -70,7 +70,7 @@ pub(super) struct PartitionSender {
     repair: Repair,
     /// The last retriable rejection. Cleared when a batch is stored.
     last_rejection: Option<Error>,
-    /// The age of the last stored batch at its acknowledgement.
+    /// The time from the creation of the last stored batch to its acknowledgement.
     last_latency: Duration,
     /// The end of the retry backoff.
     backoff_until: Option<BootTime>,
@@ -199,8 +199,9 @@ impl PartitionSender {
         self.may_send(now) && self.in_flight.len() < self.batches_max
     }
 
-    /// Returns the linger that spreads the batches in flight over a slow commit. Tiny batches would
-    /// otherwise reach the limit at once, and later records would wait for a second commit.
+    /// Returns an extra linger for when acknowledgements are slow. Without it, many tiny batches
+    /// would reach the in-flight limit at once, and later records would have to wait for an
+    /// acknowledgement before they are even sent.
     pub(super) fn pacing_linger(&self) -> Duration {
         if self.in_flight.is_empty() || self.last_latency < PACING_LATENCY_MIN {
             return Duration::ZERO;
@@ -245,7 +246,8 @@ impl PartitionSender {
         }
         let mut sent = self.in_flight.iter().take(self.batches_max);
         let next = sent.find(|sent| sent.state == SendState::Queued)?;
-        // A piece may be rejected again, and each time all later batches would be resent.
+        // While the pieces of a split batch are in flight, hold back later batches. A piece may be
+        // rejected again, and each rejection would force all later batches to be resent.
         let front = &self.in_flight[0];
         if front.origin == Origin::Split && front.ticket.id != next.ticket.id {
             return None;
@@ -444,8 +446,9 @@ impl PartitionSender {
         }
     }
 
-    /// Fails the records of a rejected batch that have caused the error. The others take the
-    /// batch's position, `index`, and get their sequence numbers with the repair.
+    /// Handles a rejected batch. If it can be split to isolate the records that caused the error,
+    /// the pieces to retry replace it at `index`, and get new sequence numbers before they are
+    /// sent. Otherwise the whole batch fails.
     fn split_or_fail(
         &mut self,
         index: usize,

@@ -1,4 +1,4 @@
-//! A batch from its first record until each of its records has an outcome.
+//! Tracks a batch from the time that its first record is added until each record has an outcome.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -14,10 +14,10 @@ pub(super) struct PendingBatch {
     pub(super) queue: usize,
     pub(super) delivery: BatchDelivery,
     pub(super) reserved_bytes: usize,
-    /// The number of the producer that has added the last record. See `State::owner`.
+    /// Identifies the producer that added the last record. See `State::owner`.
     pub(super) owner: u64,
     records: u32,
-    /// The caller of each run of consecutive records.
+    /// The task that sent each range of records.
     callers: Vec<(Range<u32>, Caller)>,
     parts: Vec<Part>,
     resolved_records: u32,
@@ -53,7 +53,7 @@ impl PendingBatch {
         self.records
     }
 
-    /// Returns the callers of these records, each with its number of them.
+    /// Returns the callers that sent these records, each with the number of records that it sent.
     pub(super) fn callers(&self, records: Range<u32>) -> impl Iterator<Item = (Caller, u64)> {
         let first = self
             .callers

@@ -1,4 +1,5 @@
-//! A producer's buffer, connections and producer id, which outlive it for a while.
+//! A pipeline is a producer's buffer, connections and producer id. It is kept for a while after the
+//! producer is dropped.
 //!
 //! A loop may create a producer for each record. With a pipeline for each of them, the records
 //! would overtake each other. A new producer therefore takes over the pipeline of a dropped one.
@@ -19,7 +20,8 @@ use crate::error::Error;
 pub(super) struct Pipeline {
     pub(super) accumulator: Arc<Accumulator>,
     pub(super) brokers: Brokers,
-    /// The runtime of the driver. Another runtime cannot rely on it to be running.
+    /// The runtime on which the driver task runs. A producer on another runtime must not take over,
+    /// because this runtime may stop.
     runtime: runtime::Id,
 }
 

@@ -61,7 +61,8 @@ pub(super) enum BatchContent {
 #[must_use = "callers wait for the outcome"]
 pub(super) struct Ticket {
     pub(super) id: u64,
-    /// Indexes in the batch as it was accumulated: all, unless it was split.
+    /// The records that this ticket tracks, as indexes into the original batch. That is all of
+    /// them, unless the batch was split.
     pub(super) records: Range<u32>,
 }
 

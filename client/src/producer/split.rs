@@ -9,7 +9,7 @@ use headwater_record::{Batch, BatchBuilder, Record};
 pub(super) struct Piece {
     /// Indexes in the rejected batch.
     pub(super) records: Range<u32>,
-    /// The records to send again. `None` if the rejection applies to each of them.
+    /// The records, encoded to be sent again. `None` if they are known to be the rejected ones.
     pub(super) batch: Option<Batch>,
 }
 
@@ -22,7 +22,8 @@ pub(super) fn split(batch: &Batch, reason: &str) -> Option<Vec<Piece>> {
     if !(is_timestamp || is_key || is_size) || batch.header().record_count < 2 {
         return None;
     }
-    // The producer has built the batch itself, so its size is within the buffer's.
+    // No limit on the decoded size is needed, because the producer built this batch from records
+    // that fit into its buffer.
     let stored = batch.records(usize::MAX).ok()?;
     let records: Vec<Record> = stored.into_iter().map(|it| it.record).collect();
     let first_timestamp_ms = records[0].timestamp_ms;
@@ -37,7 +38,7 @@ pub(super) fn split(batch: &Batch, reason: &str) -> Option<Vec<Piece>> {
         let is_alike = |a: &Record, b: &Record| a.key.is_some() == b.key.is_some();
         records.chunk_by(is_alike).collect()
     } else {
-        // The error does not name the records, so the halves find them.
+        // The error does not say which records caused it, so bisect the batch.
         records.chunks(records.len().div_ceil(2)).collect()
     };
     if runs.len() < 2 {

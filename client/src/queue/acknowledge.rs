@@ -29,7 +29,8 @@ pub(super) async fn run(shared: &Shared, mut backoff: Backoff) {
                 check.as_mut().reset(now + limits::LOCK_CHECK_INTERVAL);
             }
             if now >= retry_at {
-                // A slow call must not delay renewals.
+                // When the lock check is due, send even if a call is in flight, so that a slow call
+                // cannot delay renewals.
                 while let Some(call) = state.start_call(is_check_due) {
                     calls.push(send(shared, call));
                 }

@@ -32,9 +32,9 @@ impl WorkerBuilder {
 
     /// Sets the number of jobs that are locked and buffered ahead of [`Worker::next`], up to 10,000.
     ///
-    /// Raise it for short jobs. With 0, a job is requested only while `next` waits. A prefetched job
-    /// returns to the queue after 10 seconds, or after a third of its lock if that is shorter. If the
-    /// process crashes, its delivery counts as failed.
+    /// Raise it for short jobs. With 0, a job is requested only while `next` waits. A prefetched
+    /// job returns to the queue after 10 seconds, or after a third of the lock duration if that is
+    /// shorter. If the process crashes, its delivery counts as failed.
     ///
     /// Default: 4.
     pub fn prefetch(mut self, jobs: u32) -> WorkerBuilder {

@@ -19,7 +19,8 @@ use crate::wire::wire_millis;
 /// One delivery of a record. The record stays locked while the job is held, for up to
 /// [`processing_max`](crate::WorkerBuilder::processing_max). Dropping the job releases it.
 ///
-/// A reason becomes the message of the dead letter, if one follows. It is truncated to 256 bytes.
+/// If a release or a rejection makes the record a dead letter, its `reason` becomes the dead
+/// letter's message. The reason is truncated to 256 bytes.
 #[must_use = "a dropped job is released"]
 #[non_exhaustive]
 pub struct Job {
@@ -32,8 +33,9 @@ pub struct Job {
 
 /// Resolves once the broker has replicated a job's outcome.
 ///
-/// The outcome is sent even if this is dropped, and concurrent ones share a call. For throughput,
-/// take further jobs before awaiting it. Transient failures are retried until the lock ends.
+/// The outcome is sent even if this future is dropped. The outcomes of several jobs can share one
+/// request, so for throughput, take further jobs before awaiting a confirmation. Transient failures
+/// are retried until the lock ends.
 ///
 /// # Errors
 ///
@@ -62,7 +64,7 @@ impl Job {
         &self.record
     }
 
-    /// Returns 1 for the record's first delivery.
+    /// Returns how often the record has been delivered, including this time. It starts at 1.
     pub fn delivery_count(&self) -> u32 {
         self.delivery_count
     }
@@ -132,7 +134,7 @@ impl Drop for Job {
     }
 }
 
-/// Omits the worker's other jobs.
+/// Omits the shared state, which would print all of the worker's other jobs.
 impl fmt::Debug for Job {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Job")

@@ -1,7 +1,8 @@
 //! The worker of a queue.
 //!
-//! `state` decides without I/O. One task runs `receive` and `acknowledge` until the worker is closed
-//! and its last job has ended, because the end of the stream would release their locks.
+//! The module `state` makes all decisions, and does no I/O. One background task runs `receive` and
+//! `acknowledge`. It continues until the worker is closed and its last job has ended, because
+//! ending the stream would release the locks of the jobs that are still held.
 
 mod acknowledge;
 mod config;
@@ -53,16 +54,18 @@ pub struct Worker {
 impl Worker {
     /// Waits for a job. Cancelling the call loses none.
     ///
-    /// A record that has failed so often that it may crash the process runs alone: it is returned
-    /// once all held jobs are acknowledged, and no job follows until it is. So do not hold a job
-    /// while you wait for another without a timeout. This needs a broker of version 0.3.0.
+    /// A record that has failed often may be crashing the process, so it runs alone. This call
+    /// returns it only after all held jobs are acknowledged, and returns no further job until that
+    /// record is acknowledged too. So do not hold a job while you wait for another without a
+    /// timeout. This needs a broker of version 0.3.0.
     ///
     /// # Errors
     ///
     /// An error is permanent, such as a deleted queue or a missing permission. After any other
     /// failure the worker reconnects, through any broker.
     pub async fn next(&mut self) -> Result<Job, Error> {
-        // A loop over prefetched jobs must not starve the task that renews their locks.
+        // Yield now and then. Prefetched jobs are ready at once, so a loop over them could
+        // otherwise starve the task that renews their locks.
         tokio::task::coop::consume_budget().await;
         loop {
             if let Some(job) = self.start_job(true) {
@@ -104,8 +107,8 @@ impl Worker {
     ///
     /// # Errors
     ///
-    /// Returns [`Error::Timeout`] after the request timeout. Only its [`Confirmation`] reports the
-    /// result of an acknowledgement.
+    /// Returns [`Error::Timeout`] after the request timeout. A failed acknowledgement is not
+    /// reported here, but only by its [`Confirmation`].
     pub async fn close(self) -> Result<(), Error> {
         let shared = Arc::clone(&self.shared);
         drop(self);

@@ -23,12 +23,14 @@ use crate::wire::{millis, unsigned, wire_count};
 const RECEIVE_PATH: &str = "/headwater.v1.QueueService/Receive";
 
 pub(super) struct Stream {
-    /// Holds at most one message for each credit.
+    /// The requests to send. The channel needs no bound, because it holds at most one message for
+    /// each unit of credit.
     requests: mpsc::UnboundedSender<v1::ReceiveRequest>,
     responses: Receiving<v1::ReceiveResponse>,
 }
 
-/// Retries a broker's transient errors for up to the request timeout.
+/// Opens the worker's first stream. Retries a broker's transient errors for up to the request
+/// timeout.
 pub(super) async fn open_first(shared: &Shared) -> Result<Stream, Error> {
     let transport = shared.admin.transport();
     let mut last_error = transport.timeout_error();
@@ -88,7 +90,7 @@ async fn leave_isolated_broker(shared: &Shared) {
 }
 
 impl Stream {
-    /// Grants no credit, so an abandoned attempt locks no record.
+    /// Opens a stream without granting credit. So no record is locked if the attempt is abandoned.
     async fn open(shared: &Shared) -> Result<Stream, Error> {
         let transport = shared.admin.transport();
         let (requests, unsent) = mpsc::unbounded_channel();
@@ -104,7 +106,8 @@ impl Stream {
             responses.message().await?;
             Ok(responses)
         });
-        // Listing the brokers makes them the fallbacks of this connection.
+        // Also list the brokers. The connection remembers their addresses, and falls back to them
+        // if this broker fails.
         let (responses, _brokers) = tokio::join!(confirmed, shared.admin.brokers());
         Ok(Stream {
             requests,
@@ -143,14 +146,15 @@ impl Stream {
         }
     }
 
-    /// Returns whether the stream is draining.
+    /// Sends any new credit, or a drain request if the credit must be withdrawn. Returns whether it
+    /// has requested a drain.
     fn send_credit_or_drain(&self, shared: &Shared) -> bool {
         let mut state = shared.state.lock();
         let drain = state.needs_drain();
         let credit = if drain { 0 } else { state.take_credit() };
         drop(state);
         if drain || credit > 0 {
-            // The responses report a broken stream.
+            // Ignore a failed send. If the stream is broken, reading its responses reports that.
             drop(self.requests.send(v1::ReceiveRequest {
                 credit: wire_count(credit),
                 drain,

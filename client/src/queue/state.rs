@@ -33,15 +33,17 @@ pub(super) struct State {
     last_id: u64,
     unsent: VecDeque<Pending>,
     calls_in_flight: usize,
-    /// Deliveries that may still arrive. With `prefetched`, at most `prefetch`, or 1 if that is 0.
+    /// The number of deliveries that may still arrive. These and the prefetched ones together are
+    /// at most `prefetch`, or 1 if `prefetch` is 0.
     credit: u32,
     /// The part of `credit` that the broker has not been sent.
     credit_unsent: u32,
     /// Whether a stream is open and not drained.
     is_receiving: bool,
-    /// From the arrival of a delivery that must run alone until its outcome is confirmed.
+    /// Set from the arrival of a delivery that must run alone until its outcome is confirmed.
     is_isolating: bool,
-    /// The last delivery had to run alone, and so may the next. A credit of 1 then saves the drain.
+    /// Set if the last delivery had to run alone. The next may have to as well, so the worker
+    /// grants a credit of only 1. No credit is then left to withdraw by draining the stream.
     is_cautious: bool,
     is_closed: bool,
     failure: Option<Error>,
@@ -68,7 +70,8 @@ pub(super) struct Started {
 #[derive(Clone, Debug)]
 pub(super) struct Lock {
     pub(super) receipt: Bytes,
-    /// The arrival of the delivery, or of the last renewal's response. The broker's lock began earlier.
+    /// The time at which the delivery, or the response to its last renewal, arrived. At the broker,
+    /// the lock began slightly earlier.
     pub(super) confirmed_at: BootTime,
     pub(super) duration: Duration,
 }
@@ -76,7 +79,8 @@ pub(super) struct Lock {
 #[derive(Debug)]
 struct Held {
     lock: Lock,
-    /// `None` during a renewal, and after the broker has rejected one.
+    /// The time of the next renewal. `None` while one is in flight, and after the broker has
+    /// rejected one.
     renew_at: Option<BootTime>,
     release_at: BootTime,
 }
@@ -139,8 +143,9 @@ impl State {
         })
     }
 
-    /// Refills the prefetch once half of it is used. Only a call for a job grants credit, so a stuck
-    /// application stops taking records. Returns whether credit was added.
+    /// Grants credit to refill the prefetch once half of it is used. This happens only when the
+    /// application asks for a job, so a stuck application stops taking records. Returns whether
+    /// credit was added.
     pub(super) fn grant_credit(&mut self, is_waiting: bool) -> bool {
         if self.is_isolated() && self.prefetched.is_empty() {
             self.is_isolating = false;
@@ -227,12 +232,15 @@ impl State {
         self.credit_unsent = 0;
     }
 
-    /// Whether a drained stream must be replaced. It then holds no locks.
+    /// Whether the worker wants deliveries again after a drain, and so must open a new stream. By
+    /// then the drained stream holds no locks, and can be closed.
     pub(super) fn needs_deliveries(&self) -> bool {
         !self.is_closed && !self.is_isolating
     }
 
-    /// Whether a delivery that must run alone may start, or has ended.
+    /// Whether the worker is isolating a delivery, and has no held job, credit or pending
+    /// acknowledgement. That is true just before that delivery starts, and again after it has
+    /// ended.
     pub(super) fn is_isolated(&self) -> bool {
         self.is_isolating
             && self.credit == 0
@@ -241,7 +249,9 @@ impl State {
             && self.calls_in_flight == 0
     }
 
-    /// The stream's locks are released, unless its broker has ended it or died. A renewal finds out.
+    /// Handles the end of the stream. That normally releases its locks, but not if the stream's
+    /// broker has ended it or has died. So renew each held job at once, to find out if it is still
+    /// locked.
     pub(super) fn on_stream_end(&mut self, now: BootTime) {
         self.on_drained();
         self.return_prefetched();
@@ -250,7 +260,8 @@ impl State {
         }
     }
 
-    /// Returns, renews and releases the deliveries that are due.
+    /// Returns stale prefetched jobs to the queue, renews the locks that are due, and releases the
+    /// jobs that have exceeded `processing_max`.
     pub(super) fn check_locks(&mut self, now: BootTime) {
         self.return_stale(now);
         self.held.retain(|id, held| {
@@ -323,7 +334,8 @@ impl State {
         self.return_prefetched();
     }
 
-    /// Drops every reply, so that no caller waits for a task that has ended.
+    /// Resets the state after the background task has ended. That drops all reply channels, so no
+    /// caller waits forever.
     pub(super) fn abort(&mut self) {
         *self = State {
             failure: Some(Error::Closed),
@@ -340,7 +352,7 @@ impl State {
         !self.is_receiving && self.unsent.is_empty() && self.calls_in_flight == 0
     }
 
-    /// Whether the passing of time requires no action.
+    /// Whether the worker has no jobs and no unsent acknowledgements, and so needs no timer.
     pub(super) fn is_idle(&self) -> bool {
         self.prefetched.is_empty() && self.held.is_empty() && self.unsent.is_empty()
     }
@@ -358,7 +370,7 @@ impl Lock {
         self.confirmed_at.after(self.duration)
     }
 
-    /// Leaves two thirds of the lock for retries.
+    /// A lock is renewed after a third of its duration, which leaves two thirds for retries.
     fn renew_at(&self) -> BootTime {
         self.confirmed_at.after(self.duration / 3)
     }
@@ -381,7 +393,7 @@ impl Lock {
     }
 }
 
-/// Returns an acknowledgement that lacks its receipt.
+/// Returns an acknowledgement without a receipt. `Lock::pending` adds the receipt later.
 pub(super) fn acknowledgement(outcome: DeliveryOutcome, reason: &str) -> v1::Acknowledgement {
     v1::Acknowledgement {
         outcome: outcome.into(),

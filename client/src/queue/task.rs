@@ -13,7 +13,7 @@ use crate::config::ClientConfig;
 use crate::error::Error;
 use crate::wire::split_group_name;
 
-/// Each `Notify` has one waiter.
+/// The state that the application and the background task share. Each `Notify` has only one waiter.
 #[derive(Debug)]
 pub(super) struct Shared {
     pub(super) admin: Admin,
@@ -27,7 +27,7 @@ pub(super) struct Shared {
     pub(super) suspect_broker: Notify,
 }
 
-/// Fails all waiters when the task ends, also by the shutdown of its runtime.
+/// Fails all waiting calls when the task ends, even if it ends because its runtime shuts down.
 struct TaskGuard(Arc<Shared>);
 
 impl Shared {

@@ -1,4 +1,4 @@
-//! Tests of a worker's decisions, with the time as an argument.
+//! Tests of a worker's state machine. They pass the time as an argument, and need no clock.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -32,7 +32,7 @@ fn deliveries(offsets: Range<u64>) -> Vec<Prefetched> {
     offsets.map(delivery).collect()
 }
 
-/// A worker that may hold a job for 20 s.
+/// Returns a worker that has prefetched `count` jobs, and may hold a job for 20 s.
 fn prefetched(count: u32) -> State {
     let mut state = State::new(count, Duration::from_secs(20));
     state.on_stream_open();
@@ -59,7 +59,8 @@ fn accept_next(state: &mut State) -> Confirmation {
     accept(state, id)
 }
 
-/// Runs the call that is due, and returns its outcomes. The first ones fail with these reasons.
+/// Runs the `Acknowledge` call that is due at `seconds`, and returns the outcomes that it sends.
+/// Its first acknowledgements fail with `reasons`, and the others succeed.
 fn call(state: &mut State, seconds: u64, reasons: &[&str]) -> Vec<DeliveryOutcome> {
     state.check_locks(at(seconds));
     let Some(call) = state.start_call(false) else {

@@ -23,8 +23,8 @@ async fn cluster() -> [FakeBroker; 3] {
     [first, second, third]
 }
 
-/// Returns a client that has reached all three brokers. Until then, a slow dial makes it use
-/// forwarding.
+/// Returns a client that is connected to all three brokers. Before that, a slow connection attempt
+/// could make the client send a request through another broker.
 async fn connected_client(first: &FakeBroker) -> headwater_client::Client {
     let client = first.client();
     for id in [3, 2, 1] {
@@ -243,7 +243,7 @@ async fn the_delivery_timeout_bounds_the_search_for_a_leader() {
         .expect("in time")
         .expect_err("the partition has no leader");
     assert!(matches!(error, Error::DeliveryTimeout { .. }), "{error}");
-    // The short timeout also applies to these records.
+    // Retry, because the short delivery timeout can also fail a record for a healthy partition.
     Wait::seconds(60)
         .until("another leader stores a record", async || {
             let record = ProducerRecord::new("t", "kept").partition(0);

@@ -1,4 +1,5 @@
-//! Consumers and tables over fillers, filtered batches and tombstones.
+//! Tests of consumers and tables on compacted topics, whose logs have offsets without records,
+//! partly compacted batches and tombstones.
 
 use futures::TryStreamExt as _;
 use headwater_client::{Batch, Client, ConsumerRecord, Error, Position, Record, Table};

@@ -306,7 +306,7 @@ async fn in_flight_batches_never_exceed_what_the_leader_remembers() {
         state.arrivals.len() >= 16
     })
     .await;
-    // A round trip, in which a further batch would arrive.
+    // Make a round trip, to give a batch beyond the limit time to arrive.
     fake.client()
         .admin()
         .metadata(&["t"])

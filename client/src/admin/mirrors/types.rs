@@ -10,7 +10,8 @@ use crate::wire::{non_empty, unsigned};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MirrorConfig {
-    /// Names the file `SOURCE.properties` in each broker's `mirror.sources_dir`. It cannot change.
+    /// The name of the source cluster, which cannot change. Each broker reads the connection
+    /// settings from the file `SOURCE.properties` in its `mirror.sources_dir`.
     pub source: String,
     /// Patterns of the topics to copy, by their names at the source.
     pub include_topics: Vec<String>,
@@ -32,15 +33,17 @@ pub struct MirrorConfig {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Mirror {
-    /// A DNS label.
+    /// The mirror's name, which is a DNS label.
     pub name: String,
     /// The configuration.
     pub config: MirrorConfig,
-    /// `None` until the first contact with the source. Afterwards no other cluster is accepted.
+    /// The source's cluster id, or `None` until the first contact. Once it is set, the mirror
+    /// accepts no other cluster as its source.
     pub source_cluster_id: Option<String>,
     /// Whether the whole mirror is paused.
     pub paused: bool,
-    /// The time at which the last copied group offsets were read, since the Unix epoch.
+    /// The time at which the last copied group offsets were read from the source, in milliseconds
+    /// since the Unix epoch.
     pub checkpoint_time_ms: Option<i64>,
     /// The mirrored and promoted topics, ordered by name.
     pub topics: Vec<MirroredTopic>,
@@ -60,11 +63,12 @@ pub enum MirrorState {
     Mirroring,
     /// Nothing is copied until the topic is resumed.
     Paused,
-    /// The source no longer continues this copy. Promote the topic, or delete it to copy it again.
+    /// The source's log is no longer a continuation of this copy. Promote the topic, or delete it
+    /// to copy it again.
     Failed,
     /// The topic is writable, and is no longer copied.
     Promoted,
-    /// A state of a newer broker.
+    /// A state that a newer broker has reported, and that this client does not know.
     Unknown,
 }
 
@@ -80,7 +84,8 @@ pub struct MirroredTopic {
     pub state: MirrorState,
     /// The cause of [`MirrorState::Failed`], or the error of a partition that is being retried.
     pub error: Option<String>,
-    /// The offsets that remain to be copied. `None` unless every partition is in contact with the source.
+    /// The number of offsets that remain to be copied. `None` unless every partition is in contact
+    /// with the source.
     pub lag: Option<u64>,
     /// The time at which every partition last had all of the source's records, since the Unix epoch.
     pub caught_up_time_ms: Option<i64>,

@@ -6,10 +6,10 @@ use headwater_proto::v1;
 
 use crate::wire::{millis, non_empty, unsigned, wire_count, wire_millis};
 
-/// The settings of a queue. Those of a [`Queue`] have every field.
+/// The settings of a queue. In a [`Queue`] that the broker returns, every field is set.
 ///
-/// The defaults apply to a queue that [`Admin::declare_queue`](crate::Admin::declare_queue) creates.
-/// One that a Kafka client creates has Kafka's defaults.
+/// The defaults below apply to a queue that [`Admin::declare_queue`](crate::Admin::declare_queue)
+/// creates. A queue that a Kafka client creates has Kafka's defaults.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct QueueSettings {
@@ -21,7 +21,7 @@ pub struct QueueSettings {
     pub max_unfinished: Option<u32>,
     /// The delay after the first failed delivery, which doubles with each further one. Default: 1 s.
     pub backoff: Option<Duration>,
-    /// The delay stops doubling here. At most 24 h. Default: 5 min.
+    /// The maximum delay between deliveries, up to 24 h. Default: 5 min.
     pub max_backoff: Option<Duration>,
     /// The topic for failed records. If it is empty, they are discarded. Default: `<queue>.dlq`.
     pub dead_letter_topic: Option<String>,
@@ -29,8 +29,8 @@ pub struct QueueSettings {
     pub copy_records: Option<bool>,
     /// Whether the records of open and aborted transactions are withheld. Default: true.
     pub read_committed: Option<bool>,
-    /// The start in a topic that is new to the queue: `earliest`, `latest`, or an ISO 8601 duration
-    /// as in `by_duration:PT1H`. Default: `earliest`.
+    /// Where the queue starts to read a topic that is added to it: `earliest`, `latest`, or an ISO
+    /// 8601 duration as in `by_duration:PT1H`. Default: `earliest`.
     pub start: Option<String>,
 }
 
@@ -40,17 +40,18 @@ pub struct QueueSettings {
 pub struct Queue {
     /// The queue's namespace.
     pub namespace: String,
-    /// The name, which no consumer group of the namespace has.
+    /// The queue's name. A queue and a consumer group in one namespace cannot share a name.
     pub name: String,
     /// The topics that the caller may describe, as `namespace/name`.
     pub topics: Vec<String>,
     /// The settings in effect.
     pub settings: QueueSettings,
-    /// The number of Kafka clients. Other workers are not members.
+    /// The number of Kafka clients that consume the queue. Workers that use gRPC are not counted.
     pub members: u32,
     /// The sum of the partitions' backlogs. `None` if one is unknown.
     pub backlog: Option<u64>,
-    /// The partitions that have a start offset. Empty in a list of queues.
+    /// The partitions in which the queue has a start offset. Empty in the result of
+    /// `Admin::list_queues`.
     pub partitions: Vec<QueuePartition>,
 }
 
@@ -64,15 +65,16 @@ pub struct QueuePartition {
     pub partition: u32,
     /// All records below this offset are done.
     pub start_offset: u64,
-    /// The offsets that are not done, including the three kinds below. `None` if the leader does not respond.
+    /// The number of offsets that are not done, including locked, delayed and failed records.
+    /// `None` if the leader does not respond.
     pub backlog: Option<u64>,
-    /// The records that workers hold.
+    /// The number of records that workers hold.
     pub locked: u64,
-    /// The records that wait for their next delivery.
+    /// The number of records that wait for their next delivery.
     pub delayed: u64,
-    /// The failed records that wait for their dead letters.
+    /// The number of failed records whose dead letters are not written yet.
     pub pending_dead_letters: u64,
-    /// Set while dead letters cannot be written.
+    /// The reason why dead letters cannot be written at present, if there is one.
     pub dead_letter_error: Option<String>,
     /// The age of the oldest record that is not done, if it is known.
     pub oldest_age: Option<Duration>,

@@ -63,7 +63,8 @@ impl Member {
         self.resume_lost();
     }
 
-    /// Makes the next commit repeat the rejected offsets, so that its result covers them.
+    /// Forgets that offsets were rejected. The next commit then sends them again, so that it cannot
+    /// report success while they are not stored.
     pub(super) fn forget_rejected_commits(&mut self) {
         self.commit_error = None;
         for owned in self.partitions.values_mut() {
@@ -71,7 +72,8 @@ impl Member {
         }
     }
 
-    /// With automatic commits, any processed offset may be committed at any time.
+    /// Whether the next commit may include this partition. A manual commit of one partition
+    /// excludes the others, unless automatic commits are on, which may commit them at any time.
     pub(super) fn is_in_commit_scope(&self, partition: &GroupPartition) -> bool {
         self.has_auto_commit() || self.commit_scope.as_ref().is_none_or(|it| it == partition)
     }
@@ -121,7 +123,8 @@ impl Member {
         }
     }
 
-    /// Returns a commit request if one is due. An overdue member is about to leave.
+    /// Returns a commit request if one is due. `is_overdue` means that the application has exceeded
+    /// `processing_max`. The member is then about to leave, so an automatic commit is due at once.
     pub(super) fn take_due_commit(
         &mut self,
         now: Instant,

@@ -11,11 +11,12 @@ use crate::group::{GroupEvent, GroupPartition};
 use crate::log;
 use crate::record::Position;
 
-/// Kept until the next batch is delivered.
+/// The application's progress in a partition that the member has lost. It is kept until the next
+/// batch is delivered.
 #[derive(Debug)]
 pub(super) struct LostPartition {
     topic_id: String,
-    /// The group's offset was at least this when the partition was lost.
+    /// The last committed offset that the member knew when it lost the partition.
     committed_offset: u64,
     pub(super) processed_offset: u64,
     /// The offset after the batch that the application is still processing.
@@ -70,7 +71,8 @@ impl Member {
 
     /// Skips and commits the processed records of lost partitions that are assigned again.
     pub(super) fn resume_lost(&mut self) {
-        // Without automatic commits, only a commit declares that the records are done with.
+        // Without automatic commits, records count as processed only when the application commits
+        // them. So skip nothing before it does.
         if !self.has_auto_commit() && !self.is_commit_awaited {
             return;
         }
@@ -85,7 +87,8 @@ impl Member {
             let processed = lost.committed_offset..lost.processed_offset;
             let is_within = owned.position().is_some_and(|it| processed.contains(&it));
             if is_within && owned.topic_id == lost.topic_id {
-                // The decoder skips the records below the position that the stream delivers.
+                // The stream still delivers from the old position, but the decoder skips all
+                // records below the cursor.
                 owned.cursor.position = processed.end;
                 owned.processed_offset = processed.end;
                 self.commit_requested = true;
@@ -101,7 +104,8 @@ impl Member {
         }
     }
 
-    /// Returns the error of a commit that has omitted processed records of a lost partition.
+    /// Returns an error if the commit that has just ended could not include some processed records,
+    /// because their partition is lost.
     pub(super) fn take_lost_error(&mut self) -> Option<Error> {
         let is_omitted = |(partition, lost): &(&GroupPartition, &LostPartition)| {
             let owned = self.partitions.get(partition);

@@ -64,8 +64,9 @@ impl Member {
         self.return_paused_records();
     }
 
-    /// Drops the queued records of paused partitions, and moves the broker back to the first of
-    /// them. If they stayed queued, they would hold the credit that the other partitions need.
+    /// Drops the queued records of paused partitions, and seeks back so that the broker sends them
+    /// again later. If they stayed queued, they would hold flow-control credit that the other
+    /// partitions need.
     pub(super) fn return_paused_records(&mut self) {
         let queued = self.queue.iter().filter_map(Queued::partition);
         let paused = queued.filter(|partition| self.paused.contains(partition));
@@ -80,7 +81,8 @@ impl Member {
         }
     }
 
-    /// The pause comes first, so that no records of a paused partition follow its seek.
+    /// Returns the pending pause and seek requests. The pause comes first. Otherwise the broker
+    /// could respond to a seek by sending records of a paused partition.
     pub(super) fn take_pause_and_seeks(&mut self) -> Vec<RequestMessage> {
         let mut messages = Vec::new();
         if std::mem::take(&mut self.pause_update_pending) {
@@ -117,13 +119,14 @@ impl Member {
         };
         owned.seeks_in_flight = owned.seeks_in_flight.saturating_sub(1);
         if owned.seeks_in_flight > 0 || self.seeks.iter().any(|(it, _)| *it == partition) {
-            // A later seek replaces this one.
+            // This response is outdated, because a later seek is pending.
             return;
         }
         owned.is_stopped = false;
         let is_requested = owned.seek.take().is_some();
         if let Some(error) = sought.error {
-            // The broker would continue after the dropped records.
+            // The seek has failed, so the broker would continue after the records that were dropped
+            // for it. A new stream fetches them again.
             self.needs_new_stream |= !owned.is_revoked;
             if is_requested {
                 self.seek_error = Some(error.into());
@@ -136,7 +139,9 @@ impl Member {
         }
     }
 
-    /// A new stream starts at the member's positions, and repeats only the application's seeks.
+    /// Forgets the seeks of the previous stream. A new stream starts at the member's positions,
+    /// which makes the seeks for pauses unnecessary. Only partitions with a seek of the application
+    /// stay stopped, until that seek is repeated.
     pub(super) fn forget_sent_seeks(&mut self) {
         for (partition, owned) in &mut self.partitions {
             let is_unsent = self.seeks.iter().any(|(it, _)| it == partition);

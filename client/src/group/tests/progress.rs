@@ -1,4 +1,5 @@
-//! A slow application advances, and a commit that stores nothing fails.
+//! Tests that a slow application still makes progress, and that a commit reports an error if it
+//! could not store its offsets.
 
 use super::*;
 use crate::group::pace::Pace;

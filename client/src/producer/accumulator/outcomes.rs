@@ -11,7 +11,7 @@ use crate::producer::failures::{Caller, FailedRecords, Report};
 use crate::producer::pending::PendingBatch;
 use crate::producer::queue::Ticket;
 
-/// A flush in progress. It covers the tickets below `before`.
+/// A flush in progress. It waits for the batches whose ticket ids are below `before`.
 #[derive(Debug)]
 pub(in crate::producer) struct Flush {
     caller: Caller,
@@ -53,7 +53,8 @@ impl Accumulator {
         let mut state = self.state();
         let batch = state.pending.get_mut(&ticket.id);
         let batch = batch.expect("a ticket's batch is pending");
-        // Such a producer has stopped, which the holder of a delivery cannot miss.
+        // With `stop_on_failure`, a failure stops the producer. An application that still holds a
+        // delivery of this batch will notice that, so the failure need not be logged.
         let is_known = self.config.stop_on_failure && batch.delivery.has_clones();
         let is_complete = batch.resolve(ticket.records, outcome);
         if !is_complete {
@@ -83,7 +84,7 @@ impl Accumulator {
         count
     }
 
-    /// Ends lingering for all current batches.
+    /// Starts a flush of all current batches, which are then sent without waiting for their linger.
     pub(in crate::producer) fn start_flush(&self) -> Flush {
         let caller = Caller::current();
         let state = &mut *self.state();
@@ -105,7 +106,8 @@ impl Accumulator {
         }
     }
 
-    /// Returns the failures of a flush that has waited. Later flushes do not repeat them.
+    /// Ends a flush after [`Flush::wait`], and returns the failures that it must report. Later
+    /// flushes do not repeat them.
     pub(in crate::producer) fn finish_flush(&self, flush: Flush) -> Report {
         let failures = &mut self.state().failures;
         failures.finish_flush(flush.caller, flush.before);
@@ -121,7 +123,7 @@ impl Accumulator {
 }
 
 impl State {
-    /// The pending batches of the current producer, below a ticket id.
+    /// The current producer's pending batches whose ticket ids are below `before`.
     fn owned_batches(&self, before: u64) -> impl Iterator<Item = &PendingBatch> {
         let batches = self.pending.range(..before).map(|(_, batch)| batch);
         batches.filter(|batch| batch.owner == self.owner)

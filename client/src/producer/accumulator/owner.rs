@@ -9,7 +9,9 @@ use crate::producer::failures::Failures;
 impl Accumulator {
     /// Called when the last clone of the producer is dropped. Buffered records are still sent.
     pub(in crate::producer) fn release(&self) {
-        // A new producer with a name must fence this one, and one that stops must not inherit a stop.
+        // Two kinds of producer cannot be taken over. With a `name`, the next producer must fence
+        // this one. With `stop_on_failure`, the next one must not be stopped by this one's
+        // failures.
         if self.config.name.is_some() || self.config.stop_on_failure {
             return self.close(Error::Closed);
         }
@@ -26,7 +28,8 @@ impl Accumulator {
         self.state().released_at
     }
 
-    /// Returns whether the caller is the new owner. Its flushes ignore the earlier owners' records.
+    /// Hands the accumulator to a new producer, and returns `false` if it is not available for
+    /// that. The new producer's flushes ignore the records of earlier producers.
     pub(in crate::producer) fn take_over(&self) -> bool {
         let state = &mut *self.state();
         if state.released_at.take().is_none() {
@@ -35,7 +38,7 @@ impl Accumulator {
         state.owner += 1;
         state.failures = Failures::default();
         if state.pending.is_empty() {
-            // A new producer sees the topics as they are now.
+            // Look the topics up again, as a producer with a new accumulator would.
             for topic in state.topics.values_mut() {
                 topic.is_fresh = false;
             }
@@ -43,8 +46,8 @@ impl Accumulator {
         true
     }
 
-    /// Closes an empty accumulator that no producer has taken over in time. If that time has not
-    /// ended yet, returns its end.
+    /// Closes the accumulator if it is empty and no producer has taken it over within
+    /// [`PRODUCER_REUSE_TIMEOUT`]. Returns the deadline if that timeout is still running.
     pub(in crate::producer) fn close_if_unused(&self, now: BootTime) -> Option<BootTime> {
         let mut state = self.state();
         let deadline = state.released_at?.after(PRODUCER_REUSE_TIMEOUT);

@@ -15,8 +15,8 @@ const NOT_LOCKED: &str = "RECORD_NOT_LOCKED";
 const ENDED_AT_BROKER: &str = "it expired, its stream ended, or the queue's coordinator moved";
 
 impl State {
-    /// Returns the acknowledgements of the next call. While one is in flight, a few wait for its end
-    /// unless they are `urgent`.
+    /// Returns the acknowledgements for the next call, if one is due. While another call is in
+    /// flight, a new one starts only if `urgent` is set or many acknowledgements are waiting.
     pub(in crate::queue) fn start_call(&mut self, urgent: bool) -> Option<Vec<Pending>> {
         let is_due = urgent
             || self.calls_in_flight == 0
@@ -32,7 +32,7 @@ impl State {
         (!call.is_empty()).then_some(call)
     }
 
-    /// Returns whether an acknowledgement has failed transiently.
+    /// Applies the response to a call. Returns whether an acknowledgement has failed transiently.
     pub(in crate::queue) fn end_call(
         &mut self,
         call: Vec<Pending>,
@@ -83,7 +83,8 @@ impl State {
         }
         let is_lost = error.reason() == NOT_LOCKED;
         if is_lost && pending.message.outcome() != DeliveryOutcome::Return {
-            // A failover of the coordinator ends all locks at once.
+            // The cause may be a failover of the coordinator, which ends all locks at once. So give
+            // up the prefetched jobs too.
             self.return_prefetched();
         }
         match pending.purpose {

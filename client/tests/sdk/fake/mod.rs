@@ -153,7 +153,8 @@ impl FakeBroker {
     /// Starts a broker with a topic `t` of `partitions` partitions.
     pub(crate) async fn start(partitions: usize) -> FakeBroker {
         let state = State {
-            // Another test's broker may take the port of a stopped one, and must not pass for it.
+            // Use a random cluster id. Another test's broker may take the port of a stopped one,
+            // and a client must not mistake it for the same cluster.
             cluster_id: rand::random::<u64>().to_string(),
             brokers: Vec::new(),
             stopped: HashSet::new(),

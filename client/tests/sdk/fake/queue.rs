@@ -17,9 +17,9 @@ pub(crate) struct FakeQueue {
     pub(crate) delivered: i64,
     /// The acknowledgements of each call, in order of arrival.
     pub(crate) calls: Vec<Vec<v1::Acknowledgement>>,
-    /// Each message of a worker fails its stream with the last of these.
+    /// A stack of errors to inject. Each message from a worker pops one, which fails its stream.
     pub(crate) stream_faults: Vec<Status>,
-    /// Each open stream holds a clone.
+    /// Counts the open streams: each holds a clone of this `Arc`.
     streams: Arc<()>,
 }
 
@@ -97,7 +97,7 @@ impl QueueService for Queues {
         }
     }
 
-    /// Has three pages of ten dead letters.
+    /// Simulates a redrive that takes three pages, each with ten dead letters.
     async fn redrive(&self, request: Request<v1::RedriveRequest>) -> Reply<v1::RedriveResponse> {
         let request = request.into_inner();
         let token = Some(request.page_token + "x").filter(|it| it.len() < 3);

@@ -1,4 +1,4 @@
-//! The flush with a deadline.
+//! Tests of `Producer::flush_within`.
 
 use super::*;
 

@@ -1,4 +1,5 @@
-//! Callers, records and partitions do not share each other's failures, and none is lost silently.
+//! Tests that a failure of one caller, record or partition does not affect the others, and that no
+//! failure goes unreported.
 
 use std::process::Command;
 
@@ -176,7 +177,8 @@ fn lose_records() {
     assert!(matches!(send.now_or_never(), Some(Err(Error::Closed))));
 }
 
-/// Runs itself as a child process, which has no `tracing` subscriber.
+/// The test runs itself as a child process, so that it can read the standard error of a program
+/// without a `tracing` subscriber.
 #[test]
 fn failed_and_abandoned_records_are_counted_on_standard_error() {
     const CHILD_ENV: &str = "LOSE_RECORDS";
