@@ -54,7 +54,8 @@ pub struct History {
     pub concurrent_deliveries: usize,
 }
 
-/// Each job is counted in one of the first four fields, or is a violation.
+/// The number of jobs with each result. A job that is counted in none of the first four fields is a
+/// violation.
 #[derive(Debug, Default, PartialEq)]
 pub struct Totals {
     pub confirmed: usize,

@@ -1,4 +1,5 @@
-//! A restore and a quorum recovery keep all that the bucket and the survivor hold.
+//! Tests that a restore from the bucket, or a quorum recovery from a surviving broker, keeps all
+//! the data that the bucket or that broker holds.
 
 mod long;
 mod records;

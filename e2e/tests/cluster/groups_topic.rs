@@ -16,7 +16,8 @@ use crate::lost_markers::{committed_up_to, damage};
 use crate::no_loss::produce;
 use crate::remedies::tier::wait_for_file;
 
-/// Returns names of groups or transactional ids in partition 0 of the groups topic.
+/// Returns two names that map to partition 0 of the groups topic, for use as groups or
+/// transactional ids.
 pub(crate) fn names() -> [String; 2] {
     let is_first = |name: &String| partition_for_key(format!("default/{name}").as_bytes(), 16) == 0;
     let mut names = (0..1_000)

@@ -248,8 +248,8 @@ async fn a_deposed_leader_reports_no_stale_end() {
         "{end:?}, {kcat:?}"
     );
 
-    // Once the others are gone, the broker cannot tell that it was deposed. Like a lone survivor,
-    // it stays readable.
+    // Kill the other brokers. The isolated one then cannot tell that it was deposed, so it must
+    // stay readable, like any lone survivor.
     let logged = brokers[2].log().len();
     brokers[0].kill();
     brokers[1].kill();

@@ -1,4 +1,5 @@
-//! A transaction keeps its outcome when a partition loses its marker.
+//! Tests that a transaction stays committed or aborted even if a partition loses the transaction's
+//! marker.
 
 use std::fs;
 use std::path::Path;
@@ -17,7 +18,7 @@ use crate::no_loss::{produce, wait_for_isr};
 enum Next {
     Transaction,
     NewInstance,
-    /// The partition gets only the marker.
+    /// A transaction that writes no record to the partition, which therefore gets only its marker.
     EmptyTransaction,
     Nothing,
 }
@@ -172,7 +173,8 @@ async fn damaged_markers_change_no_outcome() {
     brokers[0].stop();
     damage(&replica, BatchHeader::is_marker);
     brokers[0].restart();
-    // The recovery from this crash rebuilds the producers' state, and misses the damaged markers.
+    // Crash the broker. Its recovery rebuilds the producers' state from the log, in which it cannot
+    // read the damaged markers.
     produce(&brokers[0], "plain", 1, "");
     brokers[0].kill();
     brokers[0].restart();

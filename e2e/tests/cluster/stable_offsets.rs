@@ -1,5 +1,6 @@
-//! An exactly-once job rewinds to the stable offsets that its coordinator reports. A deposed
-//! coordinator's offsets may be outdated, so one that may be deposed must report none.
+//! An exactly-once job rewinds to the stable offsets that its coordinator reports. The offsets of a
+//! deposed coordinator may be outdated. So a coordinator that may have been deposed must not report
+//! any.
 
 use headwater_wait::observe;
 use kafka_protocol::ResponseError;
@@ -23,7 +24,8 @@ async fn stable_offset(port: u16, group: &str) -> Result<i64, ResponseError> {
         let mut stream = TcpStream::connect(("127.0.0.1", port)).await.ok()?;
         kafka::call(&mut stream, 7, &request).await.ok()
     };
-    // An isolated broker closes its connections after a while.
+    // Treat a failed call as a retriable error, because an isolated broker closes its connections
+    // after a while.
     let response = call.await.ok_or(ResponseError::NetworkException)?;
     let check = |code| ResponseError::try_from_code(code).map_or(Ok(()), Err);
     check(response.error_code)?;

@@ -1,4 +1,5 @@
-//! The console rejects changes that would conflict with a resource, with another change, or with their own form.
+//! Tests that the console rejects a change that conflicts with a Kubernetes resource, with a
+//! concurrent change, or with another field of the same form.
 
 use headwater_e2e::{Broker, start_cluster};
 

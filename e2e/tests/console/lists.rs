@@ -1,4 +1,4 @@
-//! A sorted list covers all pages.
+//! Tests that the console sorts a list across all its pages, and not only within one.
 
 use futures::future::join_all;
 use headwater_client::types::TopicConfig;

@@ -1,4 +1,5 @@
-//! Each transfer between three racks is counted once, under its cause, and the overview adds them up.
+//! Tests that traffic between three racks is counted exactly once, under the right cause, and that
+//! the console's overview shows the total.
 
 use headwater_client::{
     Client, ClientConfig, Position, ProducerConfig, ProducerRecord, TransactionConfig,
@@ -52,7 +53,8 @@ async fn bytes_between_zones_are_counted_once_by_cause() {
     let value = "x".repeat(VALUE_BYTES);
     let record = || ProducerRecord::new("t", value.clone());
 
-    // A rack alone does not change the partitioner, so one of the two batches goes to another rack.
+    // The producer has a rack but is not rack-aware. So it uses both partitions, and one of the two
+    // batches goes to another rack.
     let client = client_in(first, "a").await;
     let producer = client.producer(ProducerConfig::new()).unwrap();
     for _ in 0..2 {

@@ -1,4 +1,5 @@
-//! Every client reads a compacted topic from the tier, across fillers and filtered batches.
+//! Tests that every client can read a compacted topic from the tier. Its log has fillers, which
+//! stand for removed offsets, and batches that have lost some records.
 
 use std::collections::BTreeSet;
 

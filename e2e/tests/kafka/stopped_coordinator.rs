@@ -53,7 +53,7 @@ async fn continues_after(stop: fn(&mut Broker)) {
     transact(&mut job, 0).await;
 
     stop(&mut cluster.brokers[coordinator as usize - 1]);
-    // The broker stays down, so a job that waits for it never finishes.
+    // The stopped coordinator stays down. So the job finishes only if it finds the new one.
     transact(&mut job, 1).await;
     WAIT.until("the offset is committed", async || {
         let offsets = admin.group_offsets(SOURCE).await;

@@ -52,7 +52,7 @@ fn start_kafka(jars: &str, nodes: usize, properties: impl Fn(&str) -> String) ->
     })
 }
 
-/// Runs a planned promotion, once nothing blocks it.
+/// Waits until no check blocks a planned promotion, and then runs it.
 fn promote(broker: &Broker) {
     broker.run("mirror verify old");
     WAIT.until_blocking("nothing blocks the promotion", || {

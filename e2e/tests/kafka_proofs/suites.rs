@@ -34,7 +34,7 @@ const MISSING_TOPIC_TESTS: [&str; 4] = [
     "0107",
     "0111",
 ];
-/// librdkafka's tests of share groups that use real brokers.
+/// The numbers of librdkafka's share group tests that run against real brokers.
 const SHARE_TESTS: [&str; 14] = [
     "0170", "0171", "0172", "0173", "0174", "0175", "0176", "0177", "0178", "0179", "0180", "0181",
     "0184", "0185",
@@ -143,7 +143,8 @@ fn librdkafka_tests() -> BTreeSet<String> {
     let mut tests: BTreeSet<String> = entries
         .filter(|entry| !is_flagged(entry) && !entry.contains("_mock,"))
         .map(|entry| entry[..4].to_owned())
-        // The tests from 0155 on are in `SHARE_TESTS`, are manual, or use a mock broker.
+        // Leave out the tests from 0155 on. Each is either in `SHARE_TESTS`, or is manual, or uses
+        // a mock broker.
         .filter(|number| number.as_str() < "0155")
         .collect();
     for test in [

@@ -14,7 +14,7 @@ use crate::state::{Fixture, State};
 const MEMBER: &str = "first-member";
 const FINAL_EPOCH: i64 = -1;
 const RELEASE: i64 = 2;
-/// The end of the batch that every new topic has.
+/// The offset after the one batch that the harness writes to every new topic.
 const FIRST_BATCH_END: i64 = 3;
 /// Kafka's minimum of `share.partition.max.record.locks`.
 const LOCKS_MIN: i64 = 100;

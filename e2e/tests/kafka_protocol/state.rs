@@ -30,7 +30,7 @@ pub(crate) enum State {
     CompactedTopic,
     /// The same with `message.timestamp.type=LogAppendTime`.
     AppendTimeTopic,
-    /// The same with `max.decompressed.message.bytes=1000`.
+    /// Like `OwnTopic`, with `max.decompressed.message.bytes=1000`.
     SmallRecordsTopic,
     /// A group that does not exist, but has settings for its session timeout and heartbeat
     /// interval.
@@ -47,7 +47,7 @@ pub(crate) enum State {
     PlainHandshake,
     /// The same after a handshake for SCRAM-SHA-256.
     ScramHandshake,
-    /// The same after a login.
+    /// Like `NewConnection`, after a login.
     LoggedIn,
     MissingGroup,
     /// A group that has never had a member. Like all the group states below, it has a committed
@@ -83,7 +83,8 @@ pub(crate) enum State {
     ShareSession,
     /// Like `ShareSession`, after those offsets were released.
     ReleasedShareSession,
-    /// The session holds 100 offsets from 3 on, which is the group's limit. More follow.
+    /// The session holds 100 offsets, starting at 3, which is the most that the group may lock. The
+    /// partition has further records.
     FullShareSession,
     /// The session holds the offsets 3 to 5, and the group has a dead-letter topic.
     DeadLetterShareSession,

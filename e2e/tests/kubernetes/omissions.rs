@@ -1,11 +1,12 @@
-//! An omitted field deletes no records.
+//! Tests that omitting a field from a resource never causes records to be deleted.
 
 use headwater_crds::{Cluster, Reason, Topic};
 use headwater_e2e::kubernetes::{HasConditions, Kubernetes, NAMESPACE, cluster, produce, topic};
 use headwater_e2e::{headwater, read_all};
 use k8s_openapi::api::core::v1::Pod;
 
-/// Applies a resource, and expects that its first status asks for `value`.
+/// Applies a resource that omits a field. Expects its first status to report the field as required,
+/// and to suggest `value`.
 async fn expect_required<K: HasConditions>(
     kube: &Kubernetes,
     name: &str,

@@ -36,7 +36,8 @@ async fn the_production_manifest_becomes_ready_with_zones_tier_security_and_aler
     let outcome = AssertUnwindSafe(follow_page(&kube, directory.path()))
         .catch_unwind()
         .await;
-    // The page's values would make the operator reject the Clusters of later tests.
+    // Always clean up. With the page's chart values still installed, the operator would reject the
+    // Clusters of later tests.
     clean_up(&kube, directory.path()).await;
     if let Err(panic) = outcome {
         std::panic::resume_unwind(panic);
@@ -83,7 +84,8 @@ async fn follow_page(kube: &Kubernetes, directory: &Path) {
         .await;
 }
 
-/// Stands in for the Prometheus Operator, whose kinds the chart's monitors and alerts have.
+/// Defines the Prometheus Operator's CRDs, which the chart's monitors and alerts need. That
+/// operator itself is not installed.
 fn create_monitoring_kinds(directory: &Path) {
     let definitions = MONITORING_KINDS.map(|kind| {
         let plural = format!("{}s", kind.to_lowercase());
@@ -110,8 +112,8 @@ fn create_monitoring_kinds(directory: &Path) {
     );
 }
 
-/// Writes the reader's files. Only the image, the sizes and the bucket's location differ from the
-/// examples.
+/// Writes the files that a reader of the page would have. Only the image, the sizes and the
+/// bucket's location differ from the examples.
 fn write_files(directory: &Path, storage: &ObjectStorage) {
     let write = |name: &str, text: &str| fs::write(directory.join(name), text).unwrap();
     std::os::unix::fs::symlink(repository().join("charts"), directory.join("charts")).unwrap();

@@ -8,7 +8,8 @@ use headwater_wait::observe;
 use crate::driver::{Driver, Events, Sdk};
 use crate::{Site, WAIT};
 
-/// A running driver, whose group and topic have the SDK's name.
+/// A group member, which is a running driver process. Its group and its topic are named after the
+/// SDK.
 struct Member {
     sdk: Sdk,
     events: Events,
@@ -16,7 +17,8 @@ struct Member {
 }
 
 impl Member {
-    /// `rest` follows the group and the topic in the driver's arguments.
+    /// Starts a member for each SDK. `rest` holds the driver's arguments after the group and the
+    /// topic.
     fn start_all(site: &Site, command: &str, rest: &str) -> Vec<Member> {
         let start = |sdk: Sdk| {
             let events = Events::default();
@@ -78,7 +80,8 @@ async fn a_batch_that_outlasts_the_processing_timeout_still_advances_the_group()
     let site = Site::start();
     site.create_topics("--partitions 1");
     produce(&site, 0, &numbers(COUNT)).await;
-    // The first batch holds all records, and takes twice the timeout.
+    // The first batch holds all records. At 50 ms each, it takes twice the processing timeout of 3
+    // s.
     let members = Member::start_all(&site, "slow", "50 3000");
     for member in &members {
         member.wait_for("record", COUNT).await;

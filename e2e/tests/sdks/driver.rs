@@ -1,4 +1,5 @@
-//! Runs an SDK's driver, and collects its events. `sdk/README.md` describes the protocol.
+//! Runs an SDK's driver, a program that uses the SDK as the test commands, and collects the events
+//! that it prints. `sdk/README.md` describes the protocol.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader};
@@ -28,7 +29,7 @@ impl Sdk {
         Sdk::TypeScript,
     ];
 
-    /// Returns all, unless `HEADWATER_SDKS` lists some of their names.
+    /// Returns the SDKs to test: those named in `HEADWATER_SDKS`, or else all.
     pub(crate) fn selected() -> Vec<Sdk> {
         let Ok(names) = std::env::var("HEADWATER_SDKS") else {
             return Sdk::ALL.into();
@@ -57,7 +58,7 @@ impl Sdk {
         }
     }
 
-    /// The name of its topic and of its group.
+    /// The SDK's name, which the tests also use for its topic and its group.
     pub(crate) fn name(self) -> String {
         format!("{self:?}").to_lowercase()
     }
@@ -133,7 +134,7 @@ pub(crate) struct Driver {
 }
 
 impl Driver {
-    /// Arguments are separated by spaces.
+    /// Starts an SDK's driver with the space-separated `arguments`.
     pub(crate) fn start(sdk: Sdk, site: &Site, arguments: &str, events: &Events) -> Driver {
         let mut command = sdk.command(site);
         command
@@ -167,7 +168,7 @@ impl Driver {
         events
     }
 
-    /// Asks the driver to finish.
+    /// Closes the driver's standard input, which asks it to finish.
     pub(crate) fn close_input(&mut self) {
         drop(self.process.take_stdin());
     }

@@ -25,14 +25,15 @@ use self::workload::{Workload, read_log};
 const USER: &str = "app";
 const TIMEOUT: Duration = Duration::from_secs(150);
 const WAIT: Wait = Wait::up_to(TIMEOUT).every_ms(250);
-/// More than the keys of a driver, so that each partition gets some.
+/// The number of new records that counts as progress. It exceeds the number of keys that a driver
+/// uses, so each partition gets some.
 const PROGRESS_RECORDS: usize = 100;
 
 struct Site {
     cluster: AuthenticatedCluster,
     /// The clients' rack. Only the last broker is in it, and their endpoint omits that broker.
     rack: Option<&'static str>,
-    /// Programs that replace the `driver` of a language, by its directory.
+    /// Programs to run instead of an SDK's usual `driver`, by the SDK's directory.
     drivers: BTreeMap<&'static str, PathBuf>,
 }
 
@@ -46,7 +47,8 @@ impl Site {
         Site::on(AuthenticatedCluster::start(settings), racks[2])
     }
 
-    /// Writes the files of a User's Secret.
+    /// Creates the users on `cluster`, and writes the clients' login files as they are in the
+    /// Secret of a User resource.
     fn on(cluster: AuthenticatedCluster, rack: Option<&'static str>) -> Site {
         cluster.create_user("checker", "password", "--role admin --all");
         cluster.create_user(USER, "first password", "--role admin --all");
@@ -147,7 +149,7 @@ async fn no_sdk_loses_duplicates_or_skips_a_record() {
     workloads.iter_mut().for_each(|it| it.start(&site));
     wait_for_progress(&workloads, 3, "at the start").await;
 
-    // Each broker in turn, because the suite does not know which one a client uses.
+    // Kill each broker in turn, because the test does not know which one a client is connected to.
     for broker in 0..3 {
         site.cluster.brokers[broker].kill();
         wait_for_progress(&workloads, 3, "after a kill").await;
@@ -171,7 +173,8 @@ async fn no_sdk_loses_duplicates_or_skips_a_record() {
         .administer(&format!("user delete {USER} --yes"));
     for workload in &mut workloads {
         let errors = workload.wait_for_failures();
-        // A call in flight finds that its session has ended, or ends without a response.
+        // A call that was in flight may fail because its session has ended, or may get no response
+        // at all.
         let reasons = ["LOGIN_FAILED", "SESSION_ENDED", "OUTCOME_UNKNOWN"];
         let is_about_login = |it: &String| reasons.iter().any(|reason| it.ends_with(reason));
         assert!(

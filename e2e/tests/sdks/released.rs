@@ -1,4 +1,5 @@
-//! Programs, SDKs and brokers of `17bcac56`, each combined with today's others.
+//! Compatibility with release `17bcac56`. Its applications, SDKs and brokers are each tested with
+//! the current versions of the other two.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -63,7 +64,7 @@ async fn todays_sdks_work_with_the_released_broker() {
     check(Site::on(cluster, None)).await;
 }
 
-/// The command line is a program on the Rust SDK.
+/// The CLI is built on the Rust SDK, so this also tests the released Rust SDK.
 #[test]
 #[ignore = "needs Git, and a build of the released commit"]
 fn the_released_command_line_works_with_todays_broker() {

@@ -1,4 +1,4 @@
-//! README's `docker run` line, without Docker.
+//! Tests the `docker run` command in the README, without using Docker.
 
 use std::process::Command;
 use std::time::Duration;

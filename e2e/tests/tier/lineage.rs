@@ -18,7 +18,8 @@ impl Site {
         format!("fs://{}/bucket", self.0.path().display())
     }
 
-    /// Starts a broker, and creates a topic with the name of its directory.
+    /// Starts a broker in the data directory `name`, and creates a topic that is also called
+    /// `name`.
     async fn start(&self, name: &str) -> Broker {
         let broker = Broker::start_with(BrokerOptions {
             data_dir: Some(self.0.path().join(name)),

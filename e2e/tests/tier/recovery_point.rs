@@ -82,7 +82,8 @@ async fn idle_partitions_meet_the_recovery_point() {
                         })
                     });
             });
-            // Spreads the records over all phases of the broker's timers.
+            // Stagger the partitions' records, so that they arrive at different points in the
+            // cycles of the broker's timers.
             std::thread::sleep(RECOVERY_POINT / PARTITIONS as u32);
         }
     });

@@ -1,4 +1,5 @@
-//! A member of a classic group, which makes the same facade calls as the Kafka listener.
+//! A test member of a classic group. It calls the broker's facade directly, as the Kafka listener
+//! would.
 
 use std::sync::Arc;
 

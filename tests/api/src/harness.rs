@@ -103,8 +103,8 @@ impl Harness {
         let topic = v1::Topic {
             name: name.to_owned(),
             partitions,
-            // If this broker forwards, use one replica, as a single broker would. Otherwise 0
-            // selects the default.
+            // If this broker forwards, use one replica, as a single broker would. Otherwise pass 0,
+            // which selects the default.
             replication_factor: self.leader.is_some().into(),
             config: Some(config),
             ..v1::Topic::default()

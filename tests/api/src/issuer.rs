@@ -1,4 +1,4 @@
-//! The token issuer `corp`.
+//! A token issuer for tests, named `corp`.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

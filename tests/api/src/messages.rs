@@ -1,4 +1,4 @@
-//! Builds and reads the most common messages.
+//! Helpers that build and read the most common gRPC messages.
 
 use bytes::Bytes;
 use headwater_proto::v1;

@@ -1,4 +1,4 @@
-//! A broker's metrics.
+//! Helpers that read a broker's metrics.
 
 use headwater_wait::Wait;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

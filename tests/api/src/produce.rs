@@ -1,4 +1,4 @@
-//! Produce streams.
+//! Helpers for gRPC produce streams.
 
 use headwater_proto::v1;
 use headwater_proto::v1::produce_stream_request::Message as ClientMessage;

@@ -80,7 +80,7 @@ impl Harness {
             .collect()
     }
 
-    /// Ends the next `count` deliveries with this outcome.
+    /// Pulls the next `count` deliveries, and acknowledges them with this outcome.
     pub async fn process(
         &self,
         queue: &str,

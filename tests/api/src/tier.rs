@@ -122,8 +122,9 @@ impl Harness {
         self.settle_if(topic, |_| true).await
     }
 
-    /// Creates a control topic, waits until it is in the tier, and returns its id. By then, any
-    /// upload of another topic that was due earlier has had its turn.
+    /// Creates and fills a topic named `control`, waits until it is in the tier, and returns its
+    /// id. Use it to show that another topic is not uploaded: an upload that was due earlier would
+    /// have run by then.
     pub async fn tier_control_topic(&mut self) -> String {
         let topic = self.create_with("control", 1, small_segments()).await;
         self.fill("control", 0, 0..100).await;

@@ -27,7 +27,8 @@ pub struct BrokerOptions {
     /// A command that runs the broker, such as `taskset --cpu-list 0`. The broker's path and
     /// arguments are appended. It must exec the broker, so that signals reach it.
     pub wrapper: Vec<String>,
-    /// The base of relative paths in the settings. Defaults to that of the test.
+    /// The directory against which relative paths in the settings are resolved. Defaults to the
+    /// test's working directory.
     pub working_dir: Option<PathBuf>,
     /// An earlier build of `headwater-broker`, which runs until [`BrokerProcess::upgrade`].
     pub program: Option<PathBuf>,

@@ -44,7 +44,8 @@ impl Blocks {
             if let Some(port) = self.unused.find(is_free) {
                 return port;
             }
-            // A random order avoids the ports to which an earlier test's clients may still connect.
+            // Try the blocks in random order. That makes it unlikely to reuse the ports of an
+            // earlier test, to which its clients may still connect.
             let mut firsts = Vec::from_iter(PORTS.step_by(BLOCK_SIZE.into()));
             firsts.sort_by_cached_key(|_| rand::random::<u32>());
             let claim =

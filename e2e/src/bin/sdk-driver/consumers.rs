@@ -1,4 +1,4 @@
-//! The commands that check what a group commits.
+//! The driver's commands for tests of what a consumer group commits.
 
 use std::fmt;
 use std::pin::pin;
@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use crate::{end_of_input, print_record};
 
-/// The error of the handler of `each`.
+/// The error that the driver's handler returns to `GroupConsumer::each` to simulate a failure.
 #[derive(Debug)]
 pub(crate) struct HandlerFailure;
 

@@ -1,4 +1,4 @@
-//! The commands that check the outcome of each record.
+//! The driver's commands for tests of the outcome that a producer reports for each record.
 
 use anyhow::Result;
 use futures::future::try_join_all;
@@ -58,7 +58,8 @@ pub(crate) async fn mixed(client: &Client, topic: &str, count: usize) -> Result<
     Ok(())
 }
 
-/// A Rust client has no `close`, so this awaits the deliveries at the end.
+/// Creates a new producer for each record. A Rust client has no `close` that would flush them all,
+/// so this awaits the deliveries at the end.
 pub(crate) async fn idiom(client: &Client, topic: &str, count: usize) -> Result<()> {
     let mut deliveries = Vec::new();
     for number in 0..count {

@@ -1,4 +1,5 @@
-//! Seeded drills: random work, then a disaster. `HEADWATER_DRILLS` sets their number.
+//! Disaster drills. Each runs a random workload from a seed, and then destroys the cluster and
+//! recovers it. `HEADWATER_DRILLS` sets the number of drills.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -28,7 +29,8 @@ enum Disaster {
 /// Everything that had been acknowledged by some time.
 #[derive(Clone, Default)]
 struct Acknowledged {
-    /// Each topic holds the numbers from 0 up to its count.
+    /// The number of acknowledged records in each topic. Their values are the numbers from 0 up to
+    /// that count.
     counts: BTreeMap<String, u64>,
     configs: BTreeMap<String, TopicConfig>,
     copied: u64,
@@ -154,8 +156,8 @@ async fn check_records(site: &Site, expected: &Acknowledged) {
     assert!(!output.contains(&ABORTED));
 }
 
-/// Lets the copy job finish. Checks that each input record has an output, and returns the number of
-/// those that have two.
+/// Lets the copy job finish. Checks that each input record has an output record, and returns the
+/// number of input records that were copied twice.
 async fn finish_job(site: &Site) -> usize {
     let client = site.client().await;
     let input = numbers(&client, "in").await;

@@ -93,7 +93,7 @@ impl Site {
         WAIT.until_blocking(awaited, || observe(self.preview_restore(), &condition));
     }
 
-    /// Loses all brokers, and starts one from the bucket. Returns the report.
+    /// Destroys all brokers, and restores one from the bucket. Returns the report of the restore.
     pub(super) fn restore(&mut self, options: &[&str]) -> Value {
         self.brokers.clear();
         let data_dir = tempfile::tempdir_in(&self.directory).unwrap().keep();
@@ -106,7 +106,8 @@ impl Site {
         report
     }
 
-    /// Loses all running brokers, and starts from the disk of a stopped one. Returns the plan.
+    /// Destroys all running brokers, and recovers the cluster from the disk of `survivor`, which is
+    /// stopped. Returns the recovery plan.
     pub(super) fn recover(&mut self, mut survivor: Broker) -> Value {
         self.brokers.clear();
         let url = bucket_url(self.directory.path());

@@ -21,7 +21,8 @@ const TOPICS: [(&str, &str); 4] = [
     ("tier-compaction", "--cleanup-policy compact"),
 ];
 
-/// Returns `None` if retention overtakes the read.
+/// Counts a topic's records. Returns `None` if the read fails, which happens if retention deletes
+/// records while they are being read.
 fn record_count(broker: &Broker, topic: &str) -> Option<usize> {
     let read = headwater(&broker.endpoint(), &["consume", topic]);
     let count = String::from_utf8_lossy(&read.stdout).lines().count();

@@ -69,7 +69,8 @@ async fn the_transaction_that_blocks_readers_is_aborted() {
     let client = broker.client().await;
     let mut producer = client.transactional_producer(config).await.unwrap();
     let mut transaction = producer.begin().await.unwrap();
-    // More than one batch, so that records are stored before the commit.
+    // Send more than fits into one batch, so that some records are stored while the transaction is
+    // still open.
     for _ in 0..3 {
         let record = ProducerRecord::new("t", vec![b'x'; 400 << 10]);
         transaction.send(record).await.unwrap();

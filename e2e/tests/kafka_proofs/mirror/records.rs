@@ -89,7 +89,8 @@ fn check(mut kafka: ApacheKafka, brokers: &mut [Broker], new: &str) {
         "",
     );
     assert!((1..all.lines().count()).contains(&committed));
-    // New records continue at the source's end, also after a marker.
+    // A new record must get the same offset in both clusters, even if the log ends with a
+    // transaction marker.
     let [source, copy] = [old, new].map(|bootstrap| {
         kcat(
             bootstrap,

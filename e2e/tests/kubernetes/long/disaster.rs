@@ -85,7 +85,7 @@ async fn produce_until_down(
     acknowledged
 }
 
-/// Starts to delete a namespace, and gives its brokers no time to upload.
+/// Starts to delete a namespace, without giving its brokers time for a last upload to the tier.
 fn destroy(namespace: &str) {
     kubectl(&["delete", "namespace", namespace, "--wait=false"]).expect_success();
     kubectl(&[

@@ -1,4 +1,5 @@
-//! The same manifest, as if kept in Git, is applied again each time that its cluster is lost.
+//! Tests of losing a cluster several times, and each time applying the same manifest again, as a
+//! user who keeps it in Git would.
 
 use headwater_crds::{Cluster, ClusterStatus, Reason, Topic};
 use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, produce, topic};

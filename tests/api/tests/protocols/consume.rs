@@ -512,7 +512,7 @@ async fn unread_decoded_batches_hold_memory_and_their_oldest_reader_yields_it() 
         (BATCH_BYTES..BATCH_BYTES + MIB).contains(&held)
     })
     .await;
-    // The budget holds two such responses.
+    // The memory budget has room for two such responses, so a third must wait.
     let second = partly_read_subscription(&harness, "zeros").await;
     let mut third = slow_subscriber(&harness, "zeros").await;
     let waits = tokio::time::timeout(Duration::from_secs(2), third.next()).await;

@@ -78,7 +78,9 @@ async fn the_broker_parses_every_field_of_every_request() {
             .as_object()
             .unwrap()
         {
-            // The error names the first bad field, and the unknown one keeps the call from running.
+            // Add the unknown field `zzz`, so that the call is rejected and never runs. The error
+            // names the first bad field, so an error about `zzz` shows that the field before it was
+            // accepted.
             let body = format!(r#"{{"{name}": {}, "zzz": 1}}"#, description.sample(field));
             let (status, text) = post(&harness, method, &[], &body).await;
             assert_eq!(status, 400, "{method} {body}: {text}");

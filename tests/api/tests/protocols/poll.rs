@@ -1,4 +1,4 @@
-//! `Poll`.
+//! Tests of the RPC `Poll`, with which a group member consumes through unary calls.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ direct_and_forwarded!(
 
 const WAIT: Wait = Wait::up_to(Duration::from_secs(60));
 
-/// A member's next request.
+/// A group member, represented by the request that it will send next.
 #[derive(Clone)]
 struct Member(v1::PollRequest);
 
@@ -85,7 +85,8 @@ async fn a_repeated_poll_skips_nothing_and_only_the_next_one_commits(mut harness
         assert_eq!(member.values(&harness).await, expected);
     }
     let harness = harness.restart(&[]).await;
-    // The process crashed before it had processed the second response.
+    // Act as a member that crashed before it had processed the second response. It must receive
+    // those records again.
     let mut restarted = Member::new("one");
     assert_eq!(restarted.values(&harness).await, ["c", "d", "e"]);
     restarted.leave(&harness).await;

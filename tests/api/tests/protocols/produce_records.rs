@@ -1,4 +1,4 @@
-//! `ProduceRecords`.
+//! Tests of the unary RPC `ProduceRecords`.
 
 use std::collections::BTreeSet;
 

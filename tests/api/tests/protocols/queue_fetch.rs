@@ -1,4 +1,4 @@
-//! The reads behind a queue's deliveries. The queue `q` reads the topic `t`.
+//! Tests of how a queue reads the records that it delivers. The queue `q` reads the topic `t`.
 
 mod dead_letters;
 mod failover;

@@ -171,7 +171,7 @@ async fn a_broker_with_diverged_metadata_reports_it_and_takes_the_leaders() {
     );
     wait_for_partitions(&brokers[2], "kept", |partition| partition.isr.len() == 3).await;
 
-    // The remedy is a restart.
+    // The finding's remedy is a restart. Check that it ends the divergence.
     let brokers = start(crate::repair::stop(brokers).await).await;
     assert_eq!(brokers[2].broker.metadata().quorum().divergence, None);
 }

@@ -1,4 +1,5 @@
-//! No argument is ignored or reinterpreted silently, and printed values are valid arguments.
+//! Tests that the CLI never silently ignores or reinterprets an argument, and that it accepts the
+//! values that it prints.
 
 use headwater_test_support::cli::{Broker, Shell};
 use serde_json::Value;

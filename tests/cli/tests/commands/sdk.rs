@@ -1,4 +1,4 @@
-//! The Rust SDK against the real broker that its own fixture starts.
+//! Tests of the Rust SDK against a real broker, which the SDK's `TestBroker` starts.
 
 mod batches;
 mod each;

@@ -1,5 +1,6 @@
-//! Everyday tasks, typed as users of rpk, kcat and Kafka's tools type them. Each works, or its
-//! message names the command that does.
+//! Everyday tasks, numbered in the comments below. Each is first tried as a user of rpk, kcat or
+//! Kafka's tools would type it. That must either work, or print a message that names the right
+//! command.
 
 use headwater_client::{Client, ClientConfig, Position, ProducerRecord, TransactionConfig};
 use headwater_test_support::cli::{AuthenticatedBroker, Broker, Cluster, Shell, choose_ports};

@@ -1,4 +1,5 @@
-//! A topic's replication transport, which the API keeps beside its other settings.
+//! Tests of the topic setting for the replication transport. The API keeps it in a separate message
+//! from the other settings.
 
 use headwater_test_support::cli::Broker;
 use serde_json::{Value, json};

@@ -9,12 +9,13 @@ use super::{Broker, Shell};
 pub struct Pair {
     pub primary: Broker,
     _standby: Broker,
-    /// Connects to the standby by default.
+    /// A shell in which the CLI connects to the standby by default.
     pub sh: Shell,
 }
 
 impl Pair {
-    /// The primary has 100 records in `orders`, of which the group `billing` has read 40.
+    /// Starts both brokers. The primary has 100 records in `orders`, of which the group `billing`
+    /// has read 40.
     pub fn start() -> Pair {
         let primary = Broker::start();
         let standby = Broker::start();

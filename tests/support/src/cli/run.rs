@@ -17,7 +17,7 @@ pub struct Run {
 /// file name is `headwater`, so its directory can be used as `PATH`.
 pub fn program_path() -> &'static Path {
     static PATH: LazyLock<PathBuf> = LazyLock::new(|| {
-        // <profile>/deps/<test program>-<hash>
+        // The test program's path is `<profile>/deps/<test program>-<hash>`.
         let test = std::env::current_exe().expect("this program has a path");
         let profile = test
             .ancestors()

@@ -4,7 +4,7 @@ use std::process::{Command, Stdio};
 
 use super::{Run, program_path, run_to_completion};
 
-/// Runs lines in a directory of its own, with `headwater` in the path.
+/// Runs shell command lines in a directory of its own, with `headwater` in `PATH`.
 pub struct Shell {
     dir: tempfile::TempDir,
     endpoint: String,
@@ -48,7 +48,7 @@ impl Shell {
         self.run(line).exits(code).stderr_contains(expected)
     }
 
-    /// Writes the numbers from 0 to the file `numbers`.
+    /// Writes the first `count` numbers, starting at 0, to the file `numbers`.
     pub fn write_numbers(&self, count: u32) {
         let lines: String = (0..count).map(|it| it.to_string() + "\n").collect();
         std::fs::write(self.dir.path().join("numbers"), lines).unwrap();

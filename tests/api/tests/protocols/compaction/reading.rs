@@ -21,10 +21,12 @@ const QUICK: [(&str, &str); 2] = [
 /// The offsets whose records outlive compaction.
 const LIVE: [i64; 7] = [10, 21, 22, 25, 30, 31, 32];
 
-/// The offsets of the produced batches. They become a filler, two filtered batches and a dense batch.
+/// The offsets of the produced batches. Compaction removes the first entirely, removes some records
+/// of the next two, and leaves the last intact.
 const BATCHES: [Range<i64>; 4] = [0..10, 10..20, 20..30, 30..33];
 
-/// These records become a filler. Their marker ends the log.
+/// The offsets of an aborted transaction. Compaction removes its records, and its marker is the
+/// last entry of the log.
 const ABORTED: Range<i64> = 33..39;
 
 const END: i64 = 40;

@@ -1,4 +1,5 @@
-//! Fetch responses have only batches that Kafka sends, and let every consumer advance.
+//! Tests that fetch responses contain only kinds of batches that Kafka itself sends, and that every
+//! consumer can advance past offsets without records.
 
 use std::time::{Duration, Instant};
 

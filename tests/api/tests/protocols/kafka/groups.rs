@@ -1,4 +1,5 @@
-//! Settings, members and abandoned topics of groups. Expected values are the responses of Kafka 4.4.0.
+//! Tests of groups' settings, of their members, and of topics that they no longer subscribe to.
+//! Expected values are the responses of Kafka 4.4.0.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The groups topic under the name `__consumer_offsets`.
+//! Kafka clients see the internal topic that stores groups under the name `__consumer_offsets`.
 
 use headwater_api_tests::kafka::{share_fetch, use_topic_id};
 use kafka_protocol::messages::create_acls_request::AclCreation;

@@ -1,4 +1,4 @@
-//! The append of dead letters.
+//! Tests of how a queue writes its dead letters.
 
 use headwater_api_tests::cluster::log_file;
 use headwater_api_tests::queues::dead_letters_in;

@@ -31,7 +31,8 @@ async fn a_successor_delivers_only_the_unfinished_records() {
     let (held, accepted): (Vec<_>, Vec<_>) =
         deliveries.partition(|it| it.record.as_ref().unwrap().offset == 0);
     brokers[1].finish(&accepted, Accept).await;
-    // Both fetches wait during the failover. The offline partition of `single` does not stop them.
+    // Both pulls keep waiting during the failover, although the partition of the topic `single`
+    // goes offline.
     let (first, second, result) = tokio::join!(
         brokers[0].pull("q", 1),
         brokers[1].pull("q", 2),

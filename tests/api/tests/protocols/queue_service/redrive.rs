@@ -1,4 +1,4 @@
-//! `Redrive`.
+//! Tests of the RPC `Redrive`, which appends dead letters to their topics again.
 
 use super::*;
 

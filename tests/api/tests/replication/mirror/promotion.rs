@@ -1,4 +1,5 @@
-//! The cutover, the failover, and the way back.
+//! Tests of promoting a mirror: a planned cutover, a failover, and mirroring back to the old
+//! cluster.
 
 use super::*;
 
@@ -161,7 +162,8 @@ async fn an_adoption_is_reported_until_it_is_rejected_or_complete() {
         source.create(topic, 1).await;
         copy.create(topic, 1).await;
     }
-    // The adoption waits for the end of this transaction.
+    // A mirror adopts an existing local topic only after its open transactions have ended. Open
+    // one, to keep the adoption of `t` in progress.
     let mut till = Till::start(&copy, "till").await;
     till.send(0, "own").await.unwrap();
     copy.set_read_only(true).await.unwrap();

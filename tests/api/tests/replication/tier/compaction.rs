@@ -142,7 +142,7 @@ async fn wait_for_records(harness: &mut Harness, expected: &Records) {
     .await;
 }
 
-/// Returns the records `range` of [`overwrite`].
+/// Returns the records that [`overwrite`] writes for the numbers in `range`.
 fn latest(range: std::ops::Range<usize>) -> Records {
     let record = |n| (key(n), vec![(n as i64, Some(value(n).into()))]);
     range.map(record).collect()

@@ -64,7 +64,7 @@ async fn a_paused_partition_delivers_no_prefetched_record_and_skips_none() {
     let mut consumer = group(&client).build().await.unwrap();
     assert_eq!(next_offset(&mut consumer).await, (0, 0));
     produce(&client, 0, 1).await;
-    // A round trip on the stream, during which the record arrives.
+    // Make a round trip on the stream, so that the new record is prefetched before the pause.
     consumer.commit().await.unwrap();
     consumer.pause(vec![GroupPartition {
         topic: "default/orders".into(),

@@ -17,7 +17,7 @@ async fn a_failing_handler_commits_the_records_before_it_and_gets_its_record_aga
     let (_broker, client) = start(1, TopicConfig::default()).await;
     produce(&client, 0, 100).await;
     let mut consumer = group(&client).build().await.unwrap();
-    // The task proves that the call's future is `Send`.
+    // Spawn a task, to check at compile time that the call's future is `Send`.
     let task = tokio::spawn(async move {
         let mut offsets = Vec::new();
         for _ in 0..2 {

@@ -1,4 +1,5 @@
-//! A bad record fails alone, and a job that crashes its worker too.
+//! Tests that a failure stays isolated: a record that the broker rejects fails no other record, and
+//! a job that crashes its worker fails no other job.
 
 use std::time::SystemTime;
 
@@ -50,7 +51,8 @@ async fn check_fails_alone(
 async fn records_without_a_key_fail_alone_in_a_compacted_topic() {
     let mut topic = TopicConfig::default();
     topic.set_cleanup_policy(CleanupPolicy::Compact);
-    // More runs of good records than a partition may have batches in flight.
+    // Spoil every third record. The batch is then split into more pieces than a partition may have
+    // batches in flight.
     let bad = Vec::from_iter((0..100).step_by(3));
     let spoil = |record: &mut ProducerRecord| record.key = None;
     check_fails_alone(topic, Compression::None, &bad, "KEY_REQUIRED", spoil).await;
@@ -82,7 +84,7 @@ async fn a_job_that_crashes_its_worker_is_the_only_one_that_is_lost() {
     for _ in 0..8 {
         jobs.push(worker.next().await.unwrap());
     }
-    // A crash fails every job that the worker has locked.
+    // Simulate a crash, which fails every job that the worker has locked.
     for confirmation in Vec::from_iter(jobs.into_iter().map(|job| job.release("crashed"))) {
         confirmation.await.unwrap();
     }
