@@ -1,4 +1,5 @@
-//! `cargo xtask test`: the edit loop. It builds and runs only the test programs that a filter can match.
+//! `cargo xtask test`: runs tests quickly after an edit. It builds and runs only the test programs
+//! that a filter can match.
 
 mod build;
 mod names;

@@ -135,7 +135,7 @@ impl Repository {
         )
     }
 
-    /// Returns the calls of programs since the last time.
+    /// Returns the calls that the fake programs have logged since this method was last called.
     fn calls(&self) -> Vec<String> {
         let path = self.root().join("target/calls");
         let calls = fs::read_to_string(&path).unwrap_or_default();
@@ -174,7 +174,7 @@ fn an_interrupted_run_continues_and_a_finished_unit_does_not_run_again() {
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
     assert_eq!(lines.next().unwrap().unwrap(), "hanging");
     child.kill().unwrap();
-    // This closes the standard input, which ends the hanging script.
+    // `wait` also closes the child's standard input, which ends the hanging script.
     child.wait().unwrap();
     assert_eq!(repository.calls().len(), 3);
     assert_eq!(repository.states("scale model"), "current never never");

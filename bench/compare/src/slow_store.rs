@@ -77,7 +77,7 @@ impl SlowStore {
         self.shared.has_faults.store(true, Ordering::Relaxed);
     }
 
-    /// Requests that arrive during a silence never get a response.
+    /// Simulates an outage: requests that arrive while `is_silent` is set never get a response.
     #[cfg(test)]
     pub(crate) fn set_silent(&self, is_silent: bool) {
         self.shared.is_silent.store(is_silent, Ordering::Relaxed);

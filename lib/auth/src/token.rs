@@ -31,7 +31,7 @@ pub struct Expected<'a> {
 pub struct Claims<'a> {
     /// The value of [`Expected::name_claim`].
     pub subject: &'a str,
-    /// The first audience that matches.
+    /// The first of the token's audiences that is accepted.
     pub audience: &'a str,
     pub expire_time_ms: i64,
     pub issue_time_ms: Option<i64>,

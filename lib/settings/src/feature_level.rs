@@ -32,5 +32,6 @@ pub const SECURITY_LEVEL: u32 = 10;
 pub const COMPACTION_LEVEL: u32 = 11;
 /// The feature level of transactions and of Kafka's consumer group protocol.
 pub const TRANSACTIONS_LEVEL: u32 = 12;
-/// The feature level of version 0.2.0, which adds mirrors and records what a restore or a recovery must protect.
+/// The feature level of version 0.2.0. It adds mirrors, and lets the metadata record which data
+/// must be protected after a restore or a quorum recovery.
 pub const RECOVERY_LEVEL: u32 = 13;

@@ -10,12 +10,13 @@ pub struct LagTotal {
 }
 
 impl LagTotal {
-    /// Adds up records. A group without partitions has an unknown lag.
+    /// Sums the lags of a group's partitions, in records. A group without partitions has an unknown
+    /// lag.
     pub fn sum(parts: impl IntoIterator<Item = impl Into<LagTotal>>) -> LagTotal {
         LagTotal::combine(parts, u64::saturating_add)
     }
 
-    /// Like [`LagTotal::sum`], for ages.
+    /// Like [`LagTotal::sum`], but takes the maximum. Use it for the ages of lags.
     pub fn max(parts: impl IntoIterator<Item = impl Into<LagTotal>>) -> LagTotal {
         LagTotal::combine(parts, u64::max)
     }

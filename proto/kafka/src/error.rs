@@ -24,7 +24,8 @@ pub enum RequestError {
     },
 }
 
-/// A frame that is not the response to a request. The connection must be closed.
+/// A frame that is malformed, or is not the response to the expected request. The connection must
+/// be closed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ResponseError {

@@ -10,7 +10,7 @@ use protox::prost_reflect::{
 };
 use serde_json::{Map, Value, json};
 
-/// Relative to the repository root.
+/// The path of the generated file, relative to the repository root.
 pub(crate) const OUTPUT: &str = "proto/openapi.json";
 
 const RECORD: &str = "headwater.v1.Record";
@@ -46,7 +46,8 @@ pub(crate) fn generate(repository: &Path) -> Result<String> {
                             Generated from the .proto files by `cargo xtask codegen`.",
         },
         "servers": [{"url": "http://localhost:7650"}],
-        // The empty entry stands for a client certificate, or a cluster without authentication.
+        // The empty entry allows calls without an `Authorization` header: with a client
+        // certificate, or to a cluster without authentication.
         "security": [{}, {"password": []}, {"token": []}],
         "tags": tags,
         "paths": paths,
@@ -91,7 +92,8 @@ fn operation(method: &MethodDescriptor, schemas: &mut Schemas) -> Value {
     operation
 }
 
-/// No message of the API contains itself, so the recursion ends.
+/// Whether the message is a record or contains one. The recursion ends because no message of the
+/// API contains itself.
 fn has_records(message: &MessageDescriptor) -> bool {
     let contains_them = |field: FieldDescriptor| field.kind().as_message().is_some_and(has_records);
     message.full_name() == RECORD || message.fields().any(contains_them)
@@ -171,7 +173,8 @@ impl Schemas {
     }
 }
 
-/// Records and headers depart from protobuf's mapping: the parameter `format` selects their form.
+/// Describes the JSON of records and headers. It differs from protobuf's mapping, because the
+/// parameter `format` selects its form.
 fn add_record_forms(message: &MessageDescriptor, properties: &mut Map<String, Value>) {
     let forms: &[&str] = match message.full_name() {
         RECORD => &["key", "keyBase64", "value", "valueText", "valueBase64"],

@@ -1,4 +1,4 @@
-//! The proofs and their units.
+//! The list of all proofs, and of the units into which each is divided.
 
 mod brokers;
 mod deterministic;

@@ -1,4 +1,4 @@
-//! `--changed`: the files that differ from a commit.
+//! Supports `--changed`, by listing the files that differ from a commit.
 
 use std::path::{Path, PathBuf};
 

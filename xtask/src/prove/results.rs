@@ -1,4 +1,4 @@
-//! The committed file with each unit's latest pass.
+//! Reads and updates `proofs.json`, the committed file that records each unit's latest pass.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};

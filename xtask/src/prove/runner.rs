@@ -30,7 +30,7 @@ enum Outcome {
     Passed {
         seconds: u64,
     },
-    /// The seeds have passed, but the unit needs more.
+    /// This run's seeds have passed, but the unit needs more seeds before it counts as passed.
     Advanced {
         seed_count: u64,
     },

@@ -1,4 +1,5 @@
-//! A unit: the part of a proof that runs, passes and is recorded as a whole.
+//! A unit is the smallest part of a proof that can be run. It passes or fails as a whole, and its
+//! result is recorded.
 
 use super::need::Need;
 use super::released::Release;
@@ -18,7 +19,8 @@ pub(super) const PROGRAMS: &str = "{programs}";
 pub(super) enum Features {
     /// The features of the released container image.
     Shipped,
-    /// With the planted bugs and the model's access to private state.
+    /// The features that add the planted bugs and give the model checker access to
+    /// private state.
     Planted,
     /// The unoptimised build of `cargo test --workspace`, for a package that the other two do not
     /// select.
@@ -36,7 +38,7 @@ pub(super) struct Unit {
     pub(super) needs: Vec<Need>,
     /// Arguments for `.ci/install`.
     pub(super) tools: &'static str,
-    /// Commands that run before the clock starts.
+    /// Build commands. Their time does not count towards the unit's duration.
     pub(super) builds: Vec<String>,
     pub(super) release: Option<Release>,
     /// Environment variables for the checks, as `NAME=VALUE`.
@@ -162,7 +164,8 @@ impl Unit {
         })
     }
 
-    /// Returns everything that decides the unit's result. Its name and its estimate do not.
+    /// Returns everything that can affect the unit's result. That excludes its name and its
+    /// estimated duration.
     pub(super) fn inputs(&self) -> Inputs {
         let mut inputs = Inputs::default();
         let packages = self.packages.iter().cloned();

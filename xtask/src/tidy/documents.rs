@@ -1,5 +1,5 @@
-//! Links in the documentation, paths in ARCHITECTURE.md and in the heads of crates, and tests in
-//! docs/internals/design must exist.
+//! Checks that the documentation refers only to things that exist: its links, the paths in
+//! ARCHITECTURE.md and in each crate's `//!` header, and the tests named in docs/internals/design.
 
 use std::fs;
 use std::path::Path;

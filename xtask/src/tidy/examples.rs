@@ -1,4 +1,4 @@
-//! The documents show the programs that the tests run.
+//! Checks that the example programs shown in the documentation equal those that the tests run.
 
 use std::fs;
 

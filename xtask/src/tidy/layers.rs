@@ -49,7 +49,7 @@ fn the_broker_imports_only_lower_layers() {
     expect_none("layers of the broker", &findings);
 }
 
-/// Unlike the table of dependencies, this also covers dev-dependencies.
+/// The rules in `dependencies.rs` check this too, but they do not cover dev-dependencies.
 #[test]
 fn no_protocol_imports_another() {
     let metadata = MetadataCommand::new()

@@ -1,4 +1,5 @@
-//! Each command in a finding's remedy has a test on real processes, see `e2e/src/remedy.rs`.
+//! Checks that each command in the remedy of a health finding has a test on real processes. See
+//! `e2e/src/remedy.rs`.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! The tier on a store with a cloud's latency.
+//! Benchmarks tiered storage on an object store with a cloud's latency.
 
 mod tiered;
 

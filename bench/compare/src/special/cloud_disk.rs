@@ -1,4 +1,4 @@
-//! The cost of durability on disks with a cloud's limits.
+//! Measures the cost of durability on disks that are throttled like cloud volumes.
 
 mod deployment;
 mod disk;

@@ -1,4 +1,4 @@
-//! A mirror and MirrorMaker 2, which each copy a backlog from Kafka into a Headwater broker.
+//! Compares a mirror with MirrorMaker 2. Each copies a backlog from Kafka into a Headwater broker.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,5 @@
-//! Workers that accept a backlog of jobs: a queue, a share group of Kafka, and a pull consumer of NATS.
+//! Measures how fast workers accept a backlog of jobs from a Headwater queue, a Kafka share group
+//! and a NATS pull consumer.
 
 mod sdk;
 mod servers;

@@ -1,4 +1,4 @@
-//! A client's side: requests are written, and responses are read.
+//! Tests of the client's side of the protocol: writing requests and reading responses.
 
 use bytes::Bytes;
 use proptest::collection::vec;

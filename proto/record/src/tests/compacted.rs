@@ -1,4 +1,5 @@
-//! Fillers and filtered batches.
+//! Tests of the batches that compaction leaves: fillers, and filtered batches, which have fewer
+//! records than offsets.
 
 use super::*;
 use crate::encode::write_header;

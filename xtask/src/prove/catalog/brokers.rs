@@ -1,4 +1,4 @@
-//! The units that run broker processes with Headwater's own clients.
+//! The proof units that run broker processes with Headwater's own clients.
 
 use super::{e2e, with_programs};
 use crate::inputs::Part;
@@ -158,7 +158,8 @@ fn applications() -> Vec<Unit> {
         unit("examples/spring-boot", 5, example_tools)
             .reads(&["sdk"])
             .tests(e2e("spring_boot", 3).rest()),
-        // `examples::` and `released::` need debug builds, so `.ci/run` runs them.
+        // Skip `examples::` and `released::`. They need debug builds, so `.ci/run` runs them
+        // instead.
         unit("examples/sdks", 5, example_tools)
             .builds("sdk/check")
             .reads(&["sdk", "bench/sdk"])

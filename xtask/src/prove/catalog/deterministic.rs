@@ -49,7 +49,8 @@ fn tests() -> Vec<Unit> {
     let mut log = suite("headwater-log", Target::Test("log"));
     let mut model = suite("headwater-model", Target::Program("headwater-model"));
     vec![
-        // `sim/src/cluster/bugs.rs` names the check for each bug.
+        // The unit runs the tests that must detect planted bugs. `sim/src/cluster/bugs.rs` lists
+        // which check finds each bug.
         Unit::new("planted-bugs/tests", 2)
             .tests(suite("headwater-sim", Target::Library).take("bugs::"))
             .tests(core.take(PLANTING_TESTS))

@@ -1,4 +1,4 @@
-//! The units that run Kafka's clients and tools.
+//! The proof units that run Kafka's clients and tools.
 
 use super::{e2e, with_programs};
 use crate::prove::need::Need::Flights;

@@ -1,4 +1,4 @@
-//! The units of the operator.
+//! The proof units that test the Kubernetes operator.
 
 use super::{e2e, with_programs};
 use crate::prove::need::Need::{Kubernetes, Nodes, Root};

@@ -1,4 +1,5 @@
-//! The proof `bucket-replication`: the saving at 10 MiB/s, and an outage of the store under that load.
+//! The proof `bucket-replication`. It checks how much cross-rack traffic the bucket saves at 10
+//! MiB/s, and that replication survives an outage of the store under that load.
 
 use anyhow::Result;
 use headwater_e2e::headwater;
@@ -91,7 +92,8 @@ fn interrupt_store(racks: &Racks) {
     await_in_sync(racks, "the finding has cleared", |_| !has_finding());
 }
 
-/// Panics as soon as an ISR is incomplete. Returns the number of committed records.
+/// Waits until `is_done` accepts the number of committed records, and returns that number. Panics
+/// as soon as an ISR is incomplete.
 fn await_in_sync(racks: &Racks, event: &str, is_done: impl Fn(u64) -> bool) -> u64 {
     WAIT.until_blocking(event, || {
         observe(racks.committed_in_sync().unwrap(), |committed| {

@@ -148,7 +148,7 @@ impl Racks {
         ]))
     }
 
-    /// Returns the sum over all brokers.
+    /// Returns the sum of a metric over all brokers.
     pub(super) fn metric(&self, name: &str) -> f64 {
         self.headwater.brokers().map(|it| it.metric(name)).sum()
     }

@@ -49,7 +49,8 @@ pub(super) struct Writes {
 
 impl<'a> Disk<'a> {
     pub(super) fn create(throttle: &'a Throttle) -> Result<Disk<'a>> {
-        // The device keeps the image open after it is unlinked.
+        // The image file is unlinked when this function returns. The loop device keeps it open
+        // until the disk is dropped.
         let image = tempfile::NamedTempFile::new()?;
         image.as_file().set_len(IMAGE_BYTES)?;
         run("mkfs.ext4", MKFS_OPTIONS, &[image.path()])?;

@@ -59,7 +59,8 @@ impl Link {
 impl Drop for Link {
     fn drop(&mut self) {
         self.state.is_closed.store(true, Ordering::SeqCst);
-        // Wakes the listener's thread, unless it has ended.
+        // Connect once, to wake the listener's thread so that it sees `is_closed`. That fails if
+        // the thread has already ended.
         let _ = TcpStream::connect((RELAY_HOST, self.port));
     }
 }

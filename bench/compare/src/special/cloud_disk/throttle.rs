@@ -56,7 +56,7 @@ impl Throttle {
         Ok(throttle)
     }
 
-    /// `device` is `major:minor`.
+    /// Applies the limits to `device`, which is given as `major:minor`.
     pub(super) fn limit(&self, device: &str) -> Result<()> {
         self.set(
             device,

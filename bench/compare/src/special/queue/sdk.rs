@@ -46,7 +46,8 @@ async fn accept_all(broker: &Broker, queue: &str, jobs: u64) -> Result<LoadRepor
     })
 }
 
-/// Also returns the partition and the offset of each job.
+/// Takes and accepts one batch of jobs. Returns the worker, and the partition and offset of each
+/// job.
 async fn accept_batch(mut worker: Worker) -> Result<(Worker, Vec<(u32, u64)>)> {
     let mut jobs = vec![worker.next().await?];
     jobs.extend(std::iter::from_fn(|| worker.try_next()).take(BATCH_JOBS as usize - 1));

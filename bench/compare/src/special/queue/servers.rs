@@ -1,4 +1,5 @@
-//! The three systems, each with a queue that every run fills and empties.
+//! Starts Headwater, Kafka and NATS for the queue benchmark. Each has a queue that every run fills
+//! and empties.
 
 use anyhow::{Result, ensure};
 use headwater_e2e::BrokerOptions;
