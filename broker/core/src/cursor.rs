@@ -1,8 +1,9 @@
-//! The envelope of a cursor: state that a client keeps for the brokers, and sends with its next call.
+//! Encodes and decodes cursors. A cursor is state that a client keeps on behalf of the brokers, and
+//! sends with its next call.
 //!
-//! A cursor is its kind, a protobuf message and a CRC-32C of both. Any broker version may receive
-//! it, so a message only gains fields. The checksum detects mistakes, not forgery: each call is
-//! authorised regardless of its cursor.
+//! It consists of its kind, a protobuf message and a CRC-32C of both. Any broker version may
+//! receive it, so fields may be added to the message but never removed. The checksum detects
+//! mistakes, not forgery: each call is authorised regardless of its cursor.
 
 use bytes::Bytes;
 use crc_fast::CrcAlgorithm;

@@ -1,4 +1,5 @@
-//! The leader epochs with which a reader detects that its position was truncated.
+//! A partition's history of leader epochs. A consumer uses it to detect that the log was truncated
+//! below its position.
 
 use std::cmp::Ordering;
 use std::ops::Range;
@@ -38,7 +39,8 @@ impl EpochHistory {
         self.offsets.start < self.start() && requested < first_epoch.max(loss_epoch)
     }
 
-    /// Adds the epochs of the tier's manifest that precede the known ones.
+    /// Adds the older epochs that only the tier's manifest knows, in front of those from the local
+    /// log.
     pub fn prepend(&mut self, mut tiered: Epochs) {
         tiered.truncate(self.start());
         tiered.extend(&self.epochs, self.start());

@@ -315,8 +315,8 @@ pub const REPLICATION_REFETCH_DELAY_MS: u64 = 1_000;
 /// followers through the bucket. Each such flush costs a PUT, and a commit waits for half of the
 /// interval on average.
 pub const TRANSFER_INTERVAL_MS: u64 = 100;
-/// A flush starts another transfer object once the current one has this size, because one request
-/// has a limited bandwidth.
+/// A flush starts another transfer object once the current one has this size, because the bandwidth
+/// of a single upload is limited.
 pub const TRANSFER_OBJECT_BYTES: usize = 4 << 20;
 /// The amount of traffic between zones that costs as much as one PUT. On AWS, a million PUTs cost
 /// $5, and a GiB of traffic costs $0.02.

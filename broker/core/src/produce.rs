@@ -79,7 +79,8 @@ pub struct ProduceCursor {
     partition_count: u32,
     #[prost(uint64, tag = "5")]
     request_count: u64,
-    /// The next sequence in each partition. It is 0 in the partitions after the last entry.
+    /// The next sequence number of each partition, by index. It is 0 for partitions beyond the end
+    /// of the list.
     #[prost(uint32, repeated, tag = "6")]
     sequences: Vec<u32>,
     /// The partition of the request's keyless records. It is chosen in advance, so that a repeated

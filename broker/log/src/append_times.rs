@@ -1,4 +1,5 @@
-//! Append times by the leader's wall clock. Time-based retention and lag count from them.
+//! Records when batches were appended, by the leader's wall clock. Time-based retention and the age
+//! of a consumer's lag are measured from these times.
 
 use crate::checksum::crc32c;
 use crate::files::FieldReader;
@@ -199,8 +200,8 @@ impl AppendTimes {
         floor(&self.markers, offset).map(|mark| mark.ms)
     }
 
-    /// Like `earliest_at`, but more precise for a recent record. Replicas may give different
-    /// results.
+    /// Like `earliest_at`, but more precise for a recent record. The result may differ between
+    /// replicas.
     pub(crate) fn estimate(&self, offset: Offset) -> Option<i64> {
         self.earliest_at(offset)
             .max(floor(&self.recent, offset).map(|mark| mark.ms))

@@ -122,7 +122,8 @@ pub(crate) const SEGMENT_ABORTS_MAX: usize = 16 * 1024;
 /// The abort index of a sealed segment stays in memory if it has at most this many entries.
 pub(crate) const ABORTS_CACHED_MAX: usize = 64;
 
-/// Target memory of one idle partition, with [`PRODUCERS_ADMITTED_MIN`] producers.
+/// The memory that one idle partition should stay within, including the state of
+/// [`PRODUCERS_ADMITTED_MIN`] producers.
 pub const IDLE_PARTITION_BYTES: usize = 8 << 10;
 
 /// A partition accepts this many producers even if the memory for producer state is full.
@@ -139,7 +140,7 @@ pub(crate) const PRODUCER_BATCH_BYTES: usize = 40;
 /// Memory of a producer's last marker.
 pub(crate) const LAST_MARKER_BYTES: usize = 100;
 
-/// Maximum batches that are skipped in search of the next record. For each live producer,
+/// Maximum number of batches that are skipped in search of the next record. For each live producer,
 /// compaction can leave 16 consecutive fillers (batches without records), so this covers a few
 /// producers.
 pub const SKIPPED_BATCHES_MAX: usize = 64;

@@ -50,7 +50,8 @@ impl ProducerMemory {
         })
     }
 
-    /// Announces logs before they open, so that the first ones to open leave memory for the others.
+    /// Announces that `count` more logs are about to open, so that the first of them leave memory
+    /// for the others.
     pub fn expect_logs(&self, count: usize) {
         self.expected_logs
             .store(self.open_logs.load(Relaxed) + count, Relaxed);
@@ -125,7 +126,8 @@ impl ProducerMemory {
         tenant_limit(capacity, others)
     }
 
-    /// Returns the number of producers that each log may have, whatever its tenant uses.
+    /// Returns the number of producers that each log may have, even if its tenant has used up its
+    /// share of the memory.
     fn guaranteed_producers(&self) -> usize {
         let eighth = self.pool_bytes() / self.log_count() / 8;
         (eighth / PRODUCER_BYTES).max(PRODUCERS_ADMITTED_MIN)
@@ -214,8 +216,8 @@ impl Log {
         account.is_some_and(|it| it.evicted_append_ms.is_some())
     }
 
-    /// The most recent producers are kept however long they are idle. If memory is scarce, returns
-    /// a reduced number of such producers.
+    /// A log normally keeps a number of its most recent producers, however long they are idle. If
+    /// memory is scarce, this returns a smaller number to keep.
     fn retained_when_scarce(&self) -> Option<usize> {
         let account = self.producer_account.as_ref()?;
         let memory = &account.share.memory;
@@ -237,7 +239,8 @@ impl Log {
         self.account_producers();
     }
 
-    /// Frees the expired producers that a replay has brought back.
+    /// Replaying the log also loads producers that had already expired. This evicts them again if
+    /// memory is scarce.
     pub(crate) fn expire_loaded_producers(&mut self, now: Now) {
         if let Some(retained) = self.retained_when_scarce() {
             let idle_ms = Some(PRODUCER_IDLE_MS_MIN.unsigned_abs());

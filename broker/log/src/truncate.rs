@@ -67,8 +67,9 @@ impl Log {
         if self.synced_end > end {
             self.env.marks.lower(self.key, end)?;
         }
-        // The end, the segments and the epochs change together. Otherwise a view that is taken after
-        // an error would report the records in between as damaged.
+        // Update the end offset, the segments and the epochs together, with no fallible step in
+        // between. Otherwise a view that is taken after an error would report the truncated records
+        // as damaged.
         let segments = Arc::make_mut(&mut self.segments);
         let removed = segments.split_off(last_retained + 1);
         let active = Arc::clone(self.active());

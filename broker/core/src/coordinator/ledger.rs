@@ -1,5 +1,8 @@
-//! Counts memory by the prefixes of names, instead of by tenant. A tenant's usage is derived from
-//! the counts of its prefixes, so nothing is recounted when the set of tenants changes.
+//! Tracks how much memory the coordinators use for each tenant's groups and transactional ids.
+//!
+//! The set of tenants can change at any time, so memory is counted by name prefix, such as `shop/`.
+//! A tenant's usage is the sum over its prefixes, and nothing has to be recounted after such a
+//! change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -1,4 +1,4 @@
-//! Finds the coordinator of a partition of the groups topic in the metadata.
+//! Looks up in the metadata which broker coordinates a partition of the groups topic.
 
 use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;

@@ -1,5 +1,5 @@
-//! Accounting of the memory that the coordinators of one broker share.
-//! [`MemoryContext`] passes it to the check of the limit.
+//! Counts the memory of a broker's coordinators, which share one limit. [`MemoryContext`] passes
+//! the current usage to the code that checks this limit.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -17,7 +17,7 @@ pub struct MemoryContext {
     pub is_restoring: bool,
 }
 
-/// The usage of a broker's coordinators. Clones share it.
+/// The total memory usage of a broker's coordinators. Clones share the same total.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MemoryPool {
     used_bytes: Arc<AtomicUsize>,

@@ -1,5 +1,6 @@
-//! The envelope that the records of all state machines share. Tags and numbers are frozen;
-//! `docs/internals/format/groups.md` describes them.
+//! Encodes and decodes the envelope around every record in a coordinator's log, for groups and
+//! transactions alike. Protobuf tags and numbers must not change; `docs/internals/format/groups.md`
+//! describes them.
 
 use prost::Message as _;
 

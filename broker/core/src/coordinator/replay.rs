@@ -1,4 +1,5 @@
-//! Reads the records of the log, and notes where committed records are missing.
+//! Replays a coordinator's log, and notes where an unclean election or damage has lost committed
+//! records.
 
 use std::ops::Range;
 
@@ -46,7 +47,8 @@ pub enum LoadError {
 /// The facts from the metadata that a replay needs.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ReplayContext {
-    /// Records may be missing before the first batch of this leader epoch.
+    /// The leader epoch in which the partition last lost committed records. Records may be missing
+    /// just before the first batch of this epoch.
     pub loss_epoch: LeaderEpoch,
     /// Whether no other replica is both complete and undamaged. The replay skips damaged records
     /// only in that case.
@@ -67,8 +69,8 @@ impl ReplayContext {
     }
 }
 
-/// The position at which records are missing. State that was last written before it may be
-/// outdated.
+/// Describes where committed records are missing from the log. State that was last written before
+/// that place may be outdated.
 #[derive(Debug, Default)]
 pub(crate) struct Loss {
     /// The end offset of the records that precede the last place where records are missing.

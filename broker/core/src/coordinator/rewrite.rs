@@ -18,7 +18,7 @@ use super::outbox::{LogOutput, Outbox};
 pub(crate) struct Rewrite {
     threshold_bytes: u64,
     running: Option<Running>,
-    /// The start of this coordinator's last completed rewrite, or 0.
+    /// The offset at which this coordinator's last completed rewrite started, or 0.
     rewritten_from: Offset,
     /// The end of the log's last damaged batch, or 0.
     pub(crate) damage_end: Offset,

@@ -1,4 +1,5 @@
-//! The expiry of offsets in topics that a group with members no longer uses.
+//! Expires a group's offsets in abandoned topics: the group still has members, but none of them
+//! uses the topic any more.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +29,7 @@ impl Generation {
 }
 
 impl Group {
-    /// Marks the topics of assigned partitions as in use again.
+    /// Clears the abandoned mark of the topics of `assigned`, so that their offsets do not expire.
     pub(super) fn resume_topics<'a>(&mut self, assigned: impl Iterator<Item = &'a PartitionKey>) {
         for partition in assigned {
             if let Some(topic) = self.topics.get_mut(&TopicId(partition.topic)) {

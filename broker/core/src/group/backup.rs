@@ -1,5 +1,5 @@
-//! Backups of committed offsets, for the tier and for data directories restored from it.
-//! `docs/internals/format/groups.md` describes the format.
+//! Backups of committed offsets. They are stored in the tier, and in a data directory that is
+//! restored from the tier. `docs/internals/format/groups.md` describes the format.
 
 use std::sync::Arc;
 

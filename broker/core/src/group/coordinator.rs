@@ -18,7 +18,8 @@ use crate::names::GroupKey;
 use crate::security::TenantCache;
 use crate::step::{StepContext, Ticket};
 
-/// Changes the groups of one partition of the groups topic, during one step.
+/// A view of the coordinator for the duration of one step. Its methods change the groups in one
+/// partition of the groups topic.
 pub(crate) struct GroupCoordinator<'a> {
     pub(crate) state: &'a mut State,
     pub(crate) outbox: &'a mut dyn Writer<Output>,
@@ -35,7 +36,8 @@ pub(crate) struct Config {
     pub(crate) first_rebalance_delay_ms: u64,
 }
 
-/// The memory that is used outside this coordinator's groups. It determines how much they may grow.
+/// The memory that is used outside this coordinator's groups. It determines how much those groups
+/// may grow.
 pub(crate) struct Admission<'a> {
     /// The broker's memory usage. Here `context.other_bytes` also includes this partition's
     /// transaction coordinator.

@@ -1,6 +1,8 @@
-//! The log ends of a cluster's tiered partitions. A group's application appends its output before
-//! it commits its offsets. A backup of offsets therefore includes the log ends: if a restore
-//! recovers all logs up to them, no output of those commits is lost.
+//! The log end offsets of a cluster's tiered partitions, which are stored with each backup of
+//! committed offsets.
+//!
+//! An application appends its output before it commits its input offsets. So if a restore recovers
+//! all logs up to these ends, the output that belongs to the commits in the backup is complete.
 
 use std::collections::BTreeMap;
 

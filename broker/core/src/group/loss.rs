@@ -1,4 +1,5 @@
-//! Continues after the log has lost committed records, by an election or by damage.
+//! Recovers the groups after the coordinator's log has lost committed records, through an unclean
+//! election or damage.
 //!
 //! The remaining records may describe an older state than clients have seen. Offsets are kept.
 //! Members are removed, because the group would otherwise issue epochs that clients have already
@@ -10,8 +11,8 @@ use super::state::Change;
 use crate::coordinator::Loss;
 
 impl GroupCoordinator<'_> {
-    /// Removes the members that a loss may have affected. These removals are written after the
-    /// point of the loss, so the next coordinator does not repeat them.
+    /// Removes the members of the groups that may have lost records. These removals are written
+    /// after the point of the loss, so the next coordinator does not repeat them.
     pub(crate) fn recover_from(&mut self, loss: &Loss) {
         let epoch = GroupEpoch(self.outbox.end().get());
         let empty_since_ms = Some(self.context.now.wall_ms);

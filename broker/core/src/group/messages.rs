@@ -59,9 +59,9 @@ pub enum Request {
     Delete,
 }
 
-/// Protects a committed offset from a delayed request of the same member. Such requests do not
-/// share a connection, so they can arrive out of order. An offset that fails the condition gets
-/// [`Rejection::OffsetSuperseded`].
+/// A condition that keeps a member's delayed commit from overwriting its newer one. `Poll` calls
+/// need not share a connection, so they can arrive out of order. An offset that fails the condition
+/// gets [`Rejection::OffsetSuperseded`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CommitCondition {
     Always,

@@ -1,4 +1,4 @@
-//! The offsets that a mirror copies from its source.
+//! Commits the group offsets that a mirror has copied from its source cluster.
 
 use std::num::NonZeroU64;
 

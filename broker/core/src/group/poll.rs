@@ -1,8 +1,8 @@
-//! One `Poll` call, as a sequence of the requests that any gRPC member sends (ADR 49).
+//! Turns one `Poll` call into the same coordinator requests that any gRPC member sends (ADR 49).
 //!
 //! A call commits the positions in the client's [`PollCursor`], renews the session, and adopts the
-//! current assignment. It commits and releases only what that cursor confirms, so it may be
-//! repeated, or arrive after later calls.
+//! current assignment. It commits offsets and releases partitions only as far as that cursor
+//! confirms them. So it is safe if a call is repeated, or arrives after later calls.
 
 mod cursor;
 #[cfg(test)]
@@ -108,7 +108,8 @@ impl PollCall {
         self.was_replaced
     }
 
-    /// Returns the request that undoes this call's join, for a first call that fails.
+    /// Returns the request that leaves the group again, if this call has joined it. It is used when
+    /// a member's first call fails.
     pub fn undo_join(&self) -> Option<Request> {
         (self.join_count > 0).then(|| Request::Leave(self.caller(self.confirmed_epoch)))
     }
@@ -175,8 +176,8 @@ impl PollCall {
                 }
                 Phase::Read
             }
-            // The response does not match the request. That is possible because it came from
-            // another broker.
+            // The response does not match the request. It may come from another broker, so return
+            // an error instead of panicking.
             (_, Ok(_)) => return Err(Rejection::NotCoordinator),
         };
         Ok(())

@@ -1,7 +1,8 @@
-//! The persisted form of changes. These protobuf messages are separate from the public API's. Tags
-//! and numbers are frozen; `docs/internals/format/groups.md` describes them.
+//! The persisted form of changes to groups. These protobuf messages are separate from the public
+//! API's.
 //!
-//! Decoding revalidates all names, ids and numbers.
+//! Tags and numbers must not change; `docs/internals/format/groups.md` describes them. Decoding
+//! revalidates all names, ids and numbers.
 
 use std::collections::BTreeMap;
 use std::num::{NonZeroI64, NonZeroU64};

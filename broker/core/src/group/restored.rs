@@ -1,4 +1,5 @@
-//! The offsets that the first start after a restore or a recovery commits.
+//! A restore or a recovery leaves the groups' offsets in a file, and the broker commits them when
+//! it next starts. This module reads and writes that file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};

@@ -1,4 +1,5 @@
-//! The groups' part in a rewrite of the log.
+//! A coordinator periodically rewrites its whole state, so that older records can be deleted from
+//! its log. This module produces the records for the groups.
 
 use headwater_log::planted::{self, Bug};
 

@@ -43,7 +43,8 @@ pub struct CommittedOffset {
     pub metadata: Box<str>,
     /// A negative number that a Kafka client committed, such as -2 for the log start. `offset` is then 0.
     pub sentinel: Option<NonZeroI64>,
-    /// The serial of the mirror's checkpoint that wrote the offset. `None` for a client's commit.
+    /// If a mirror copied this offset from its source, the serial number of that checkpoint. `None`
+    /// for a client's commit.
     pub checkpoint: Option<NonZeroU64>,
 }
 
@@ -194,8 +195,8 @@ pub(super) struct GroupTopic {
     /// consumed from their first record.
     pub(super) initial_partitions: u32,
     pub(super) offsets: BTreeMap<PartitionIdx, CommittedOffset>,
-    /// The state of a queue's partitions. A partition that has an offset but no entry here has not
-    /// been read since its reset.
+    /// For a queue, the state of the records in each partition. A partition that has a start offset
+    /// but no entry here has not been read since that offset was set.
     pub(super) queue: BTreeMap<PartitionIdx, StoredPartition>,
     /// Wall-clock time at which a check found that no member uses the topic. A commit or an
     /// assignment clears it.
@@ -298,7 +299,7 @@ pub(crate) enum Change {
         since_ms: i64,
     },
     TopicRemoved(TopicId),
-    /// Stores the state of a queue's partition, and also sets the partition's offset.
+    /// Stores a queue's state in one partition, which includes the partition's start offset.
     QueuePartition(PartitionKey, StoredPartition),
 }
 

@@ -1,4 +1,4 @@
-//! The step function, which passes each input to the state machine that it concerns.
+//! The coordinator's step function. It passes each input to the groups or to the transactions.
 
 use std::sync::Arc;
 

@@ -37,7 +37,7 @@ use crate::ids::PartitionIdx;
 use crate::replica;
 use crate::step::Ticket;
 
-/// The log target is this module's former path, because users' log filters name it.
+/// Log under this module's former path, because users' log filters still name that path.
 const LOG_TARGET: &str = "headwater_core::group::driver";
 
 /// Starts, steps and abandons the coordinators of one partition. A broker has one driver for each

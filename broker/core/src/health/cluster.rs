@@ -13,7 +13,7 @@ use crate::metadata::{
 use crate::peer::in_quorum;
 use crate::quorum::Status;
 
-/// The fewest replicas that keep two in sync while a broker is down.
+/// The smallest replication factor that keeps two replicas in sync while a broker is down.
 const RECOMMENDED_REPLICAS: usize = 3;
 
 /// One broker's view of the cluster.
@@ -227,8 +227,8 @@ fn replication_findings(image: &Image) -> impl Iterator<Item = Finding> {
     findings.into_iter().flatten()
 }
 
-/// Reports topics with one replica, but only if enough brokers accept replicas for the remedy to
-/// work.
+/// Reports topics with only one replica. The remedy is to add replicas, so nothing is reported if
+/// too few brokers could host them.
 fn unreplicated_finding(image: &Image) -> Option<Finding> {
     let hosts = image.brokers().filter(|broker| broker.accepts_replicas());
     let factor = hosts.take(RECOMMENDED_REPLICAS).count() as u32;

@@ -1,4 +1,5 @@
-//! Remedies whose commands take their arguments from the metadata. Topic names need no quoting.
+//! Builds the remedies of health findings: commands for the operator, with arguments from the
+//! metadata. Topic names are safe in a shell, so they are not quoted.
 
 use std::collections::BTreeSet;
 
@@ -73,8 +74,8 @@ pub(super) fn for_leaderless_partitions(image: &Image) -> String {
              lack with {elections}"
         );
     }
-    // Prefer to name a broker whose replacement has not started yet. As long as that broker has a
-    // copy, those that are being replaced do not hold the last one.
+    // Prefer to name a broker whose replacement has not started yet. While such a broker has a copy
+    // of the partition, the brokers that are already being replaced do not hold the last copy.
     let holders = leaderless().flat_map(|(_, _, partition)| &partition.replicas);
     let down = holders
         .filter_map(|id| image.broker(*id))

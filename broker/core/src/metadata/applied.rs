@@ -87,7 +87,7 @@ pub enum Applied {
     /// The pause of cleanup has been given an end time, or has ended.
     CleanupPauseChanged,
     GroupSettingsChanged,
-    /// A mirror, a link or a read-only flag changed.
+    /// A mirror, a topic's link to its source, or a topic's read-only flag has changed.
     MirrorChanged,
 }
 

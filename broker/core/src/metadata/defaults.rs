@@ -13,7 +13,7 @@ const PARTITIONS_KEY: &str = "topics.partitions";
 pub struct ConfiguredDefaults {
     /// The configured defaults, with built-in values for the settings that the configuration omits.
     pub values: TopicDefaults,
-    /// The keys that the configuration states, such as `topics.retention_time`.
+    /// The keys that the configuration sets explicitly, such as `topics.retention_time`.
     pub explicit_keys: Vec<&'static str>,
 }
 

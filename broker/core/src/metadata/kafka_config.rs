@@ -112,8 +112,8 @@ impl KafkaValues {
         self.0.keys().map(level).max().unwrap_or(1)
     }
 
-    /// Drops the keys that need [`RECOVERY_LEVEL`] if they have their default value. A tool can
-    /// then write back all settings that it has read, without raising the feature level.
+    /// Removes the keys that need [`RECOVERY_LEVEL`] if they have their default value. Tools often
+    /// write back all settings that they have read, and that should not raise the feature level.
     pub fn drop_recent_defaults(&mut self) {
         self.0.retain(|name, value| {
             !RECOVERY_LEVEL_KEYS.contains(name)

@@ -84,13 +84,13 @@ pub fn matches_pattern(pattern: &str, name: &str) -> bool {
 pub struct MirrorLink {
     pub mirror: String,
     pub source_name: String,
-    /// `None` if the source has no topic ids.
+    /// The topic's id at the source. `None` if the source has no topic ids.
     pub source_id: Option<TopicId>,
     pub state: LinkState,
     pub phase: CopyPhase,
-    /// The copy has every tombstone that the source had at this Unix time. 0 means that the copy
-    /// may differ from the source. Catching up does not settle that; only a verification against
-    /// the source does.
+    /// The copy has every tombstone that the source had at this Unix time. The special value 0
+    /// means that the copy may differ from the source. Such a copy must be verified against the
+    /// source, even after it has caught up.
     pub complete_time_ms: i64,
 }
 
@@ -104,7 +104,8 @@ impl MirrorLink {
 pub enum LinkState {
     Mirroring,
     Paused,
-    /// The source was recreated, truncated or has diverged. Only a promotion can follow.
+    /// Copying has stopped for this reason: the source topic was recreated or truncated, or has
+    /// diverged. The only way out of this state is a promotion.
     Failed(String),
     /// The final state: the topic no longer follows its source. `ends` has the log end of each
     /// partition at the promotion.
@@ -117,8 +118,8 @@ pub enum LinkState {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CopyPhase {
     FirstCopy,
-    /// The topic already had records when it was linked. Checkpoints then also advance offsets that
-    /// local clients have committed.
+    /// The topic already had records when it was linked to its source. Local clients may have
+    /// committed offsets in it, and the mirror advances those offsets too.
     Adopted,
     Checkpointed,
     AdoptedAndCheckpointed,

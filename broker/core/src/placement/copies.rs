@@ -1,7 +1,8 @@
-//! The logs that live brokers hold of leaderless partitions. An unclean election picks the best.
+//! Compares the logs that live brokers hold of a leaderless partition, so that an unclean election
+//! can pick the best one.
 //!
-//! The metadata knows neither the logs of replicas outside of the ISR, nor the former replicas that
-//! still have their files. The brokers are therefore queried right before the election.
+//! The metadata does not know how complete the logs outside of the ISR are, nor which former
+//! replicas still have their files. The brokers are therefore queried right before the election.
 
 use std::collections::BTreeMap;
 
@@ -15,8 +16,8 @@ use crate::metadata::{Image, LogEnd, RECOVERY_LEVEL};
 /// The log of a replica or a former replica.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LogCopy {
-    /// The log's end, with the epoch of its last record. That may not be its last epoch: a deposed
-    /// leader's log may end with an epoch that has no records.
+    /// The log's end offset, with the leader epoch of its last record. The log may know a later
+    /// epoch: a deposed leader may have started one without writing any record in it.
     pub end: LogEnd,
     /// The first offset of that epoch.
     pub epoch_start: Offset,

@@ -58,7 +58,8 @@ pub enum LastCopies {
     Reject,
     /// They stay on that broker, without a leader. All other replicas move.
     Keep,
-    /// The partitions continue with the best copy on a live disk.
+    /// The partitions continue with the best log that a live broker has. Records that this log
+    /// lacks are lost.
     Abandon,
 }
 

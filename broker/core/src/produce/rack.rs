@@ -1,4 +1,5 @@
-//! Keeps a producer's records in its rack (KIP-1123, ADR 58), and away from offline partitions.
+//! Chooses partitions for a rack-aware producer (KIP-1123, ADR 58). It prefers those whose leader
+//! is in the producer's rack, and avoids those without a leader.
 
 use crate::ids::BrokerId;
 use crate::metadata::{Image, Topic};

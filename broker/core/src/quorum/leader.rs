@@ -122,7 +122,8 @@ impl Quorum {
         }
         if !is_rejected {
             // In response to a snapshot, a follower reports its own commit index. That can be
-            // beyond this log, if a majority of the disks was restored from old copies. Ignore it.
+            // beyond the end of this log, if most brokers' disks were restored from old copies.
+            // Ignore such a response.
             if match_index > self.log.last().index {
                 return;
             }

@@ -49,7 +49,7 @@ pub struct ReplicaConfig {
 /// The state of a partition that clients may not write.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReadOnly {
-    /// The mirror that owns the topic, or empty.
+    /// The name of the mirror that writes to the topic, or empty if there is none.
     pub mirror: String,
     /// Set to the topic's revision if not even a mirror may append. A leader that reports this
     /// revision has stopped appending, so its log end is final once no transaction is open.

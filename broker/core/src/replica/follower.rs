@@ -25,8 +25,8 @@ pub(super) struct Follower {
     loss_epoch: LeaderEpoch,
     /// The broker was removed from the partition's replicas and appends nothing more.
     is_leaving: bool,
-    /// Whether the log start and the open transactions are known to be valid, although the
-    /// partition has lost committed records.
+    /// Whether this log's start offset and open transactions are known to be valid after the
+    /// partition's last loss of committed records.
     is_checked_since_loss: bool,
     /// Whether the log was reset with this leader's producer state, which includes the open
     /// transactions.
@@ -48,8 +48,9 @@ impl Follower {
             epoch,
             loss_epoch,
             is_leaving,
-            // An electable replica needs no check, because it has already led or followed since the
-            // loss.
+            // After a loss of committed records, a follower must check its log against the
+            // leader's. An electable replica can skip that, because it has already led or followed
+            // since the loss.
             is_checked_since_loss: is_electable,
             has_leader_producers: false,
             log_match: LogMatch::Unknown,
@@ -68,8 +69,8 @@ impl Follower {
 
     /// Returns the fetch to send to the leader now, if any.
     pub(super) fn fetch(&self, local: &LocalLog) -> Option<Fetch> {
-        // Do not fetch while records wait for their epoch to be stored. The new epoch would change
-        // the fetch, and the leader would send those records again.
+        // Do not fetch while received records wait for their leader epoch to be stored. Storing it
+        // changes the fetch request, so the leader would send those records again.
         let is_ready = self.pending_truncation.is_none()
             && self.records_awaiting_epoch.is_none()
             && !local.failed

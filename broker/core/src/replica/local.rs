@@ -39,7 +39,8 @@ pub(super) struct LocalLog {
     pub(super) tier_range: Range<Offset>,
     /// The tier is compacted below this offset.
     pub(super) tier_first_dirty_offset: Offset,
-    /// The offsets whose transaction marker is lost, so that only the tier knows their outcome.
+    /// The offsets of transactions whose marker this log has lost. Only the tier knows whether they
+    /// were committed or aborted.
     pub(super) tier_outcomes: Range<Offset>,
     /// See [`headwater_log::compact::Progress::local_tombstone_removal_offset`]. 0 unless this disk
     /// is compacted.

@@ -63,8 +63,8 @@ pub enum TransactionRole {
     /// The batch is a transaction marker from a coordinator, with the receipt for the producer's
     /// previous marker.
     Marker(Option<Receipt>),
-    /// The batch is a marker for a transaction that no coordinator owns. It is rejected if the
-    /// transaction has meanwhile grown beyond this offset.
+    /// The batch is a marker for a transaction that no coordinator owns. The marker is rejected if
+    /// the transaction has meanwhile gained a batch beyond this offset.
     OrphanMarker(Offset, Option<Receipt>),
 }
 
@@ -321,7 +321,7 @@ pub enum Rejection {
     },
     #[error("the topic is read-only{}", read_only_remedy(mirror))]
     ReadOnly {
-        /// The mirror that owns the topic, or empty.
+        /// The name of the mirror that writes to the topic, or empty if there is none.
         mirror: String,
     },
     /// Clients cannot write control batches.

@@ -10,7 +10,8 @@
 /// The position of a batch among its producer's unacknowledged batches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum PipelinePosition {
-    /// The batch came through gRPC without a cursor, or through a broker of an older release.
+    /// The position is not known, because the batch came through gRPC without a cursor, or was
+    /// forwarded by a broker of an older release.
     #[default]
     Unknown,
     /// An earlier batch is in flight, or was rejected and will be resent.

@@ -1,5 +1,5 @@
-//! The `scrub` file, with which a pass continues after a restart
-//! (`docs/internals/format/data-directory.md`).
+//! The `scrub` file records how far the background check for damaged records has come, so that it
+//! continues there after a restart (`docs/internals/format/data-directory.md`).
 
 use std::io;
 use std::path::Path;

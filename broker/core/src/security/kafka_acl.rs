@@ -1,4 +1,4 @@
-//! The rule that one of Kafka's ACLs stands for.
+//! Converts a Kafka ACL to the equivalent permission rule.
 
 use super::{Action, ResourceKind, Rule};
 

@@ -223,8 +223,9 @@ impl<'a> Target<'a> {
             "" => self.kafka_name.starts_with(&it.name),
             namespace => namespace == self.namespace && self.name.starts_with(&it.name),
         });
-        // Deny rules also apply under the other spelling. Allow rules do not, so that none grants
-        // more than it names.
+        // A Kafka name such as `shop.x` can mean `shop/x`, or `shop.x` in the default namespace.
+        // Deny rules apply under both meanings. Allow rules do not, so that none grants more than
+        // it names.
         let denials = self
             .other_spelling()
             .into_iter()

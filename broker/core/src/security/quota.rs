@@ -20,8 +20,8 @@ impl Security {
         self.quota_among(subject, [], kind)
     }
 
-    /// Returns the quota of `subject`, which is one of a caller's `subjects`. The quota of `*`
-    /// applies only if none of the caller's names has its own.
+    /// A caller can have several names (`subjects`). Returns the quota of one of them, `subject`.
+    /// The default quota of `*` applies only if none of the names has its own.
     pub fn quota_among<'a>(
         &self,
         subject: &PrincipalName,

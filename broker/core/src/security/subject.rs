@@ -1,4 +1,5 @@
-//! The names of one certificate: `cert:billing`, and Kafka's `CN=billing` and `CN=billing,O=Shop`.
+//! One client certificate can have several principal names: `cert:billing`, and Kafka's forms
+//! `CN=billing` and `CN=billing,O=Shop`. This module relates these names to each other.
 
 use super::error::{SecurityError, invalid};
 use super::{PrincipalChange, PrincipalName, Security, SecurityChange};

@@ -1,4 +1,5 @@
-//! The owners of names. A tenant is a namespace; see ADR 46.
+//! Finds the tenant that owns a name, such as a topic's or a group's. A tenant is a namespace; see
+//! ADR 46.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -130,8 +130,8 @@ pub enum Request {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Response {
     Producer(Producer),
-    /// The transaction's serial, and the receipt for the producer's last marker in the request's
-    /// first participant.
+    /// The transaction's serial. Also the receipt for the producer's last marker in the first
+    /// partition that the request names.
     PartitionsAdded(Serial, Option<Receipt>),
     Done,
     /// Whether the coordinator owns the transaction, and the receipt for the producer's last marker

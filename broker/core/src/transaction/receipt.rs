@@ -10,8 +10,8 @@ use headwater_record::{LeaderEpoch, Offset, TransactionOutcome};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Serial(pub u64);
 
-/// Identifies a batch, even if a loss has since given its offset to another batch. Later batches
-/// have greater positions.
+/// Identifies a batch by its leader epoch and offset. The offset alone is not enough, because it is
+/// reused after a loss of records. Later batches have greater positions.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Position {
     pub epoch: LeaderEpoch,
@@ -22,7 +22,7 @@ pub struct Position {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CommitRun {
     pub first_offset: Offset,
-    /// Inclusive.
+    /// The position at which the range ends, inclusive.
     pub last: Position,
 }
 

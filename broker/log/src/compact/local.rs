@@ -82,9 +82,9 @@ impl Log {
         }
     }
 
-    /// Prepares a log without local records to copy from a leader with this tombstone removal
-    /// offset. Everything that it copies below that offset is already compacted. The next append
-    /// needs a new [`Log::begin_epoch`].
+    /// Prepares a log that has no local records for copying from a leader. The leader's records
+    /// below `tombstone_removal_offset` are already compacted, so this log marks them as compacted
+    /// too. The next append needs a new [`Log::begin_epoch`].
     pub fn inherit_tombstone_removal_offset(&mut self, tombstone_removal_offset: Offset) {
         self.producers
             .transactions

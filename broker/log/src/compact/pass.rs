@@ -321,8 +321,8 @@ impl Work {
                 filter.mark_unreadable(range.start);
             }
         }
-        // Make the tombstone removal offset and the referenced end durable before any removal
-        // relies on them.
+        // Before any record is removed, persist the tombstone removal offset and the end of the
+        // records that justify the removals (`referenced_end`).
         self.write_state()?;
         let phase = Phase::Rewrite(filter, Position::Probe(Offset::ZERO));
         Ok((phase, worked(0, 0)))
@@ -447,7 +447,7 @@ impl Work {
             && (self.config.retention_ms.is_none() || span_ms <= self.config.retention_roll_ms())
     }
 
-    /// Creates an output at `base` if there is none.
+    /// Takes the segment that is being written, or creates one that starts at `base`.
     fn take_output(&mut self, base: Offset) -> Result<OutputSegment, PassError> {
         if let Some(output) = self.output.take() {
             return Ok(output);

@@ -60,7 +60,8 @@ impl Progress {
             .is_some_and(|offset| offset < self.tombstone_removal_offset.min(unreadable).min(end))
     }
 
-    /// Returns `first_unreadable` if a pass up to `end` would read that batch again.
+    /// Returns the offset of the first unreadable batch, if a pass up to `end` would try to read it
+    /// again.
     pub fn unreadable_within(&self, end: Offset) -> Option<Offset> {
         self.first_unreadable
             .filter(|_| end >= self.first_dirty_offset)

@@ -1,4 +1,4 @@
-//! The time at which a record was appended, whatever its timestamp is.
+//! Looks up when a record was appended. That time may differ from the record's own timestamp.
 
 use std::ops::Range;
 

@@ -157,7 +157,7 @@ fn a_map_covers_fewer_than_2_to_the_32_offsets_from_its_first_key() {
     );
 }
 
-/// A mirror copies batches that end with a gap if its source is compacted.
+/// If a mirror's source is compacted, a copied batch may end with offsets that have no record.
 #[test]
 fn the_last_record_stays_although_its_batch_ends_with_a_gap() {
     let decoded = log_of(&["a=1 a b=1"])[0].decode(1_000).unwrap();

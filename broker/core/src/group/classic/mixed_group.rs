@@ -1,8 +1,10 @@
-//! Classic members of a mixed group. They let a group change its protocol one member at a time.
+//! Serves members that use Kafka's classic protocol in a mixed group, which also has members of the
+//! newer consumer protocol. A group can thus change its protocol one member at a time.
 //!
-//! The coordinator assigns their partitions, so none is the leader and none waits for another.
-//! A classic member's generation is its join epoch. Its heartbeat asks it to rejoin when its
-//! assignment has changed, and its join reports the partitions that it still reads.
+//! The coordinator assigns the partitions, so no classic member is the leader and none waits for
+//! another. A classic member's generation is its join epoch. When its assignment has changed, the
+//! response to its heartbeat asks it to rejoin. Its join request then reports the partitions that
+//! it still reads.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,8 +22,8 @@ use crate::group::messages::Rejection;
 use crate::group::state::{Change, GroupKind, Member, MemberProtocol, Membership, Ownership};
 use crate::names::GroupKey;
 
-/// The leader that join responses name. No member can have this id, because member ids end in a
-/// UUID.
+/// The member id that join responses name as the group's leader, so that no client computes an
+/// assignment. No member can have this id, because member ids end in a UUID.
 pub const PLACEHOLDER_LEADER: &str = "(coordinator)";
 
 impl GroupCoordinator<'_> {

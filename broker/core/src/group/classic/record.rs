@@ -1,5 +1,5 @@
-//! The persisted form of a generation. Tags are frozen; `docs/internals/format/groups.md` describes
-//! them.
+//! The persisted form of a classic group's generation. Protobuf tags must not change;
+//! `docs/internals/format/groups.md` describes them.
 
 use std::collections::BTreeMap;
 

@@ -20,7 +20,7 @@ use crate::transaction::{
     TransactionOutcome,
 };
 
-/// The log target is this module's former path, because users' log filters name it.
+/// Log under this module's former path, because users' log filters still name that path.
 const LOG_TARGET: &str = "headwater_core::group::transaction::offsets";
 
 impl GroupCoordinator<'_> {

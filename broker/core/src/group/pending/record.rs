@@ -1,5 +1,6 @@
-//! The persisted form of pending offsets. They are stored as a kind of transaction record, which
-//! `docs/internals/format/groups.md` describes.
+//! The persisted form of pending offsets, which were committed in a transaction that has not ended
+//! yet. They are stored as a kind of transaction record, which `docs/internals/format/groups.md`
+//! describes.
 
 use std::num::NonZeroI64;
 

@@ -1,4 +1,4 @@
-//! The state of a polling member, which its client keeps between calls.
+//! The state of a group member that uses `Poll`. The client keeps it between calls, as a cursor.
 
 use std::collections::BTreeMap;
 
@@ -53,7 +53,8 @@ pub struct PollCursor {
     /// The epoch of the assignment in `positions`.
     pub(super) epoch: GroupEpoch,
     pub(super) positions: BTreeMap<PartitionKey, Position>,
-    /// Selects the partition that is read first, so that none is starved.
+    /// A rotating counter that selects the partition to read first, so that no partition is
+    /// starved.
     turn: u32,
     /// The mean size of the last response's records, or 0.
     record_bytes: u32,
@@ -106,7 +107,8 @@ impl PollCursor {
         }
     }
 
-    /// Notes a response whose plain records have this mean size, or 0 for one with batches.
+    /// Notes that a response was sent. `record_bytes` is the mean size of its records, or 0 if it
+    /// carried stored batches instead of decoded records.
     pub fn record_response(&mut self, record_bytes: usize) {
         self.turn = self.turn.wrapping_add(1);
         self.record_bytes = u32::try_from(record_bytes).unwrap_or(u32::MAX);

@@ -1,4 +1,5 @@
-//! The end of a delivery: an acknowledgement, a closed session or an expired lock.
+//! Ends the delivery of a queue's records when the worker acknowledges them, its session closes or
+//! their lock expires.
 
 use std::ops::Range;
 use std::sync::Arc;

@@ -1,4 +1,5 @@
-//! Chooses which records a worker gets, among those that a broker has read for it.
+//! A broker reads records from the log on behalf of a worker. This module chooses which of them the
+//! worker gets, and locks those.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -9,7 +10,7 @@ use super::messages::{Acquire, AcquiredRange};
 use super::partition::{Partition, RecordState, Run};
 use crate::metadata::QueueSettings;
 
-/// An acquisition in progress.
+/// Collects the records that one request acquires.
 struct Grant {
     lock: RecordState,
     ranges: Vec<AcquiredRange>,
@@ -115,7 +116,8 @@ impl Partition {
         true
     }
 
-    /// Locks the records below `end` that were never delivered. Returns whether it got all.
+    /// Locks the records below `end` that were never delivered. Returns whether the limits in
+    /// `grant` allowed all of them.
     fn acquire_undelivered(&mut self, grant: &mut Grant, end: Offset) -> bool {
         let start = self.status.end;
         let wanted = end.get().saturating_sub(start.get());
@@ -148,12 +150,11 @@ fn suspect_failures(delivery_limit: u32) -> u32 {
     delivery_limit.div_ceil(2)
 }
 
-/// Returns how many records of a run that keeps failing may be delivered together, or `None` for no
-/// limit.
+/// Returns how many records of `run` may be delivered together, or `None` for no limit.
 ///
-/// A record that crashes its worker also fails the records delivered with it. As in Kafka, a run
-/// that has reached half the delivery limit is therefore delivered alone, in shrinking parts, and
-/// finally record by record.
+/// A record that crashes its worker also fails the records delivered with it. So, as in Kafka,
+/// records that have reached half the delivery limit are delivered apart from others. The number
+/// per delivery shrinks with each further failure, down to one.
 fn suspect_records_max(run: &Run, delivery_limit: u32) -> Option<u64> {
     let halvings = run.failures.checked_sub(suspect_failures(delivery_limit))? + 1;
     let is_last = run.failures + 1 >= delivery_limit;

@@ -1,4 +1,5 @@
-//! Dead letters. A failed record stays unfinished until its dead letter is committed.
+//! A record that a queue has given up on gets a dead letter: an entry in the queue's dead-letter
+//! topic. The record stays unfinished until that entry is committed.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -40,7 +41,7 @@ pub struct DeadLetterRange {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DeadLetterResult {
     pub call: DeadLetterCall,
-    /// The call's offsets below this one have a committed dead letter.
+    /// The dead letters of the call's records below this offset are committed.
     pub written_end: Offset,
     /// The error, if an append failed. The next call is then delayed; after a success, it follows
     /// at once.
@@ -48,8 +49,9 @@ pub struct DeadLetterResult {
 }
 
 impl DeadLetterCall {
-    /// Builds one dead letter. `topic` is the source's name for Kafka clients. `original` is `None` if
-    /// copying is off, the log no longer has the record, or the copy would be too large.
+    /// Builds one dead letter. `topic` is the failed record's topic, as Kafka clients name it.
+    /// `original` is `None` if copying is off, the log no longer has the record, or the copy would
+    /// be too large.
     pub fn record(
         &self,
         topic: &str,
@@ -62,9 +64,8 @@ impl DeadLetterCall {
             timestamp_ms: wall_ms,
             ..original.unwrap_or_default()
         };
-        // A redrive, which sends dead letters back, writes to the topic that these headers name.
-        // Drop any such headers of the original record, so that its producer cannot choose that
-        // topic.
+        // A redrive appends a dead letter to the topic that these headers name. Drop any such
+        // headers of the original record, so that its producer cannot choose that topic.
         record
             .headers
             .retain(|header| !header.name.starts_with(HEADER_PREFIX));
@@ -85,7 +86,8 @@ impl DeadLetterCall {
 }
 
 impl Partition {
-    /// Returns the time of the next call, if one is needed.
+    /// Returns the time of the next attempt to write dead letters, if any record is waiting for
+    /// one.
     pub(super) fn dead_letters_due_ms(&self) -> Option<u64> {
         (self.status.archiving > 0).then_some(self.next_attempt_ms)
     }

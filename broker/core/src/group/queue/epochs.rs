@@ -18,7 +18,8 @@ pub fn recent_epochs(history: &EpochHistory) -> RecentEpochs {
     epochs
 }
 
-/// Returns the first offset from `log_start` on that is known to have different epochs in two logs.
+/// Compares the epochs of two logs. Returns the first offset, at or after `log_start`, at which
+/// they are known to differ.
 pub(super) fn divergence(
     old: &RecentEpochs,
     new: &RecentEpochs,

@@ -12,7 +12,8 @@ pub enum Position {
     Unknown,
     /// There is no start offset. The queue's reset policy chooses one.
     NoOffset,
-    /// There is no start offset, and the partition is newer than the subscription.
+    /// There is no start offset, and the partition was added after the queue subscribed to its
+    /// topic.
     NewPartition,
     /// Nothing can be delivered: the limit of unfinished records is reached, or the coordinator's
     /// memory or disk is full.
@@ -30,7 +31,8 @@ pub enum Position {
 pub enum FetchStep {
     /// Sends [`Request::Watch`](super::Request::Watch).
     Wait,
-    /// Sends [`Request::Start`](super::Request::Start), for the log start or by the reset policy.
+    /// Sends [`Request::Start`](super::Request::Start) to set the start offset. That is the log
+    /// start if `is_log_start` is set; otherwise the queue's reset policy chooses it.
     Start {
         is_log_start: bool,
     },

@@ -1,4 +1,5 @@
-//! The work on queues at the end of a coordinator's step, which writes each changed partition once.
+//! At the end of a coordinator's step, writes the state of each queue partition that the step has
+//! changed. Several changes to one partition thus need only one write.
 
 use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;

@@ -1,4 +1,5 @@
-//! The creation of a queue, its topics, and its members. Only Kafka clients are members.
+//! Creates queues, and manages their topics and members. Only Kafka clients are members; gRPC
+//! workers fetch without joining.
 
 use std::collections::{BTreeMap, BTreeSet};
 

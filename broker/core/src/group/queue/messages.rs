@@ -38,7 +38,7 @@ pub enum Request {
     Start {
         partition: PartitionKey,
         offset: Offset,
-        /// The epoch of the leader that resolved the offset.
+        /// The leader epoch in which `offset` was looked up.
         leader_epoch: LeaderEpoch,
         epochs: RecentEpochs,
     },
@@ -47,8 +47,9 @@ pub enum Request {
     /// The response is [`Response::Acquired`]. It is sent without waiting for earlier
     /// acknowledgements to be committed.
     Acquire(Box<Acquire>),
-    /// Applies each entry whole or not at all. Entries of one partition cost least when they are
-    /// adjacent. The response is `Partitions`, once the changes are committed.
+    /// Each entry is applied completely or not at all. Put the entries of one partition next to
+    /// each other, which is cheaper to process. The response is `Partitions`, once the changes are
+    /// committed.
     Acknowledge(Vec<Acknowledgement>),
     /// Releases the locks of a [`Holder::session`]. The response is `Done`.
     CloseSession(u64),
@@ -57,10 +58,11 @@ pub enum Request {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Response {
     Topics(Vec<TopicId>),
-    /// In request order.
+    /// The position of each requested partition, in request order.
     Positions(Vec<Position>),
     Acquired {
-        /// In ascending order. Empty if the read was outdated, or had no available record.
+        /// The locked records, in ascending order. Empty if the read was outdated, or had no
+        /// available record.
         ranges: Vec<AcquiredRange>,
         lock_duration_ms: u32,
         next: Position,
@@ -72,8 +74,8 @@ pub enum Response {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Align {
     pub partition: PartitionKey,
-    /// The leader epoch of the position that the broker saw. If the partition has another one by
-    /// now, the request has no effect.
+    /// The leader epoch in the [`Position`] that the broker last received. If the coordinator has
+    /// stored another epoch for the partition since, the request has no effect.
     pub previous: Option<LeaderEpoch>,
     pub leader_epoch: LeaderEpoch,
     pub log_start: Offset,
@@ -127,7 +129,8 @@ pub struct AcknowledgedRange {
     pub outcome: Outcome,
     /// If set, a released record waits this long instead of the queue's backoff.
     pub delay_ms: Option<u32>,
-    /// The message of the dead letter that a release or a rejection may cause.
+    /// The worker's reason for a release or a rejection. If a record gets a dead letter as a
+    /// result, this becomes its message.
     pub reason: String,
 }
 
@@ -171,9 +174,10 @@ pub struct PartitionStatus {
     /// coordinator, and after a reset.
     pub redeliveries: u64,
     pub dead_letters: u64,
-    /// Failed records of a queue without a dead-letter topic.
+    /// The number of failed records that were dropped because the queue has no dead-letter topic.
     pub discarded: u64,
-    /// Unfinished offsets that retention or compaction removed from the log.
+    /// The number of offsets that retention or compaction removed from the log before they were
+    /// finished.
     pub removed: u64,
     /// Set while dead letters cannot be written.
     pub dead_letter_error: Option<String>,

@@ -1,4 +1,4 @@
-//! The states of one partition's records in one queue.
+//! Tracks which records of one partition are available, locked, delayed or failed in one queue.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use super::epochs::{RecentEpochs, divergence};
 use super::fetch::Position;
 use super::messages::{Align, Holder, PartitionStatus};
 
-/// Upper bound of a partition's memory without its records.
+/// Upper bound on the memory of a [`Partition`], excluding the state of its unfinished records.
 const PARTITION_BYTES: usize = 640;
 
 /// Consecutive unfinished offsets in the same state.
@@ -33,7 +33,7 @@ pub(super) enum RecordState {
         holder: Arc<Holder>,
         until_ms: u64,
     },
-    /// The record waits for its dead letter.
+    /// The record has failed for good, and waits until its dead letter is written.
     Archiving {
         is_rejected: bool,
         reason: Option<Arc<str>>,
@@ -57,7 +57,7 @@ pub(super) struct Partition {
     pub(super) runs: Vec<Run>,
     pub(super) leader_epoch: Option<LeaderEpoch>,
     pub(super) epochs: RecentEpochs,
-    /// Whether a change must be written.
+    /// Whether the partition has changes that are not yet written to the coordinator's log.
     pub(super) is_dirty: bool,
     /// No record is delivered until the groups topic is committed up to this offset. That ensures
     /// that the partition's start offset is durable first.
@@ -68,7 +68,8 @@ pub(super) struct Partition {
     /// The due time under which the partition is listed in the coordinator's timers.
     pub(super) timer_ms: Option<u64>,
 
-    /// [`Partition::settle`] derives the counts by state, and the following fields, from `runs`.
+    /// The counts in `status`, and all fields below, are derived from `runs` by
+    /// [`Partition::settle`].
     pub(super) status: PartitionStatus,
     pub(super) first_available: Option<Offset>,
     /// The earliest time at which a lock or a delay ends.
@@ -179,7 +180,8 @@ impl Partition {
         self.skip(Offset::ZERO..align.log_start);
     }
 
-    /// Removes done runs, merges equal ones, and updates the derived fields.
+    /// Removes the runs that are done, merges adjacent runs in the same state, and updates the
+    /// derived fields.
     pub(super) fn settle(&mut self) {
         self.runs.retain(|run| run.state != RecordState::Done);
         self.runs.dedup_by(|next, run| {

@@ -1,4 +1,5 @@
-//! The stored form of a partition. `docs/internals/format/groups.md` describes it.
+//! The persisted form of a queue's state in one partition. `docs/internals/format/groups.md`
+//! describes it.
 
 use std::sync::Arc;
 
@@ -14,7 +15,7 @@ use crate::ids::PartitionIdx;
 use crate::metadata::WireError;
 use crate::pb::group as pb;
 
-/// Upper bound of a stored partition's memory without its runs.
+/// Upper bound on the memory of a stored partition, excluding its ranges of unfinished records.
 const STORED_BYTES: usize = 160;
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -73,8 +74,9 @@ impl StoredPartition {
         }
     }
 
-    /// Rebuilds the partition, and shortens each delay by the time since the write. If this clock
-    /// is behind the writer's, a delay at worst starts again in full.
+    /// Rebuilds the partition, and shortens each redelivery delay by the time since the state was
+    /// written. If this broker's clock is behind the writer's, a delay at worst starts again in
+    /// full.
     pub(super) fn load(mut self, now: Now) -> Partition {
         let elapsed_ms =
             u64::try_from(now.wall_ms.saturating_sub(self.written_ms)).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The dispatch of requests to queues, and the requests of a fetch.
+//! Dispatches the requests to queues, and handles those that a broker sends during a fetch.
 
 use headwater_log::PartitionKey;
 use headwater_record::Offset;

@@ -63,7 +63,7 @@ pub(in crate::group) struct Queues {
     /// The partitions that the current step has touched. At the end of the step, they are written
     /// and their watches are woken.
     pub(super) touched: BTreeSet<Slot>,
-    /// Responses that must wait until the end of the step has written its records.
+    /// Responses that wait for the end of the step, when its changes are written to the log.
     pub(super) deferred: Vec<DeferredResponse>,
     watches: BTreeMap<Ticket, Watch>,
     pub(super) watch_deadlines: BTreeSet<(u64, Ticket)>,

@@ -1,4 +1,4 @@
-//! Offsets in a topic that a group with members has left.
+//! Tests the expiry of offsets in a topic that a group's members no longer consume.
 
 use crate::group::testing::{Consumer, join, offset, partition};
 use crate::group::*;

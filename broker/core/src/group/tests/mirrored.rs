@@ -1,4 +1,4 @@
-//! The commits of a mirror's checkpoints.
+//! Tests how a group accepts the offsets that a mirror copies from its source cluster.
 
 use headwater_record::Offset;
 

@@ -14,7 +14,7 @@ use crate::replica::{Acks, Append, DuplicateMatch, Origin, PipelinePosition};
 use crate::step::{StepContext, Ticket};
 use crate::transaction::TransactionError;
 
-/// The log target is this module's former path, because users' log filters name it.
+/// Log under this module's former path, because users' log filters still name that path.
 const LOG_TARGET: &str = "headwater_core::group::driver::active";
 
 pub(super) struct ActiveCoordinator {

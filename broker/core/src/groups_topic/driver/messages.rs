@@ -17,12 +17,15 @@ use crate::transaction::Call;
 #[derive(Clone, Copy, Debug)]
 pub struct DriverContext {
     pub step: StepContext,
-    /// From [`led_epoch`](crate::coordinator::led_epoch). The image may be ahead of the replica.
+    /// The epoch in which the metadata makes this broker the leader, from
+    /// [`led_epoch`](crate::coordinator::led_epoch). The replica may not have reached it yet.
     pub led_epoch: Option<LeaderEpoch>,
     /// From [`may_have_predecessor`](crate::coordinator::may_have_predecessor).
     pub may_have_predecessor: bool,
     pub replica: ReplicaStatus,
-    /// From [`LogView::damage_end`](headwater_log::LogView::damage_end). A rewrite removes the damage.
+    /// The end offset of the log's known damage, from
+    /// [`LogView::damage_end`](headwater_log::LogView::damage_end). The coordinator rewrites its
+    /// state, so that the damaged records can be deleted.
     pub damage_end: Offset,
     /// See [`MemoryContext::is_restoring`](crate::coordinator::MemoryContext::is_restoring).
     pub is_restoring: bool,

@@ -13,7 +13,8 @@ use crate::metadata::feature_level::RECOVERY_LEVEL;
 /// has passed. So the code that deletes records need not trust a clock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct CleanupPause {
-    /// Unix milliseconds. `None` until the cluster's first start.
+    /// The time at which cleanup resumes, in Unix milliseconds. `None` until the cluster's first
+    /// start after the restore or recovery.
     pub end_time_ms: Option<i64>,
 }
 

@@ -1,4 +1,4 @@
-//! The settings of groups. As in Kafka, they are independent of a group's existence.
+//! Stores the settings of groups. As in Kafka, a group can have settings even if it does not exist.
 
 use headwater_log::tenant_limit;
 

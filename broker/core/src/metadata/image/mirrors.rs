@@ -1,4 +1,5 @@
-//! Mirrors, their links, and read-only topics.
+//! The metadata of mirrors, of the links between local topics and their sources, and of read-only
+//! topics.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

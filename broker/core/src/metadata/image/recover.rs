@@ -10,7 +10,8 @@ use crate::metadata::rejected::Rejected;
 use crate::shared_map::SharedMap;
 
 impl Image {
-    /// Whether this cluster came from a restore or a recovery. A recovery shows in the revision.
+    /// Whether this cluster came from a restore or a quorum recovery. The revision number encodes
+    /// how many recoveries there have been.
     pub(in crate::metadata) fn is_rebuilt(&self) -> bool {
         self.restored_from.is_some() || self.revision.recovery_count() > 0
     }

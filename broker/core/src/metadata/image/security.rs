@@ -24,7 +24,7 @@ impl Image {
         Ok(self.set_security(self.security.with_changes(change)?))
     }
 
-    /// Hands a mirror's rules over to the administrator.
+    /// Makes the administrator the owner of the rules that this mirror has copied.
     pub(super) fn release_rules(&mut self, mirror: &str) -> Result<(), Rejected> {
         let owner = Owner::of_mirror(mirror);
         self.set_security(self.security.with_rules_released(&owner)?);

@@ -1,4 +1,5 @@
-//! A group's settings, which apply to members with Kafka's consumer protocol, or to a queue.
+//! A group's settings. Each applies either to members that use Kafka's consumer protocol, or to
+//! queues.
 
 use std::collections::BTreeMap;
 

@@ -93,7 +93,8 @@ keys! {
     "unclean.leader.election.enable": Boolean, Some("false"), Some("unclean.leader.election.enable");
 }
 
-/// Brokers below feature level 13 cannot read a topic that has one of these.
+/// The topic settings that were added at feature level 13. Brokers that support only lower levels
+/// cannot read a topic that has one of them.
 pub(super) const RECOVERY_LEVEL_KEYS: [&str; 4] = [
     "errors.deadletterqueue.group.enable",
     "max.decompressed.message.bytes",
@@ -108,7 +109,8 @@ const SESSION_TIMEOUT: Syntax = Int(
 
 const DELAY: Syntax = Int(0, QUEUE_DELAY_MS_MAX as i32);
 
-// In Kafka, these ranges come from broker settings. The keys `share.retry.*` are Headwater's own.
+// In Kafka, broker settings determine the allowed range of these values; here the ranges are fixed.
+// The keys `share.retry.*` exist only in Headwater.
 keys! {
     GROUP_KEYS:
     "consumer.assignment.interval.ms": Int(0, 15_000), Some("0"), Some("group.consumer.assignment.interval.ms");

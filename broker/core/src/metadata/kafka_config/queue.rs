@@ -10,7 +10,7 @@ use super::{GROUP_KEYS, GroupSettings};
 pub enum ResetPolicy {
     Earliest,
     Latest,
-    /// The first record that is at most this many milliseconds old.
+    /// Starts at the first record that is at most this many milliseconds old.
     ByDuration(u64),
 }
 

@@ -1,5 +1,6 @@
-//! The digest of an image: the sum of one checksum per entity, so that a change updates it at the
-//! cost of the changed entities. `docs/internals/format/metadata.md` defines it.
+//! The digest of a metadata image, with which brokers check that their images agree. It is the sum
+//! of one checksum per entity, so a change needs to rehash only the entities that it touches.
+//! `docs/internals/format/metadata.md` defines it.
 
 use std::fmt;
 

@@ -14,7 +14,7 @@ use crate::security::{
     PrincipalName, QuotaKind, ResourceKind, Rule, SecurityChange,
 };
 
-/// Enums that are stored as their own discriminants.
+/// Implements the conversions for enums that are stored as their discriminants.
 macro_rules! numbered {
     ($($domain:ident: $what:literal,)*) => {
         values! {$(

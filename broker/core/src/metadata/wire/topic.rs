@@ -98,7 +98,7 @@ fn check_partition(partition: &Partition) -> Result<(), WireError> {
     }
 }
 
-/// Checks that the offsets of a committed head are in order.
+/// Checks that the offsets in a partition's [`TierHead`] are in order.
 fn check_head(head: &TierHead) -> Result<(), WireError> {
     if !head.is_ordered() || head.leader_epoch.0 > COUNTER_MAX {
         return Err(malformed("tier head", head));

@@ -18,7 +18,7 @@ pub struct PlannedResponse {
     pub(super) published: Arc<PublishedState>,
     pub(super) update: Update,
     pub(super) is_throttled: bool,
-    /// Whether the records are eligible for the bucket, even if this response carries them
+    /// Whether the records may be replicated through the bucket, even if this response carries them
     /// directly.
     pub(super) is_routed: bool,
 }
@@ -27,7 +27,7 @@ pub struct PlannedResponse {
 pub(super) enum Update {
     /// Only the high watermark, the log start or the tombstone removal offset has changed.
     Bounds,
-    /// The batches that start below this offset.
+    /// The response carries the batches that start below this offset.
     Records(Offset),
     /// References to batches in transfer objects that the follower has downloaded, and the end
     /// offset of those batches.

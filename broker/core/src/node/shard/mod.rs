@@ -66,7 +66,7 @@ pub struct Shard<H: ShardHost> {
     /// The leader epoch and log start jobs collected for the next sync round.
     next_round: SyncRound,
     is_round_running: bool,
-    /// Whether the last step has left syncs for `next_sync_ms`.
+    /// Whether the last step has postponed syncs until `next_sync_ms`.
     is_sync_delayed: bool,
     /// Partitions that requested a sync.
     unsynced: Vec<PartitionKey>,

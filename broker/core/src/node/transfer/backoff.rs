@@ -1,5 +1,5 @@
-//! After a failed transfer, a leader avoids the bucket for a while. The time doubles with each
-//! failure.
+//! After a transfer through the bucket has failed, the leader replicates directly for a while. That
+//! time doubles with each failure.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Reads the new batches of all partitions into transfer objects.
+//! A flush reads the new batches of a leader's partitions and packs them into transfer objects,
+//! which followers download from the bucket.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -104,8 +105,9 @@ impl Flush {
         (parts, object.into_boxed_slice().into())
     }
 
-    /// Records the parts in the index, so that the fetches that wait for them can continue. Returns
-    /// the object's id, or `None` if the object would cost more than sending the records directly.
+    /// Adds the object's parts to the index, so that the fetches that wait for these batches can
+    /// continue. Returns the object's id, or `None` if the object would cost more than sending the
+    /// records directly.
     fn publish(&self, parts: Vec<Part>, bytes: &Bytes) -> Option<ObjectId> {
         let sequence = lock(&self.packer.state).index.next_sequence;
         let id = ObjectId {

@@ -1,4 +1,5 @@
-//! The contents of a leader's recent transfer objects. The index exists only in memory.
+//! Remembers which batches each of a leader's recent transfer objects holds. This index exists only
+//! in memory.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -15,7 +16,7 @@ use crate::node::PublishedState;
 #[derive(Default)]
 pub(super) struct Index {
     pub(super) tails: BTreeMap<PartitionKey, Tail>,
-    /// By sequence number.
+    /// The recent transfer objects, by sequence number.
     pub(super) objects: BTreeMap<u64, Object>,
     pub(super) next_sequence: u64,
 }
@@ -26,7 +27,7 @@ pub(super) struct Tail {
     /// The offset at which the next flush starts. Earlier records that are not in `extents` are
     /// sent directly.
     pub(super) flushed_end: Offset,
-    /// In offset order.
+    /// The locations of the partition's batches in transfer objects, in offset order.
     pub(super) extents: VecDeque<Extent>,
 }
 
@@ -79,8 +80,8 @@ impl Index {
         }
     }
 
-    /// Returns a partition's tail, unless the leader epoch or the log's generation has changed
-    /// since it was packed.
+    /// Returns the record of a partition's recently packed batches. Returns `None` if it is
+    /// outdated, because the leader epoch or the log's generation has changed since.
     pub(super) fn tail(
         &mut self,
         key: PartitionKey,

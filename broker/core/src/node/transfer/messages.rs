@@ -1,4 +1,5 @@
-//! The messages about transfer objects on a replication stream.
+//! The messages with which a leader offers transfer objects to a follower, and the follower reports
+//! its downloads. They travel on the replication stream.
 
 use std::ops::Range;
 

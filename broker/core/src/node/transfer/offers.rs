@@ -18,13 +18,14 @@ use crate::limits::TRANSFER_TIMEOUT_MS;
 use crate::metadata::Image;
 use crate::node::{PublishedState, lock};
 
-/// The offers on one replication stream.
+/// Tracks the transfer objects that the leader has offered to the follower of one replication
+/// stream.
 pub(in crate::node) struct Offers {
     packer: Arc<Packer>,
     follower: BrokerId,
-    /// By sequence number.
+    /// The state of each offered object, by its sequence number.
     states: BTreeMap<u64, OfferState>,
-    /// The packer's version at the last poll, or `None` after a change of `states`.
+    /// The packer's change counter at the last poll. It is reset to `None` when `states` changes.
     polled_version: Option<u64>,
 }
 

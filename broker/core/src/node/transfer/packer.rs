@@ -1,4 +1,5 @@
-//! The state that a leader's flushes, uploads and fetch sessions share.
+//! The leader's state for replication through the bucket. Its flushes, uploads and fetch sessions
+//! share it.
 
 use std::sync::{Arc, Mutex};
 
@@ -13,8 +14,8 @@ use crate::limits::TRANSFER_TIMEOUT_MS;
 use crate::metadata::Image;
 use crate::node::{PublishedState, lock};
 
-/// Decides which batches go into transfer objects. The host polls its fetch sessions after each
-/// tick, flush and upload.
+/// Decides which batches go into transfer objects. After each tick, flush and upload, the caller
+/// must poll the fetch sessions, which may be waiting for those batches.
 pub struct Packer {
     pub(super) leader: Peer,
     pub(super) config: PackerConfig,

@@ -1,4 +1,6 @@
-//! The follower's side of transfers: holds downloaded objects, and replaces references with batches.
+//! The follower's side of replication through the bucket. A fetch response may refer to a
+//! downloaded object instead of carrying batches. This module holds those objects, and replaces
+//! each reference with its batches.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +12,10 @@ use super::messages::{Download, Notices, ObjectRange, Offer, checksum};
 use crate::node::FetchResponse;
 use crate::replica::Input;
 
-/// The offered objects of one replication stream.
+/// Holds the transfer objects that the leader has offered on one replication stream.
 #[derive(Default)]
 pub struct Resolver {
-    /// By sequence number.
+    /// The offered objects, by sequence number.
     objects: BTreeMap<u64, OfferedObject>,
 }
 

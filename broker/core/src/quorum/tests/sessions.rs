@@ -86,8 +86,8 @@ fn a_follower_that_stores_no_entries_loses_its_lease_although_it_responds() {
         !lease::is_expired(lease_ms, status.confirmed_ms.unwrap())
     };
     assert!(heartbeat(&mut script, true));
-    // The follower cannot know what this entry holds: it could move the follower's partitions to
-    // another broker.
+    // The follower does not know this entry's contents, so it must assume that the entry could move
+    // its partitions to another broker.
     script.write(1);
     let mut heartbeats = 0..QUORUM_SESSION_MS / QUORUM_HEARTBEAT_MS;
     assert!(heartbeats.any(|_| !heartbeat(&mut script, false)));

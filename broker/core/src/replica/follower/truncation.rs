@@ -45,8 +45,8 @@ pub(super) enum Truncation {
 }
 
 /// Whether a truncation would remove records that may have been committed before the partition's
-/// last recorded loss. After the loss has reset the commit mark, any removed record counts, because
-/// even the old mark may have lagged behind the commits.
+/// last recorded loss. Once that loss has reset the commit mark (the persisted high watermark), any
+/// removed record counts, because even the old mark may have lagged behind the commits.
 pub(super) fn removes_lost_records(local: &LocalLog, diverged: &Diverged) -> bool {
     let from = first_difference(local, diverged).max(local.log.local_start());
     local.committed.is_reset() && from < local.log.end()

@@ -37,8 +37,9 @@ pub(super) fn match_retry(
     let stored = read(&local.log, &appended);
     let is_retry = match (&stored, append.duplicate_match) {
         (_, DuplicateMatch::SameSequences) => true,
-        // A client with a cursor does not choose its sequences, and could not recover from a
-        // rejection. So accept its retry if the original is only in the tier.
+        // The original batch cannot be read for a comparison. A client that produces with a cursor
+        // does not choose its sequences, and could not recover from a rejection. So accept its
+        // retry if the original has moved to the tier.
         (None, _) => {
             follows_acknowledged(append) && appended.base_offset < local.log.view().local_start()
         }

@@ -17,7 +17,8 @@ use crate::transaction::{
     Serial, TransactionOutcome,
 };
 
-/// The ticket for appending a marker that no request waits for. Real tickets never get this high.
+/// The ticket for appending a marker that no request waits for. Real tickets never reach this
+/// value.
 const NO_TICKET: Ticket = Ticket(u64::MAX);
 
 #[derive(Debug, Default)]

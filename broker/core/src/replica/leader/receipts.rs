@@ -36,8 +36,8 @@ fn lacks_serial(log: &Log, producer_id: i64, receipt: &Receipt) -> bool {
     last.is_none_or(|last| last.serial < receipt.serial.0) && (is_lost || is_skipped)
 }
 
-/// Whether the open transaction has no batch from this leader epoch. Only such a transaction can
-/// have lost its marker.
+/// Whether an open transaction was inherited from an earlier leader, and has no batch from this
+/// leader epoch. Only such a transaction can have lost its marker.
 pub(super) fn is_inherited(log: &Log, open: &OpenTransaction, epoch: LeaderEpoch) -> bool {
     log.epoch_at(open.last_offset) != Some(epoch)
 }

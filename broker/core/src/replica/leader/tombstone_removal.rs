@@ -1,4 +1,5 @@
-//! The tombstone removal offset: the minimum of the local ones of all assigned replicas.
+//! Computes the offset below which compaction may remove tombstones. Each assigned replica reports
+//! its own such offset, and the leader takes the minimum.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Compaction between a leader and its followers: fillers, and the tombstone removal offset.
+//! Tests compaction on a leader and its followers: how fillers are replicated, and when tombstones
+//! may be removed.
 
 use headwater_log::compact::{CompactionConfig, CompactionLimits, Pass, PassRequest, PassStep};
 use headwater_record::batches;

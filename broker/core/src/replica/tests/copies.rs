@@ -1,4 +1,4 @@
-//! The log that an unclean election picks.
+//! Tests which replica's log an unclean election picks.
 
 use super::follower::FOLLOWER;
 use super::support::leader_with;

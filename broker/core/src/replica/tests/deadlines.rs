@@ -1,4 +1,5 @@
-//! The age at which a segment rolls survives restarts and moves.
+//! A segment rolls once it reaches a certain age. These tests check that restarts and replica moves
+//! do not reset its age.
 
 use super::follower::{FOLLOWER, catch_up, empty_replica};
 use super::*;

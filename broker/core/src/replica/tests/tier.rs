@@ -488,7 +488,8 @@ fn an_unclean_leader_keeps_its_records_after_an_empty_tier_although_its_commit_m
     replica.log().write_commit_mark(mark).unwrap();
     drop(replica);
     let mut harness = Harness::open(disk, tiered_config());
-    // The tier's range comes from another leader, so it may end inside a batch of this log.
+    // The tier's range was uploaded by another leader, so it may end in the middle of a batch of
+    // this log.
     let start = segment_start(2).plus(1);
     harness.step([Input::Tiered {
         start,

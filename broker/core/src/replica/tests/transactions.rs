@@ -401,8 +401,8 @@ fn a_lost_marker_is_replaced_at_the_next_batch_marker_or_owner_check() {
         (&[Commit], Commit),
         (&[Abort, Commit], Abort),
         (&[Commit, Commit, Commit, Abort], Commit),
-        // The receipt remembers only the latest run of commits, so the first commit counts as an
-        // abort.
+        // The receipt remembers only the latest consecutive commits, so the first commit here
+        // counts as an abort.
         (&[Commit, Abort, Commit], Abort),
     ] {
         let receipt = receipt_after(lost);

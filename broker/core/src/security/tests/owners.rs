@@ -1,4 +1,5 @@
-//! Ownership of entries, and the switch to required authentication.
+//! Tests who may change a security entry that has an owner, and the switch to required
+//! authentication.
 
 use super::*;
 use crate::ids::{ClusterId, ProducerId};

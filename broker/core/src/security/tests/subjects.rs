@@ -1,4 +1,4 @@
-//! The spellings of a certificate's name.
+//! Tests the different principal names that can refer to one client certificate.
 
 use super::*;
 

@@ -17,7 +17,7 @@ use crate::transaction::{
     Call, CallResult, CallTarget, Decision, Participant, Phase, Request, Response,
 };
 
-/// The log target is this module's former path, because users' log filters name it.
+/// Log under this module's former path, because users' log filters still name that path.
 const LOG_TARGET: &str = "headwater_core::group::transaction::ending";
 
 impl TransactionCoordinator<'_> {

@@ -19,7 +19,8 @@ use crate::coordinator::Writer;
 use crate::security::TenantCache;
 use crate::step::{StepContext, Ticket};
 
-/// Changes the transactions of one partition of the groups topic, during one step.
+/// A view of the coordinator for the duration of one step. Its methods change the transactions in
+/// one partition of the groups topic.
 pub(crate) struct TransactionCoordinator<'a> {
     pub(crate) state: &'a mut State,
     pub(crate) outbox: &'a mut dyn Writer<Output>,

@@ -1,4 +1,6 @@
-//! The receipt of each producer's last marker in each partition.
+//! For each producer and partition, keeps the receipt that the leader issued for the last
+//! transaction marker. The coordinator returns it later, so that the leader can detect a lost
+//! marker.
 
 use std::collections::BTreeMap;
 
@@ -50,7 +52,8 @@ impl Receipts {
         }
     }
 
-    /// Returns the changes oldest first, so that a replay keeps the order.
+    /// Returns the changes that recreate the receipts, oldest first, so that a replay restores
+    /// their order of eviction.
     pub(super) fn changes(&self) -> impl Iterator<Item = Change> {
         self.by_age
             .values()

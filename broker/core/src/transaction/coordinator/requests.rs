@@ -416,8 +416,9 @@ impl TransactionCoordinator<'_> {
         self.check_memory(id, bytes, 1)
     }
 
-    /// Checks that the id's tenant may use `added_bytes` more. `halves` is the number of halves of
-    /// the tenant's limit that may be used: 1 when adding an id, and 2 when adding participants.
+    /// Checks that the id's tenant may use `added_bytes` more. `halves` says how much of the
+    /// tenant's limit may be used: 1 (half of it) when adding an id, and 2 (all of it) when adding
+    /// participants.
     fn check_memory(
         &self,
         id: &TransactionalId,

@@ -1,4 +1,4 @@
-//! Offsets in a topic to which no classic member subscribes.
+//! Tests the expiry of offsets in a topic to which no member of a classic group subscribes.
 
 use super::*;
 use crate::group::testing::offset;

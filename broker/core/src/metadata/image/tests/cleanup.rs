@@ -1,4 +1,4 @@
-//! The pause of cleanup.
+//! Tests how cleanup (retention, compaction and so on) is paused after a restore, and then resumed.
 
 use prost::Message as _;
 

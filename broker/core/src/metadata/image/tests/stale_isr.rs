@@ -1,4 +1,5 @@
-//! The ISR lists a dead broker until it is fenced. Neither a move nor an election relies on it.
+//! The ISR still lists a dead broker until that broker is fenced. These tests check that neither a
+//! replica move nor an election relies on such a broker.
 
 use headwater_record::{LeaderEpoch, Offset};
 

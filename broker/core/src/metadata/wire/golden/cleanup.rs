@@ -1,4 +1,4 @@
-//! The bytes of a pause of cleanup.
+//! Golden tests for the encoding of the cleanup pause that follows a restore or a recovery.
 
 use super::*;
 use crate::metadata::wire::Outcome;

@@ -1,4 +1,4 @@
-//! The bytes of a group's settings.
+//! Golden tests for the encoding of a group's settings.
 
 use super::*;
 use crate::metadata::testing::group_settings;

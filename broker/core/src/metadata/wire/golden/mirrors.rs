@@ -1,4 +1,4 @@
-//! The bytes of mirrors and their links.
+//! Golden tests for the encoding of mirrors and their links to topics.
 
 use super::*;
 use crate::metadata::testing::{

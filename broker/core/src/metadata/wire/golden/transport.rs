@@ -1,4 +1,4 @@
-//! The bytes of a topic's replication transport.
+//! Golden tests for the encoding of a topic's replication transport setting.
 
 use super::*;
 use crate::metadata::{RECOVERY_LEVEL, ReplicationTransport};

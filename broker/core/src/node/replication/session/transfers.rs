@@ -1,4 +1,5 @@
-//! The part of a session that sends records through the bucket.
+//! The part of a leader's fetch session that sends records to the follower through the bucket,
+//! instead of in fetch responses.
 
 use std::sync::Arc;
 
