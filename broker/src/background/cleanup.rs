@@ -1,4 +1,5 @@
-//! Schedules and ends the pause of cleanup after a restore or a recovery.
+//! Cleanup, such as retention and compaction, is paused after a restore or a recovery. This task
+//! sets the end time of the pause, and ends it then.
 
 use headwater_core::metadata::{Applied, Command};
 

@@ -46,8 +46,8 @@ fn invalid_flags_and_settings_exit_with_2_and_print_to_stderr() {
 fn a_signal_stops_it_cleanly_and_the_data_directory_opens_again() {
     let mut broker = BrokerProcess::start(PROGRAM, BrokerOptions::default());
     assert_eq!(broker.stop().code(), Some(0), "after SIGTERM");
-    // The launcher omits `--form` if `join` has any value. `none` is the default, so it changes
-    // nothing else.
+    // Restart without `--form`. The test launcher omits that flag if `join` has any value, and
+    // `none` is the default, so nothing else changes.
     broker.options_mut().join = Some("none".to_owned());
     broker.restart();
     assert_eq!(broker.interrupt().code(), Some(0), "after SIGINT");

@@ -98,8 +98,9 @@ impl Tier {
     ) -> Result<(), TierError> {
         let bytes = frame::encode(magic, message);
         self.put(key, bytes.clone()).await?;
-        // Another broker may have written this revision with other bytes, such as older tier heads,
-        // so only the checksum can tell whether the object is intact.
+        // Read the object back and check its own checksum. A comparison with our bytes would not
+        // work: another broker may have written this revision with other contents, such as older
+        // tier heads.
         let stored = self.store().read(key, 0..SNAPSHOT_BYTES_MAX).await?;
         if unframe(magic, &stored).is_ok() {
             return Ok(());

@@ -1,4 +1,4 @@
-//! The cache of segment data, in chunks.
+//! Caches chunks of the segments that are read from the tier.
 //!
 //! A chunk stays until its reader has read past it or has gone away. If such unread chunks fill the
 //! cache, a new one is not admitted, because evicting one of them would mean fetching its bytes

@@ -287,7 +287,8 @@ impl ObjectReader<'_> {
         })
     }
 
-    /// Returns the position at which the index interval with `offset` ends.
+    /// Returns the byte position of the first index entry after `offset`, or the segment's size if
+    /// there is none.
     fn interval_end(&self, offset: Offset) -> u64 {
         self.locate(offset)
             .1

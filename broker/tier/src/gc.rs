@@ -173,10 +173,10 @@ impl Tier {
         Ok(())
     }
 
-    /// A restore may prefer a manifest that was written but never committed to the committed one
-    /// (the head). Adds the objects of such manifests to `referenced`, and returns whether there
-    /// are any. They must be kept because, after a compaction or a repeated upload, such a manifest
-    /// may hold even the head's records in other objects.
+    /// Adds to `referenced` the objects of manifests that were written but never committed, and
+    /// returns whether there are any. A restore may prefer such a manifest to the committed one
+    /// (the head). After a compaction or a repeated upload, it may hold even the head's records in
+    /// different objects, so those must be kept.
     async fn add_uncommitted(
         &self,
         job: &GcJob,

@@ -34,8 +34,8 @@ pub type GroupListings = BTreeMap<u32, Vec<GroupOffsets>>;
 /// must hold its lease.
 #[derive(Default)]
 pub struct OffsetBackups {
-    /// The last backup of each coordinator. Its log ends are forgotten once the tier has reached
-    /// them.
+    /// The last backup that was written for each coordinator. The log ends in a backup are dropped
+    /// here once the tier has all records up to them.
     written: BTreeMap<u32, Backup>,
 }
 

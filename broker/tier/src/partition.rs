@@ -57,7 +57,7 @@ pub struct Policy {
     pub is_cleanup_paused: bool,
     /// Interval between retention checks.
     pub retain_interval_ms: u64,
-    /// Minimum time between two manifests, if the second would only apply a deletion of records.
+    /// Minimum time between two manifests, if the second one would only remove deleted records.
     pub trim_interval_ms: u64,
     /// Time that an unreferenced object is kept.
     pub grace_ms: u64,

@@ -62,7 +62,8 @@ pub struct Backlog {
     pub segments: u64,
     /// Append time of the newest record in the oldest segment.
     pub since_ms: Option<i64>,
-    /// Size of the segments after the backlog, which cannot be uploaded yet.
+    /// The total size of the segments that cannot be uploaded yet, and so are not part of the
+    /// backlog.
     pub active_bytes: u64,
 }
 

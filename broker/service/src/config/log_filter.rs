@@ -105,8 +105,8 @@ const MOVED_TARGETS: &[(&str, &str)] = &[
     ),
 ];
 
-/// Adds directives to a filter, so that a log target from a release still selects the modules that
-/// have since moved.
+/// Adds directives to a log filter, so that a target from an earlier release still selects modules
+/// that have since moved.
 pub fn with_moved_targets(filter: &str) -> String {
     let mut directives: Vec<(&str, &str)> = filter
         .split(',')

@@ -408,13 +408,14 @@ fn topics(reader: &Reader<'_>) -> Result<TopicDefaults, ConfigError> {
     })
 }
 
-/// Returns the configured size of the tier. A setting with the value `auto` takes its size from the
-/// parameter `auto`.
+/// Returns the configured size of the tier's cache and its number of concurrent uploads. A setting
+/// with the value `auto` takes its value from the parameter `auto`.
 fn tier_size(reader: &Reader<'_>, auto: TierSize) -> Result<TierSize, ConfigError> {
     let auto = match reader.text("tier.url", |url| Ok(url.to_owned()))?.as_str() {
         "none" => return Ok(TierSize::default()),
-        // A local directory needs only the minimum: the page cache already caches it, and it has no
-        // latency that more uploads could hide.
+        // If the tier is a local directory, use the smallest cache and the fewest concurrent
+        // uploads. The page cache already caches its files, and there is no network latency to
+        // hide.
         url if url.starts_with("fs:") => TierSize::AUTO_MIN,
         _ => auto,
     };

@@ -55,7 +55,7 @@ pub struct Settings {
     pub transaction_timeout_max: Duration,
     /// Directory with the addresses and credentials of the mirrors' sources. It may be absent.
     pub mirror_sources_dir: Option<PathBuf>,
-    /// Always the defaults, except in tests.
+    /// The intervals and timeouts of mirroring. Only tests change them from their defaults.
     pub mirror_timers: headwater_mirror::Timers,
     /// Whether the broker takes back the leadership of partitions for which it is the preferred
     /// leader.

@@ -9,7 +9,7 @@ use tokio::time::sleep;
 use super::{Broker, blocking};
 use crate::peer::replica_service::LogPosition;
 
-/// An append time that takes longer to look up stays unknown.
+/// Timeout of a lookup of append times. Those that are not found by then are reported as unknown.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
 const LOOKUP_CONCURRENCY: usize = 8;
 

@@ -1,4 +1,4 @@
-//! Counts the traffic between zones that clients cause, on the broker that they call.
+//! Counts the bytes that this broker exchanges with clients in other availability zones.
 
 use headwater_core::ids::BrokerId;
 

@@ -155,8 +155,8 @@ impl ReadTotals {
         traffic
     }
 
-    /// Leaves out the records that decoding has omitted: those before the position, and those that
-    /// did not fit. The bytes shrink in proportion.
+    /// Returns the totals without the records that decoding has omitted: those before the read
+    /// position, and those that did not fit. The byte count is reduced in proportion.
     fn only_decoded(self, reads: &[PartitionRead]) -> ReadTotals {
         let count = |read: &PartitionRead| match &read.fetched.result {
             Ok(Payload::Records(records)) => records.len() as u64,

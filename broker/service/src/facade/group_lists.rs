@@ -1,4 +1,5 @@
-//! Lists of groups and of their sampled lag, which tolerate unavailable coordinators.
+//! Lists groups and their sampled lag. If some coordinators are unavailable, the result is partial
+//! instead of an error.
 
 use futures::future::join_all;
 use headwater_boxed::boxed;

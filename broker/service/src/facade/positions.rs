@@ -58,8 +58,8 @@ impl Broker {
     pub fn may_be_deposed(&self, key: PartitionKey) -> bool {
         let has_followers = |partition: &Partition| partition.replicas.len() > 1;
         !self.session.has_lease(self.clock.now().monotonic_ms)
-            // Without a quorum, no other broker can have taken over, and the last survivor must
-            // stay readable.
+            // If there is no quorum, no other broker can have been elected. Do not count as deposed
+            // then, so that the last surviving broker can still serve reads.
             && *self.quorum_contact.borrow() != QuorumConnectivity::NoQuorum
             && self.image().partition(key).is_some_and(has_followers)
     }

@@ -229,7 +229,7 @@ impl Broker {
             let Participant::Offsets(partition) = participant else {
                 continue;
             };
-            // Older brokers do not know the request.
+            // Skip a coordinator on a broker that is too old to support `HasReceivedOffsets`.
             let level_max = self
                 .coordinator(partition)
                 .and_then(|id| Some(self.image().broker(id)?.feature_level_max));

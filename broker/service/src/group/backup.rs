@@ -17,9 +17,9 @@ use crate::runtime::limits::GROUP_BACKUP_TIMEOUT;
 pub fn run_backups(coordinators: Arc<Groups>, parts: Arc<MonitorParts>) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let Some(tier) = &parts.tier else { return };
-        // A backup of offsets is usable only once the records written before it are uploaded. That
-        // takes half of the recovery point, the time within which data must reach the tier. So back
-        // up at least four times within that time.
+        // Back up at least four times per recovery point, the time within which data must reach the
+        // tier. A backup of offsets is usable only once the records written before it are uploaded,
+        // and that already takes half of this time.
         let period = tier.settings.snapshot_interval;
         let mut rounds = interval(
             tier.settings

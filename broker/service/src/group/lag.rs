@@ -228,7 +228,7 @@ fn sample_groups(
         if group.queue.is_some() {
             continue;
         }
-        // A group without partitions can neither be stuck nor fall behind.
+        // A group that has no partitions assigned can neither be stuck nor fall behind.
         let watched = group.offsets.iter().filter(|_| !assigned.is_empty());
         let partitions = watched.filter_map(|&(partition, offset)| {
             let topic = image.topic_by_id(TopicId(partition.topic))?;

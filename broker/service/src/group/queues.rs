@@ -1,4 +1,5 @@
-//! The parts of a queue's description that views and samples share.
+//! Helpers that describe a queue. Both the responses to clients and the periodic lag samples use
+//! them.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Keeps other web sites from using a browser's access to a broker.
+//! Checks the host and origin of HTTP requests, so that a page from another web site cannot reach a
+//! broker through the user's browser.
 
 use std::net::IpAddr;
 

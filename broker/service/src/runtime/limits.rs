@@ -223,7 +223,7 @@ pub const UNREAD_CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// [`UNREAD_RESPONSE_TIMEOUT`], after which stalled readers lose their memory, and shorter than the
 /// timeouts of clients' requests and keepalive pings.
 pub const MEMORY_WAIT_MAX: Duration = Duration::from_secs(20);
-/// One concurrent disk read is allowed for each this many bytes of the memory limit, within the
+/// The broker allows one concurrent disk read per this many bytes of its memory limit, within the
 /// bounds below.
 pub const MEMORY_PER_DISK_READ_BYTES: u64 = 32 * MIB;
 pub const DISK_READS_MIN: usize = 4;
@@ -233,11 +233,13 @@ pub const DISK_READS_MAX: usize = 128;
 pub const STARVED_READS_MAX: usize = 2;
 /// Maximum number of concurrent fetches from other brokers that have no memory reservation.
 pub const STARVED_FORWARDED_READS_MAX: usize = 8;
-/// The response budget divided by this is set aside for responses of up to [`FETCH_STARVED_BYTES`].
+/// Divide the response budget by this to get the part that is set aside for responses of up to
+/// [`FETCH_STARVED_BYTES`].
 pub const SMALL_BUDGET_DIVISOR: u64 = 32;
-/// The response budget divided by this is set aside for lists and descriptions.
+/// Divide the response budget by this to get the part that is set aside for lists and descriptions.
 pub const LIST_BUDGET_DIVISOR: u64 = 8;
-/// Memory that a list response reserves until its real size is known. It holds about 5,000 entries.
+/// Memory that a list response reserves until its real size is known. It is enough for about 5,000
+/// entries.
 pub const LIST_RESPONSE_BYTES: usize = 1 << 20;
 /// Interval at which the resident memory is compared with its limit.
 pub const PRESSURE_CHECK_INTERVAL: Duration = Duration::from_millis(100);
@@ -251,8 +253,8 @@ pub const LARGE_READ_BYTES: usize = 4 << 10;
 pub const PRESSURE_CONNECTIONS_MIN: usize = 100;
 /// Memory of an open gRPC call: its tasks, its HTTP/2 stream and [`CALL_UNRESERVED_BYTES`].
 pub const CALL_BYTES: usize = 12 << 10;
-/// A call's unprocessed messages need no reservation up to this size, so that heartbeats never wait
-/// for memory.
+/// A gRPC call may buffer this many bytes of unprocessed messages without reserving memory, so that
+/// heartbeats never wait for memory.
 pub const CALL_UNRESERVED_BYTES: usize = 2 << 10;
 /// Memory of one partition of a subscription.
 pub const CURSOR_BYTES: usize = 256;
@@ -265,8 +267,8 @@ pub const STORAGE_QUOTA_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum number of plain records and headers in one message, in either direction. Each takes a
 /// hundred bytes of memory, regardless of its content.
 pub const PLAIN_RECORDS_MAX: usize = 100_000;
-/// A broker remembers where the next record without a key goes, for at most this many pairs of a
-/// topic and a rack.
+/// Records without a key rotate through a topic's partitions, separately for each client rack. A
+/// broker remembers the next partition for at most this many pairs of a topic and a rack.
 pub const KEYLESS_TURNS_MAX: usize = 1_024;
 
 /// Size of a fetch when the response budget is exhausted: small, but enough to make progress.
@@ -443,8 +445,9 @@ pub const MIRROR_REQUEST_BYTES_MAX: usize = 1 << 20;
 /// Maximum concurrent verifications of mirrored partitions. Each has a table of keys, whose memory
 /// no budget counts.
 pub const MIRROR_VERIFICATIONS_MAX: usize = 2;
-/// Maximum concurrent planned promotions, each of which may run a verification. They do not share
-/// the permits of other verifications, because clients are stopped while a promotion waits.
+/// Maximum concurrent planned promotions, each of which may run a verification. They have their own
+/// limit so that they never wait for other verifications: applications are stopped during a
+/// promotion.
 pub const MIRROR_PROMOTIONS_MAX: usize = 2;
 /// Timeout of a mirror's request to this cluster. It exceeds [`MEMORY_WAIT_MAX`].
 pub const MIRROR_LOCAL_TIMEOUT: Duration = Duration::from_secs(60);

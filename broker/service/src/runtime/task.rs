@@ -17,8 +17,8 @@ fn spawn_boxed(task: BoxFuture<'static, ()>) -> JoinHandle<()> {
     tokio::spawn(task)
 }
 
-/// Starts `work` in place, and moves it to a task if it has to wait. Dropping the result cancels
-/// it.
+/// Polls `work` on the current task, and moves it to a task of its own if it has to wait. Dropping
+/// the returned future cancels it.
 ///
 /// HTTP/2 stops polling a response stream while the client's window is full. Without its own task,
 /// work that is suspended there would keep its permits, its memory and its place in queues.

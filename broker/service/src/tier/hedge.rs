@@ -40,7 +40,8 @@ impl Hedger {
             Err(_) => first.await?,
         };
         let mut state = self.lock();
-        // Cap the sample at the hedge delay, so that one outlier does not delay the next hedges.
+        // The hedge delay is derived from this average latency. Cap the sample at the current
+        // delay, so that one outlier does not postpone later hedged requests.
         state.latency = (state.latency * 7 + started.elapsed().min(delay)) / 8;
         state.credits = CREDITS_MAX.min(state.credits + 1);
         Ok(response)

@@ -1,3 +1,3 @@
-//! The clients of object stores against servers that we did not write.
+//! Tests the object store clients against third-party servers.
 
 mod contract;

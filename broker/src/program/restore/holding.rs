@@ -12,8 +12,8 @@ use super::{RestoreOptions, release};
 use crate::runtime::findings::{Finding, FindingReason, Findings};
 use crate::tier::BrokerTier;
 
-/// The interval between checks grows from this to [`CHECK_INTERVAL_MAX`], because a hold may stay
-/// for years.
+/// The first interval between checks of the holds. A hold may stay for years, so the interval grows
+/// up to [`CHECK_INTERVAL_MAX`].
 const CHECK_INTERVAL_MIN: Duration = Duration::from_secs(2);
 const CHECK_INTERVAL_MAX: Duration = Duration::from_secs(60);
 

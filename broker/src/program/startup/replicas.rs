@@ -43,8 +43,9 @@ pub(super) fn run(
         network_runtime: network_runtime.clone(),
         clock: data.clock.clone(),
         connect: Arc::new(move |image, broker| {
-            // A connection runs on the runtime that creates it. If the quorum shares this one,
-            // create it on the network runtime, because a fetcher's thread can wait for the disk.
+            // A connection runs on the runtime that creates it, and a fetcher's runtime can block
+            // on the disk. That must not delay the quorum's messages. So if the quorum shares this
+            // connection, create it on the network runtime.
             let is_shared = TrafficClass::Replication.connection(image) == TrafficClass::Quorum;
             let _entered = is_shared.then(|| network_runtime.enter());
             peers.channel_for(image, broker, TrafficClass::Replication)

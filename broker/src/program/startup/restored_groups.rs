@@ -1,4 +1,5 @@
-//! The first start after a restore or a recovery commits the groups' offsets.
+//! A restore or a recovery leaves the groups' offsets in a file. This module commits them at the
+//! first start.
 
 use std::collections::BTreeMap;
 use std::ops::Range;

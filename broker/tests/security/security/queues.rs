@@ -1,4 +1,4 @@
-//! The permissions of queues that depend on more than one topic or user.
+//! Tests the queue permissions that involve more than one topic or user.
 
 use headwater_api_tests::queues::{
     acknowledge_request, dead_letters_in, declare_request, receive_requests,

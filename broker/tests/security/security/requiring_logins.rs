@@ -1,4 +1,4 @@
-//! Requiring authentication, and keeping it required.
+//! Tests how logins become required, and that they stay required.
 
 use headwater_broker::program::restore::{RestoreOptions, restore};
 use v1::security_change::Change;

@@ -1,4 +1,4 @@
-//! The check of a bucket.
+//! Tests the check of a bucket that `headwater tier check` runs.
 
 use std::sync::atomic::AtomicBool;
 

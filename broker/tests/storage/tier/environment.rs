@@ -138,7 +138,8 @@ async fn virtual_addressing_puts_the_bucket_into_the_host_name() {
     let mut settings = bucket.settings();
     let url = "s3://tier/p?addressing=virtual&endpoint=http://s3.invalid".to_owned();
     let direct = std::mem::replace(&mut settings[0].1, url);
-    // The server acts as the proxy, so that the name needs no resolver.
+    // Use the S3 server as the HTTP proxy too, so that the host name `s3.invalid` need not be
+    // resolved.
     let variables = [("HTTP_PROXY", direct.split_once("endpoint=").unwrap().1)];
     let dir = tempfile::tempdir().unwrap();
     let (mut broker, _) = serve(dir.path(), &settings, &variables);

@@ -1,5 +1,5 @@
-//! Replays from the tier: of more partitions than the cache holds, and of one partition while
-//! another receives new records.
+//! Tests consumers that replay records from the tier. One reads more partitions than the cache
+//! holds. Another replays one partition while a second partition receives new records.
 
 use headwater_proto::v1::subscribe_response::Message;
 use headwater_test_support::s3_server::{Fault, FaultKind};

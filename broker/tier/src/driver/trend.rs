@@ -1,6 +1,5 @@
-//! Detects a store that is slower than the producers.
-//!
-//! A large backlog alone does not show that: partitions often seal their segments at the same time.
+//! Detects that uploads to the object store cannot keep up with the producers. A large backlog
+//! alone does not show that, because partitions often seal their segments at the same time.
 
 use std::collections::VecDeque;
 

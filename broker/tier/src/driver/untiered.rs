@@ -19,7 +19,8 @@ pub(super) struct UntieredRecords {
     /// For each segment that awaits its upload: its first offset, and the bounds of that record's
     /// append time.
     segments: VecDeque<(Offset, RangeInclusive<i64>)>,
-    /// A log start that the tier has not reached, and the wall time at which it was seen.
+    /// A deletion of records that has not reached the tier: the new log start, and the wall time at
+    /// which it was seen.
     deletion: Option<(Offset, i64)>,
     is_backdated: bool,
 }

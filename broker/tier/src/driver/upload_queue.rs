@@ -8,8 +8,8 @@ use std::collections::VecDeque;
 /// request's timeout.
 const PERIOD_MS: u64 = 10_000;
 
-/// Even if the store's rate is unknown, this many uploads may run, or more as long as they stay
-/// within [`WINDOW_BYTES_MIN`].
+/// This many concurrent uploads are always allowed, even if the store's rate is unknown. More are
+/// allowed as long as their bytes in flight stay within [`WINDOW_BYTES_MIN`].
 const UPLOADS_MIN: usize = 2;
 const WINDOW_BYTES_MIN: u64 = 4 << 20;
 
@@ -32,7 +32,8 @@ struct Waiting<T> {
 
 struct Finished {
     time_ms: u64,
-    /// The size of the upload. If it took longer than [`PERIOD_MS`], only the share of one period.
+    /// The size of the upload. If it took longer than [`PERIOD_MS`], this is scaled down to the
+    /// bytes sent in one such period.
     bytes: u64,
 }
 

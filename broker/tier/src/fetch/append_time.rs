@@ -1,4 +1,5 @@
-//! The time at which a tiered record was appended, whatever its timestamp is.
+//! Looks up when a record in the tier was appended. That time may differ from the record's own
+//! timestamp.
 
 use headwater_log::PartitionKey;
 use headwater_log::limits::{APPEND_MARKER_MS_MIN, SKIPPED_BATCHES_MAX};

@@ -1,4 +1,5 @@
-//! Histories of a bucket. A cluster's id is its index.
+//! Tests which cluster a restore chooses after various sequences of starts and restores in one
+//! bucket. Each cluster's id is its position in that sequence.
 
 use super::*;
 

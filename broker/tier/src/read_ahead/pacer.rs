@@ -1,5 +1,5 @@
-//! Adapts read-ahead to the store: the window grows with its latency, and the number of requests
-//! falls when the link to it is saturated.
+//! Adapts read-ahead to the object store. The higher the store's latency, the more bytes are loaded
+//! ahead. When the network link is saturated, fewer requests run at once.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -1,5 +1,5 @@
-//! The positions of recent readers. Requests do not identify their reader, but a reader continues
-//! where its last read ended.
+//! Remembers where recent reads have ended. Requests do not identify their reader, so a reader is
+//! recognised by starting where its last read ended.
 
 use std::collections::{BTreeMap, VecDeque};
 

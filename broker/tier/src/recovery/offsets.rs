@@ -22,7 +22,8 @@ use crate::{Manifest, Tier, TierError};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum OffsetChoice {
-    /// Groups may repeat input, but skip none.
+    /// Groups resume at offsets whose output has survived. They may process some input again, but
+    /// skip none.
     #[default]
     Consistent,
     /// Groups resume at their newest offsets. They repeat the least input, but output that was lost
@@ -43,7 +44,7 @@ pub(super) struct SurvivingCopies {
     /// The coordinators whose offsets on this disk are safe to keep: the disk has every record that
     /// was written before their commits.
     pub(super) coordinators: BTreeSet<u32>,
-    /// Whether the bucket has newer metadata.
+    /// Whether the bucket has newer metadata than the survivor.
     pub(super) is_stale: bool,
 }
 
@@ -51,14 +52,14 @@ pub(super) struct SurvivingCopies {
 #[derive(Debug, Default)]
 pub struct OffsetPlan {
     pub groups: Vec<GroupOffsets>,
-    /// The offsets that were past the end of their partition.
+    /// The offsets that were lowered, because they were past the end of their partition.
     pub lowered_offsets: Vec<LoweredOffset>,
     pub repeated_records: Vec<RepeatedRecords>,
     /// The groups that may skip input whose output was lost. Either their backup has no log ends to
     /// check, or [`OffsetChoice::Newest`] chose the backup although some records below its log ends
     /// are missing.
     pub unchecked_groups: Vec<String>,
-    /// Unreadable backups for which an older one was used.
+    /// The backups that could not be read. An older backup was used in place of each.
     pub unreadable_objects: Vec<UnreadableObject>,
     /// The Unix time of the newest backup.
     pub(super) newest_ms: u64,

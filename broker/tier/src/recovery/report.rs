@@ -1,4 +1,4 @@
-//! The parts of the reports of a restore and a recovery.
+//! The types that the reports of a restore and of a recovery share.
 
 use serde::Serialize;
 use uuid::Uuid;

@@ -25,8 +25,7 @@ pub struct SourceMetadata {
     pub newer_topics: BTreeMap<TopicId, String>,
     /// Topics in the snapshot that have since been deleted.
     pub vanished_topics: Vec<VanishedTopic>,
-    /// The topics that the snapshot still has, but whose objects are missing, as the snapshot
-    /// describes them.
+    /// The snapshot's entries for topics whose objects are missing from the bucket.
     pub(super) topics_without_objects: Vec<Topic>,
     /// Unreadable objects for which an older version was used.
     pub unreadable_objects: Vec<UnreadableObject>,

@@ -162,7 +162,8 @@ impl ObjectStore {
         });
         loop {
             match pieces.try_next().await {
-                // Copying at once frees the connection's buffer for the next piece.
+                // Copy each piece immediately, so that the connection can reuse its buffer for the
+                // next one.
                 Ok(Some(piece)) => bytes.put(piece),
                 Ok(None) => return Ok(bytes.into()),
                 Err(error) => {

@@ -1,4 +1,4 @@
-//! Reads that hide the aborted transactions in the objects' footers.
+//! Tests that reads from the tier hide the aborted transactions that the objects' footers list.
 
 use std::ops::Range;
 

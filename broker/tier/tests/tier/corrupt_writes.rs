@@ -1,5 +1,5 @@
-//! Snapshots and topic objects that are corrupted on their way to the store. Their keys name a
-//! revision, so a retry finds the damaged object in its place.
+//! Tests snapshots and topic objects that are corrupted on their way to the store. Their keys are
+//! derived from the metadata revision, so a retry finds the damaged object already under its key.
 
 use bytes::Bytes;
 use headwater_tier::bucket::{self, Snapshot};

@@ -1,4 +1,5 @@
-//! The offsets at which a group resumes. It reads one partition, of which the tier has 20 records.
+//! Tests the offset at which a group resumes after a restore or a recovery. The group reads one
+//! partition, of which the tier has 20 records.
 
 use headwater_core::group::{CommittedOffset, GroupOffsets, LogEnds, PartitionEnd};
 use headwater_core::ids::{BrokerId, Peer, Revision, TopicId};

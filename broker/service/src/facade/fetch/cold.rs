@@ -35,7 +35,7 @@ impl PartitionRead {
         entry.partition.cold_range(*from)
     }
 
-    /// Leaves the partition to the next fetch.
+    /// Skips the partition in this fetch, so that the next fetch reads it.
     fn skip(&mut self) {
         if let Some((entry, from)) = &self.entry {
             self.fetched = FetchedPartition::empty(*from, entry.partition.bounds().ok());
@@ -82,7 +82,7 @@ impl Broker {
                 .entry
                 .as_ref()
                 .map_or(0, |(it, _)| share.min(it.bytes_max));
-            // An empty response accepts one batch of any size.
+            // If the response is still empty, it accepts one batch of any size.
             let space = if traffic.bytes == 0 {
                 usize::MAX
             } else {

@@ -115,7 +115,7 @@ pub(super) struct DecodeBudget {
     response_bytes: usize,
     /// Added to the size of each record.
     record_overhead_bytes: usize,
-    /// Remaining records and headers, which the limit of a message counts together.
+    /// The number of records and headers that still fit. A message's limit counts both together.
     remaining_records: usize,
     /// The number of records that the reader still wants.
     wanted_records: usize,

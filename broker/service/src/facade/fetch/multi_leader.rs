@@ -214,8 +214,8 @@ fn without_records(entry: &FetchEntry, fetched: FetchedPartition) -> FetchedPart
         Position::Offset(from) => {
             FetchedPartition::empty(Offset::new(from.unsigned_abs()), fetched.bounds)
         }
-        // An empty result needs the offset at which to continue. The position was not an offset,
-        // and the leader has not reported what it resolved to.
+        // An empty result must say at which offset to continue. That is unknown here: the requested
+        // position was not an offset, and the leader has not reported what it resolved to.
         _ => FetchedPartition::failed(BrokerError::MemoryFull { what: "responses" }),
     }
 }

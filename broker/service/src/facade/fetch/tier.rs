@@ -59,7 +59,8 @@ impl Broker {
         Ok(slice)
     }
 
-    /// Starts to load what a reader needs if it takes `read_bytes` at each of `positions` in turn.
+    /// Starts loading from the tier what a reader will need next, assuming that it reads
+    /// `read_bytes` at each of `positions` in turn.
     pub(super) fn read_ahead<'a>(
         &self,
         positions: impl Iterator<Item = &'a ColdRange>,

@@ -1,4 +1,5 @@
-//! Queries this broker's own coordinators, for its clients and for brokers that forward.
+//! Sends requests to this broker's own coordinators. They come from its clients, or are forwarded
+//! by other brokers.
 
 use headwater_core::group::{Progress, Rejection, Request, Response};
 use headwater_core::ids::PartitionIdx;

@@ -45,7 +45,7 @@ pub struct PollRequest {
     pub records_max: usize,
     pub bytes_max: usize,
     pub wait: Duration,
-    /// The time for which the client waits.
+    /// The client's timeout for this call.
     pub timeout: Option<Duration>,
     pub reader: CloseHandle,
 }
@@ -337,14 +337,16 @@ impl Poller<'_> {
         self.move_into_range(out_of_range).await
     }
 
-    /// Charges for the response's records, of which `decoded_count` are plain.
+    /// Charges the client's quota for the response's records. `decoded_count` of them are sent as
+    /// decoded records, and not in stored batches.
     fn count_delivered(&mut self, decoded_count: usize) {
         let partitions = &self.polled.partitions;
         let bytes: usize = partitions.iter().map(|it| it.fetched.bytes()).sum();
         self.broker
             .charge(self.principal, QuotaKind::ConsumeBytes, bytes);
         self.broker.observe_sent(self.principal, bytes);
-        // The leaders have counted stored batches, because none of those is discarded.
+        // Add only decoded records to the metrics. Stored batches are never discarded after a read,
+        // so their leaders have already counted them.
         if decoded_count > 0 {
             let metrics = &self.broker.metrics;
             metrics.observe_fetch(decoded_count as u64, partitions.len() as u64, bytes);

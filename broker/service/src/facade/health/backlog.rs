@@ -52,7 +52,8 @@ impl Broker {
             };
             replica_count += 1.0;
             led_count += f64::from(published.leading_epoch.is_some());
-            // Uploaded segments count as free space, because a full disk drops their local copies.
+            // Count local segments that are already uploaded as free space, because the broker
+            // deletes them when the disk fills up.
             let start = published.view.local_start().get();
             let end = published.view.end().get();
             let uploaded = head.end.get().min(end).saturating_sub(start);

@@ -1,4 +1,4 @@
-//! Findings about the tenants that near a limit.
+//! Health findings for tenants that are close to one of their limits.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Findings of replication through the bucket.
+//! Health findings about problems with replication through the bucket.
 
 use headwater_core::node::transfer::{Failure, Step, uses_bucket};
 

@@ -1,4 +1,5 @@
-//! The reports on mirrors as messages of the public API, which the console shows too.
+//! Converts the reports on mirrors to messages of the public API. The console uses these messages
+//! too.
 
 use headwater_core::metadata::MirrorConfig;
 use headwater_mirror::{MirrorStatus, Promotion, TopicState, TopicStatus, Verification};

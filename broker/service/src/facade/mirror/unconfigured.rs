@@ -1,4 +1,5 @@
-//! The source of every mirror on a broker without `mirror.sources_dir`.
+//! A placeholder for a mirror's source on a broker without `mirror.sources_dir`. It fails every
+//! request.
 
 use std::collections::BTreeSet;
 

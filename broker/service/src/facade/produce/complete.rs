@@ -31,7 +31,7 @@ pub struct CompleteRequest {
     /// Each record, and whether the client has given it a timestamp.
     pub records: Vec<(Record, bool)>,
     pub compression: Option<Compression>,
-    /// The time for which the client waits.
+    /// The client's timeout for this call.
     pub timeout: Option<Duration>,
 }
 

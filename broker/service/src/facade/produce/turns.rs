@@ -1,4 +1,5 @@
-//! Rotates the keyless records of requests without a cursor through a topic's partitions.
+//! Spreads records without a key over a topic's partitions in turn, for produce requests that carry
+//! no cursor.
 
 use headwater_core::ids::TopicId;
 use parking_lot::Mutex;

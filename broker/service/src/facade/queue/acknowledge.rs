@@ -1,4 +1,4 @@
-//! The end of deliveries: acknowledgements, and the close of a session.
+//! Handles a worker's acknowledgements, and releases its locks when its session closes.
 
 use std::sync::Arc;
 

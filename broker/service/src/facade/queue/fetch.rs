@@ -36,8 +36,8 @@ use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{FETCH_QUOTA_SECONDS, FORWARD_TIMEOUT, THROTTLE_STEP};
 
-/// The mailbox of each queue's dispatcher. Mailboxes have no limit of their own: each message
-/// stands for a client's request, and those are limited.
+/// The mailbox of each queue's dispatcher. The mailboxes can be unbounded, because each message
+/// stands for a client's request, and the number of requests is limited.
 #[derive(Default)]
 pub(in crate::facade) struct Dispatchers(Mutex<BTreeMap<GroupKey, UnboundedSender<Message>>>);
 

@@ -1,6 +1,8 @@
-//! Appends a queue's dead letters to their topics again.
+//! A redrive appends a queue's dead letters to their original topics, so that they are delivered
+//! again.
 //!
-//! The progress is stored after the appends, so a failed call can repeat records but never skip one.
+//! The progress is stored after the appends, so a failed call can repeat records but never skip
+//! one.
 
 mod letter;
 mod progress;
@@ -137,8 +139,8 @@ impl RedriveCall<'_> {
         for (index, range) in (0..).zip(ranges) {
             while !range.is_empty() && !self.is_over() {
                 let route = self.broker.route(letters, index, false)?;
-                // Store the progress before appending too. If it cannot be stored, the call then
-                // fails without having appended anything.
+                // Store the progress before the appends as well as after them. If storing is
+                // impossible, the call then fails before it has appended anything.
                 self.store_progress(&route, range.start).await?;
                 let read = self
                     .read(route.clone(), range.start, REDRIVE_READ_BYTES)

@@ -1,5 +1,5 @@
-//! Previews retention: the topic's leaders work out what other limits would delete, without
-//! deleting it.
+//! Previews a change of retention: the topic's leaders work out which records the new limits would
+//! delete, without deleting them.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! Explains a permission, and lists the clients that have not logged in.
+//! Explains why a principal has or lacks a permission, and lists the clients that have connected
+//! without logging in.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;

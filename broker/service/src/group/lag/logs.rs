@@ -1,4 +1,5 @@
-//! The logs that the groups read: their bounds, and the append times of the first unread records.
+//! Looks up what a lag sample needs from the partitions that groups read: their start and end
+//! offsets, and the append time of the first unread record.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

@@ -21,7 +21,7 @@ pub(super) struct QueueSample {
 }
 
 impl Positions {
-    /// Adds a queue's partitions that have no start offset.
+    /// If the group is a queue, adds those of its partitions that have no start offset yet.
     pub(super) async fn add_unstarted(
         &mut self,
         coordinators: &Groups,

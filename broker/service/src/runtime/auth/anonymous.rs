@@ -1,4 +1,5 @@
-//! Remembers the clients that have not logged in, for the administrator who will require logins.
+//! Remembers the clients that connect without logging in. An administrator can thus see who would
+//! be locked out once logins are required.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;

@@ -85,7 +85,7 @@ struct Line<'a> {
 pub struct Audit {
     log: AuditLog,
     repeats: Mutex<HashMap<AuditEvent, u64>>,
-    /// The distinct denials of each principal since the last flush.
+    /// The number of distinct denials of each principal since the last flush.
     denials: Mutex<HashMap<String, usize>>,
     write_errors: LogLimit,
 }

@@ -1,4 +1,4 @@
-//! Memory for the responses of the mirrors' sources.
+//! The memory budget for the fetch responses that mirrors receive from their source clusters.
 
 use headwater_core::peer::request_memory_bytes;
 use headwater_core::security::PrincipalName;

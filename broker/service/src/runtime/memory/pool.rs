@@ -1,4 +1,5 @@
-//! A budget that tenants share. Each leaves a quarter of the free space to the others; see ADR 46.
+//! A memory budget that tenants share. One tenant cannot take all of it: each leaves a quarter of
+//! the free space to the others. See ADR 46.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

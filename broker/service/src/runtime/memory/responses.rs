@@ -145,9 +145,10 @@ impl ResponseBudget {
         held.0.is_some()
     }
 
-    /// Swaps a fetch's reservation for local reads for one for tier reads, so that it does not hold
-    /// memory that local reads need while it waits for the tier. Keeps `hot_bytes` of the old
-    /// reservation, reserves up to `bytes` for the tier, and returns the size that may be read.
+    /// Exchanges a fetch's memory in the pool for local reads for memory in the pool for tier
+    /// reads. A fetch that waits for the tier thus does not hold up local reads. Keeps `hot_bytes`
+    /// of the old reservation, reserves up to `bytes` for the tier, and returns the size that may
+    /// be read.
     pub fn exchange_for_cold(
         &self,
         held: &mut ResponseMemory,

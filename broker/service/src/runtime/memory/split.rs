@@ -52,7 +52,7 @@ const FETCH_PERCENT: u64 = 22;
 const PRODUCERS_PERCENT: u64 = 5;
 const GRPC_PERCENT: u64 = 10;
 
-/// The minimum for open gRPC calls, whatever the connection limit is.
+/// The minimum memory for open gRPC calls, regardless of the connection limit.
 const CALLS_BYTES_MIN: u64 = 16 * MIB;
 
 /// The minimum for consumer groups, about 1,000 small ones. Part of [`BASELINE_BYTES`].
@@ -120,9 +120,11 @@ pub struct MemoryNeeds {
     pub message_bytes_max: u64,
     /// Maximum size of a fetch response.
     pub fetch_bytes_max: u64,
-    /// The smallest size that the tier gets. All its fields are 0 if the broker has no tier.
+    /// The smallest cache and number of uploads that the tier gets. Both are 0 if the broker has no
+    /// tier.
     pub tier_min: TierSize,
-    /// The largest size that the tier gets. Below it, the tier's size grows with the memory limit.
+    /// The largest cache and number of uploads that the tier gets. Up to this size, both grow with
+    /// the memory limit.
     pub tier_max: TierSize,
 }
 

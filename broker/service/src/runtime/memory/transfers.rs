@@ -1,4 +1,4 @@
-//! Memory for the objects of replication through the bucket.
+//! The memory budget for transfer objects, which carry replicated batches through the bucket.
 
 use bytes::Bytes;
 use headwater_core::security::PrincipalName;

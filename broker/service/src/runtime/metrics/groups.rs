@@ -101,8 +101,8 @@ impl GroupMetrics {
                 }
                 None => _ = self.lag_seconds.remove(topic),
             }
-            // Count the partitions with an unknown age. That includes those with an unknown number
-            // of records.
+            // Count the partitions whose lag has an unknown age. They include those whose lag has
+            // an unknown number of records.
             self.unknown_partitions
                 .get_or_create(topic)
                 .set(lag.age_ms.unknown_count.into());

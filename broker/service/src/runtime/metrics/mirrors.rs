@@ -22,7 +22,7 @@ pub struct MirrorMetrics {
     lag_seconds: Family<Labels, Gauge>,
     stopped_partitions: Family<Labels, Gauge>,
     checkpoint_age_seconds: Family<Labels, Gauge>,
-    /// The mirrors that have series.
+    /// The names of the mirrors that currently have metric series.
     names: Arc<Mutex<Vec<String>>>,
 }
 

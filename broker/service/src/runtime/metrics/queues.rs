@@ -92,8 +92,9 @@ impl QueueMetrics {
             (&self.dead_letters, counts.dead_letters),
             (&self.discarded, counts.discarded),
         ] {
-            // The coordinator keeps the count, so store it instead of adding. A new coordinator
-            // starts at 0, which Prometheus treats like a restart.
+            // The coordinator already keeps a running total, so set the counter to it instead of
+            // adding to it. A new coordinator starts at 0, which Prometheus treats as a counter
+            // reset.
             family
                 .get_or_create(&labels)
                 .inner()

@@ -22,8 +22,8 @@ use crate::runtime::limits::{ADMISSION_TIMEOUT, SPARE_CONNECTIONS, TLS_SILENCE_I
 /// back immediately.
 const ACCEPT_BACKOFF: Duration = Duration::from_secs(1);
 
-/// Maximum wait for the slot of an evicted connection. The wait needs a limit, because another
-/// listener may take the slot.
+/// How long a new connection waits for the slot of a connection that was evicted for it. The wait
+/// needs a limit, because another listener may take that slot.
 const EVICTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A limit on concurrent connections, shared by one or more listeners.
@@ -55,8 +55,9 @@ impl ConnectionLimit {
     }
 }
 
-/// Accepts connections up to the limit, and closes any beyond it. If there are tenants, a few extra
-/// connections may log in first, because they may replace another tenant's.
+/// Accepts connections up to the limit, and closes any beyond it. If there are tenants, a few
+/// connections above the limit get a spare slot in which to log in. The login reveals their tenant,
+/// and so whether they may replace a connection of another tenant.
 pub struct Incoming {
     listener: TcpListener,
     limit: ConnectionLimit,

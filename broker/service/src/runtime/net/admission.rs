@@ -29,8 +29,8 @@ pub enum Admission {
 #[derive(Clone)]
 pub struct LoginGate {
     pub is_required: Arc<dyn Fn() -> bool + Send + Sync>,
-    /// Whether the cluster has tenants. Only then can a login show that a connection above the
-    /// limit may replace another tenant's.
+    /// Whether the cluster has tenants. If so, a connection above the limit may log in, because it
+    /// may turn out to be entitled to replace a connection of another tenant.
     pub has_tenants: Arc<dyn Fn() -> bool + Send + Sync>,
     /// Shared by the client listeners, as their limit is.
     pub open: OpenConnections,

@@ -76,7 +76,8 @@ pub struct Connection {
     frames: FrameGate,
     /// Bytes that were read ahead, and that the next read returns.
     peeked: Vec<u8>,
-    /// The connection's task yields each time it has read this many bytes, which is called a turn.
+    /// The connection's task yields each time it has read this many bytes. The reads between two
+    /// yields are called a turn.
     turn_bytes_max: usize,
     turn_bytes: usize,
     _frame_buffer: Option<OwnedSemaphorePermit>,
@@ -92,7 +93,8 @@ pub(super) struct ConnectionSlot {
 }
 
 impl ConnectionSlot {
-    /// Exchanges a spare slot for a regular one, if one is free. Returns whether it is regular now.
+    /// A spare slot holds a connection above the limit. This exchanges it for a regular slot, if
+    /// one is free. Returns whether the slot is now a regular one.
     pub(super) fn try_upgrade(&mut self) -> bool {
         if let Some(Ok(permit)) = self.spare_of.clone().map(Semaphore::try_acquire_owned) {
             self._permit = permit;

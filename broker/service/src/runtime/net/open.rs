@@ -1,4 +1,5 @@
-//! The open connections of one or more listeners, and the choice of those to close.
+//! Tracks the open connections of one or more listeners, and chooses which to close when a limit is
+//! reached.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;

@@ -1,4 +1,5 @@
-//! Keeps an HTTP/2 connection from reading far ahead of the tasks that reserve memory for its data.
+//! Each HTTP/2 stream has a reader task that reserves memory for the incoming data. This module
+//! keeps the connection from reading its socket far ahead of those tasks.
 
 use std::pin::pin;
 use std::sync::atomic::Ordering;
@@ -21,7 +22,7 @@ impl BusyReader {
         BusyReader(status.clone())
     }
 
-    /// Runs `read`, which counts as busy from each wakeup until it waits again.
+    /// Runs `read`. It counts as a busy reader from each wakeup until it returns `Pending` again.
     pub async fn run<T>(self, read: impl Future<Output = T>) -> T {
         let status = self.0.clone();
         let busy = Arc::new(Mutex::new(Some(self)));

@@ -1,4 +1,5 @@
-//! The loads of the careless tenant `shop`, and the ordinary work of `bank`.
+//! The workloads of two tenants: `shop` tries to exhaust the broker's resources, while `bank` does
+//! ordinary work.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 

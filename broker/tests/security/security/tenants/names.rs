@@ -1,4 +1,5 @@
-//! Rules and quotas under both spellings of a name, and changes of rules.
+//! Tests rules and quotas under both spellings of a name (`shop/x` and Kafka's `shop.x`), and
+//! changes of rules.
 
 use super::loads::Protocol;
 use super::*;

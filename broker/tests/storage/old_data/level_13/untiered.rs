@@ -1,5 +1,6 @@
-//! The fixture's broker without a tier. It holds the data that needs no restore, and the data that
-//! the restored broker cannot produce while its cleanup is paused.
+//! Writes and verifies `untiered`, the fixture's broker without a tier. It covers the data that
+//! needs no restore. It also covers the data that the fixture's restored broker cannot produce,
+//! because cleanup is paused there.
 
 mod groups;
 mod links;

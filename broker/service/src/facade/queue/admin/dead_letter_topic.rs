@@ -1,6 +1,7 @@
-//! The choice of a dead-letter topic. The broker writes dead letters with its own authority. So the
-//! caller who chooses the topic must be allowed to read the queue's topics, and to write to this
-//! one.
+//! Checks and prepares the dead-letter topic that a caller chooses for a queue.
+//!
+//! The broker writes dead letters with its own authority. So the caller must be allowed to read the
+//! queue's topics, and to write to the dead-letter topic.
 
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::{
@@ -15,7 +16,8 @@ use crate::runtime::auth::{Action, Principal, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{DEAD_LETTER_HEADERS_BYTES, MESSAGE_BYTES_MAX};
 
-/// Whether the change lets the broker write data that it did not write before, or to another topic.
+/// Whether the change makes the broker write dead letters to another topic, or start copying the
+/// records' contents into them.
 pub(super) fn widens_dead_letters(before: &QueueSettings, after: &QueueSettings) -> bool {
     after.dead_letter_topic != before.dead_letter_topic
         || (after.copies_records && !before.copies_records)

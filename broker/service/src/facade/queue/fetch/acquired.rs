@@ -1,4 +1,4 @@
-//! The records that a fetch has locked, until its caller takes them.
+//! Holds the records that a fetch has locked, until they are handed to its caller.
 
 use std::mem::take;
 use std::sync::Arc;

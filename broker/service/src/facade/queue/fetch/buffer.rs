@@ -1,4 +1,5 @@
-//! The result of one read. Several fetches acquire from it, so that a batch is read and decoded once.
+//! Buffers the records of one log read. Several fetches take their records from one buffer, so that
+//! a batch is read and decoded only once.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -149,7 +150,8 @@ impl Contents {
         for AcquiredRange { offsets, .. } in ranges {
             let indexes = self.overlapping(offsets.start.max(selection.end)..offsets.end);
             let entries = &self.entries[indexes.clone()];
-            // An acquired range has no marker or filler, so its entries are adjacent.
+            // An acquired range contains no marker or filler, so its batches are contiguous in the
+            // buffer.
             let Some((first, last)) = entries.first().zip(entries.last()) else {
                 continue;
             };

@@ -1,5 +1,5 @@
-//! A broker's view of one partition of a queue. An outdated view is harmless: a fetch then only
-//! acquires fewer records.
+//! Tracks where this broker reads next in one partition of a queue. The coordinator has the true
+//! state, so this view may be outdated. That is harmless: a fetch then only acquires fewer records.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -28,7 +28,7 @@ use crate::runtime::limits::{
     FAILOVER_RETRY_INTERVAL, QUEUE_IDLE_TIME, QUEUE_READ_WAIT, QUEUE_REFRESH_INTERVAL,
 };
 
-/// Upper bound of a cursor's memory with its entries in the watches, and without its buffers.
+/// Upper bound on the memory of a cursor, including its entries in the watches but not its buffers.
 const CURSOR_BYTES: usize = 1024;
 
 pub(super) enum Message {
@@ -53,7 +53,8 @@ pub(super) struct Dispatcher {
     /// Whether a fetch of the whole queue has marked every cursor as used since the last refresh.
     /// Later fetches can then skip that step.
     uses_all_partitions: bool,
-    /// Oldest first. A fetch leaves the list during its acquisition.
+    /// The fetches that wait for records, oldest first. A fetch is taken out of this list while it
+    /// acquires records.
     waiting: VecDeque<Box<PendingFetch>>,
     jobs: FuturesUnordered<BoxFuture<'static, Completion>>,
     watches: Watches,
@@ -63,8 +64,8 @@ pub(super) struct Dispatcher {
     wake_at: Instant,
 }
 
-/// The dispatcher starts jobs only while it is `Serving`. A successful refresh of the topics leads
-/// there.
+/// The dispatcher starts jobs only while it is `Serving`. It enters that state once it has loaded
+/// the queue's topics.
 enum Status {
     Loading,
     Serving,

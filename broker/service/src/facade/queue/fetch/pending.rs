@@ -1,4 +1,4 @@
-//! A fetch in the dispatcher.
+//! The state of one fetch while the queue's dispatcher task serves it.
 
 use std::sync::Arc;
 
@@ -166,8 +166,8 @@ impl PendingFetch {
             return Err(Rejection::NotCoordinator.into());
         };
         if let Some(last) = ranges.last() {
-            // A record that has failed this often may crash its worker, so the coordinator delivers
-            // it apart from others. The fetch must then take no further records.
+            // A record that has failed often may be crashing its workers, so the coordinator
+            // delivers it separately. A fetch that gets such a record must take no further records.
             let is_suspect = last.is_suspect(delivery_limit);
             self.acquired.add(partition, buffer, offered_end, ranges);
             self.acquired.response.lock_duration_ms = lock_duration_ms;

@@ -1,4 +1,5 @@
-//! Parses dead letters. Any producer of their topic can write one, so no field is trusted.
+//! Parses dead letters. Any producer with access to the dead-letter topic can forge one, so no
+//! field is trusted.
 
 use headwater_core::group::queue::HEADER_PREFIX;
 use headwater_core::names::GroupKey;

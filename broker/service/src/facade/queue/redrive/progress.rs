@@ -1,7 +1,7 @@
-//! Stores how far a redrive has read the dead-letter topic, as the start offsets of a second queue.
+//! Stores how far a redrive has read the dead-letter topic, as the start offsets of a helper queue.
 //!
-//! A consumer group would not do: its offsets expire, and the next redrive would then repeat every
-//! dead letter.
+//! A consumer group cannot store this: its offsets expire, and the next redrive would then repeat
+//! every dead letter.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -115,7 +115,8 @@ fn progress_key(key: &GroupKey) -> Result<GroupKey, BrokerError> {
     })
 }
 
-/// Returns the topic's id and each partition's `start-end`, or nothing if no offset remains.
+/// Builds the page token of a redrive from the topic's id and the remaining offsets of each
+/// partition, as `start-end`. The token is empty if no offset remains.
 pub(super) fn page_token(topic: TopicId, ranges: &[Range<Offset>]) -> String {
     if ranges.iter().all(Range::is_empty) {
         return String::new();

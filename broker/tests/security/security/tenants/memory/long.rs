@@ -1,4 +1,5 @@
-//! `cargo xtask prove tenants` and `soak`. The kernel enforces the limit, so they need root.
+//! The long memory tests of `cargo xtask prove tenants` and `soak`. They need root, because a
+//! cgroup enforces the memory limit.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,5 @@
-//! A member with a rack for each of Kafka's group protocols, and an offset in an abandoned topic.
+//! The fixture's group data: for each of Kafka's group protocols, a member that has a rack; and an
+//! offset in a topic that its group no longer consumes.
 
 use std::fs;
 use std::path::Path;

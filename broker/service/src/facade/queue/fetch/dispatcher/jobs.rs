@@ -154,7 +154,8 @@ impl Dispatcher {
         Some(())
     }
 
-    /// Reads for the oldest fetch that accepts the partition. Returns `None` if there is none.
+    /// Starts a read of the partition for the oldest waiting fetch that accepts it. Returns `None`
+    /// if there is no such fetch.
     fn start_read(&mut self, key: PartitionKey) -> Option<()> {
         let cursor = self.cursors.get_mut(&key)?;
         let State::Readable(ref leader, from) = cursor.state else {

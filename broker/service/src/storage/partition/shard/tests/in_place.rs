@@ -1,4 +1,5 @@
-//! Steps of a shard on other threads than its own.
+//! Tests that a calling thread can run a step of an idle shard itself, instead of waking the
+//! shard's thread.
 
 use std::thread::{self, ThreadId};
 
