@@ -1,4 +1,4 @@
-//! A group's total lag and its trend, as all pages show them.
+//! Computes a group's total lag and its trend, so that all pages show them in the same way.
 
 use headwater_broker_service::facade::PartitionView;
 use headwater_broker_service::peer::replica_service::TopicLag;

@@ -19,7 +19,7 @@ pub(super) struct Sort<'a> {
 }
 
 impl<'a> Sort<'a> {
-    /// The default is the first column, ascending.
+    /// Parses the query parameter `sort`. The default is the first column, ascending.
     pub(super) fn parse(call: &'a Call, columns: &'a [Column]) -> Result<Sort<'a>, BrokerError> {
         let text = Some(call.get("sort"))
             .filter(|it| !it.is_empty())
@@ -60,8 +60,9 @@ impl<'a> Sort<'a> {
     }
 
     /// Keeps one page of sorted rows, and returns the links to the other pages. In the default
-    /// order, the field `after` is the name of the previous page's last row. In any other order it
-    /// is a row count, because rows change their positions between requests.
+    /// order, the query parameter `after` is the name of the previous page's last row. In any other
+    /// order it is the number of rows to skip, because a row's position can change between
+    /// requests.
     pub(super) fn page<T>(
         &self,
         rows: &mut Vec<T>,

@@ -32,7 +32,8 @@ impl ConsumerService for Service {
         let reader = ConnectionInfo::of(&request).close_handle;
         let is_wait_only = request.metadata().contains_key(WAIT_ONLY_HEADER);
         let first_records = request.metadata().get(FIRST_RECORDS_HEADER);
-        // A client could use the header to keep its reads out of the metrics.
+        // Accept this header only on the internal listener. A client could use it to keep its reads
+        // out of the metrics.
         let first_records = first_records.filter(|_| principal.is_internal());
         let first_records = first_records.and_then(|it| it.to_str().ok()?.parse().ok());
         let request = request.into_inner();

@@ -249,7 +249,8 @@ fn group_to_wire(group: &GroupSummary) -> v1::Group {
     let kind = match group.kind {
         GroupKind::Consumer | GroupKind::Mixed => v1::GroupKind::Consumer,
         GroupKind::Classic => v1::GroupKind::Classic,
-        // The released enum has no value for queues, and cannot gain one (ADR 44).
+        // The public API's enum has no value for queues. It is already released, so none may be
+        // added (ADR 44).
         GroupKind::Queue => v1::GroupKind::Unspecified,
     };
     let state = match group.state {

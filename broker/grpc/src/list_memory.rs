@@ -33,7 +33,8 @@ pub(super) fn is_list(path: &str) -> bool {
     LIST_METHODS.iter().any(|it| path.ends_with(it))
 }
 
-/// Replaces a list's estimated size with that of its encoded message.
+/// A list call reserves memory for an estimated response size. This wraps the response body, so
+/// that the actual size of the encoded message replaces the estimate.
 pub(super) fn meter_response(
     inner: Body,
     broker: Arc<Broker>,

@@ -84,8 +84,8 @@ pub(super) fn stalled(_: Elapsed) -> Status {
     Status::unavailable("the rest of a message did not arrive in time")
 }
 
-/// A part of a message. The last part carries the message's memory. That is boxed, because a
-/// channel allocates space for 32 items at once.
+/// A part of a message. The last part carries the message's memory reservation. The reservation is
+/// boxed to keep items small, because a channel allocates space for 32 items at once.
 type Item = (Result<Bytes, Status>, Option<Box<MessageMemory>>);
 
 pub(super) fn meter(
@@ -137,7 +137,8 @@ struct Reader {
     broker: Arc<Broker>,
     tenant: Tenant,
     connection: ConnectionInfo,
-    /// Limits the unprocessed messages of a client that ignores its credit.
+    /// Limits the bytes of messages that wait for the handler, in case a client sends more than its
+    /// flow-control credit allows.
     queue: Arc<Semaphore>,
     queue_bytes: usize,
     sender: mpsc::UnboundedSender<Item>,

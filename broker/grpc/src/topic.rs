@@ -480,7 +480,8 @@ fn partition_to_wire(broker: &Broker, topic: &Topic, index: usize) -> v1::Partit
         ..Default::default()
     };
     if let Some(published) = broker.published_state(topic, index) {
-        // A leader that does not serve yet, or may be deposed, does not know the high watermark.
+        // Do not report the offsets as reliable if this leader does not serve yet or may have been
+        // deposed, because it then does not know the current high watermark.
         let key = topic.id.partition(PartitionIdx(index as u32));
         wire.unreported = published.leading_epoch.is_some()
             && (published.serving_epoch.is_none() || broker.may_be_deposed(key));

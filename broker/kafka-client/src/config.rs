@@ -1,4 +1,5 @@
-//! The properties file of a source (`docs/reference/mirror-sources.md`).
+//! Parses the properties file that says how to connect to a mirror's source cluster
+//! (`docs/reference/mirror-sources.md`).
 
 mod login;
 mod properties;

@@ -1,4 +1,5 @@
-//! Opens a connection: TCP, TLS, API versions, SASL, and the broker's view of its cluster.
+//! Opens a connection to a broker: connects with TCP and TLS, negotiates API versions, logs in with
+//! SASL, and requests the cluster's metadata.
 
 use std::time::Duration;
 

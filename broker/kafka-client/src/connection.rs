@@ -35,7 +35,7 @@ pub(crate) struct Connection {
     pub(crate) address: String,
     pub(crate) versions: Vec<ApiVersion>,
     pub(crate) throttled_until: Instant,
-    /// No call starts after this time.
+    /// The connection is not used for new calls after this time.
     pub(crate) expiry: Option<Instant>,
     stream: Box<dyn Stream>,
     correlation_id: i32,

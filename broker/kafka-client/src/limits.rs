@@ -1,4 +1,4 @@
-//! Bounds on the time and the memory that a source can take.
+//! Limits on the time and the memory that requests to a source cluster can take.
 
 use std::time::Duration;
 

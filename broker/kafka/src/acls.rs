@@ -199,8 +199,8 @@ fn parse(caller: &Caller, acl: &AclCreation) -> Result<SecurityChange, Failure> 
         permission_type: acl.permission_type,
     };
     let rule = terms.to_rule().map_err(invalid)?;
-    // `DescribeAcls` prints some allow rules as `namespace/name`, so a user may copy that form. As
-    // a deny rule it would match none of those names, so reject it.
+    // `DescribeAcls` prints some allow rules as `namespace/name`, so a user may copy that form. A
+    // deny rule in that form would not match the resources of that namespace, so reject it.
     let is_qualified = |(prefix, _)| caller.broker.tenants().contains(prefix);
     if rule.is_deny && rule.name.split_once('/').is_some_and(is_qualified) {
         return Err(invalid(

@@ -95,8 +95,8 @@ struct Caller {
     pipelines: Arc<Mutex<Pipelines>>,
     /// The partitions for which this connection was recently sent to a follower.
     redirects: Mutex<Redirects>,
-    /// The producer and the transaction of this connection's last AddPartitionsToTxn or
-    /// AddOffsetsToTxn.
+    /// The producer and the transaction of this connection's last `AddPartitionsToTxn` or
+    /// `AddOffsetsToTxn` request.
     last_added: Mutex<Option<(Producer, Serial)>>,
     /// The transactional id of the last AddOffsetsToTxn. When the connection is next idle, the
     /// broker checks whether the transaction's offsets have reached the group's coordinator; see

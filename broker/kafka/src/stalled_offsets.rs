@@ -82,7 +82,8 @@ impl Caller {
     pub(super) async fn wait_for_stalled_offsets(&self) {
         let watched = self.watched_transaction.lock().clone();
         if let Some(id) = watched {
-            // Boxed, because every idle connection holds this future.
+            // Box this future, because its size would otherwise add to the memory of every idle
+            // connection.
             if Box::pin(self.are_offsets_stalled(&id)).await {
                 tracing::info!(%id, "closing a connection, so that librdkafka finds its group's new coordinator");
                 return;
@@ -100,8 +101,8 @@ impl Caller {
                 Ok(None) => break,
                 Ok(serial) if serial == previous => return true,
                 Ok(serial) => serial,
-                // A failover is in progress. A wake-up now would only find the old coordinator
-                // again, so start counting anew.
+                // A failover is in progress. If the producer were woken now, it would only find the
+                // old coordinator again. So restart the count of checks.
                 Err(_) => None,
             };
         }

@@ -1,4 +1,4 @@
-//! Turns a fetch response into the batches that continue a local log.
+//! Converts a fetch response from the source into batches that can be appended to the local log.
 
 #[cfg(test)]
 mod tests;
@@ -16,8 +16,8 @@ use crate::error::MirrorError;
 use crate::limits::{BATCH_BYTES_MAX, DECODED_BYTES_MAX, GAP_OFFSETS_MAX};
 use crate::source::Fetched;
 
-/// Returns the batches below the last stable offset in a response to a fetch at `from`. The flag
-/// says whether a batch has committed records. The caller must stop at the first error.
+/// Returns the batches below the last stable offset in a response to a fetch at `from`. Each comes
+/// with a flag that says whether it has committed records. The caller must stop at the first error.
 pub(crate) fn stable_batches(
     fetched: &Fetched,
     from: Offset,
@@ -83,7 +83,7 @@ impl Converted {
         }
     }
 
-    /// Converts the part of a response from `log_end` on.
+    /// Converts the batches of a fetch response, skipping the offsets below `log_end`.
     pub(crate) fn response(
         mut batches: impl Iterator<Item = Result<(SourceBatch, bool), MirrorError>>,
         log_end: Offset,

@@ -1,4 +1,5 @@
-//! Fixed-size summaries of decoded records, for comparisons between the clusters.
+//! Reduces each decoded record to a fixed-size digest, so that the source's records can be compared
+//! with their copies.
 
 use std::hash::Hash;
 

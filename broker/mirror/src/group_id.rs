@@ -25,7 +25,8 @@ pub fn split(id: &str) -> (&str, &str) {
     id.split_once('/').unwrap_or(("", id))
 }
 
-/// Returns the text that patterns match: `NAME` in the default namespace, and else `NAMESPACE/NAME`.
+/// Returns the name against which a mirror's patterns are matched: `NAME` in the default namespace,
+/// and otherwise `NAMESPACE/NAME`.
 pub fn display_name(id: &str) -> &str {
     id.strip_prefix('/').unwrap_or(id)
 }

@@ -47,8 +47,8 @@ pub trait Host: Send + Sync {
 
     fn new_topic_id(&self) -> TopicId;
 
-    /// Returns once [`Host::image`] has the change. After [`MirrorError::Local`], the command may
-    /// still take effect.
+    /// Proposes a metadata command, and returns once [`Host::image`] has the change. After
+    /// [`MirrorError::Local`], the command may still take effect.
     async fn propose(&self, command: Command) -> Result<(), MirrorError>;
 
     /// Returns a client with its own connections, which it opens on demand. If the mirror has pinned

@@ -27,8 +27,8 @@ pub const POLL_INTERVAL_MS: u64 = 100;
 /// First delay after an error. It doubles up to [`RETRY_MS_MAX`].
 pub const RETRY_MS_MIN: u64 = 250;
 pub const RETRY_MS_MAX: u64 = 8_000;
-/// A source that lacks copied records fails the topic only after this long. It may just have a new
-/// leader, whose high watermark still lags.
+/// If the source no longer has records that were already copied, the topic fails only after this
+/// long. The source may just have a new leader, whose high watermark still lags.
 pub const TRUNCATION_GRACE_MS: u64 = 60_000;
 /// How long a health finding reports that the source deleted records before they were copied.
 pub const MISSED_FINDING_MS: u64 = 24 * 3_600_000;

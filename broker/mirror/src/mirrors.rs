@@ -66,8 +66,8 @@ impl Mirrors {
 
     /// Runs one mirror's tasks until the mirror is deleted.
     async fn run_mirror(&self, host: &dyn Host, first: Arc<Mirror>, state: Arc<SharedState>) {
-        // Returns the mirror's current definition. The tasks restart whenever it changes, so it
-        // omits the checkpoint time.
+        // Returns the mirror's current definition. The tasks restart whenever the definition
+        // changes, so it omits the checkpoint time, which changes regularly.
         let current = || {
             let image = host.image();
             let mirror = image

@@ -10,13 +10,14 @@ use crate::digest::{RecordDigest, visit_records};
 use crate::error::MirrorError;
 use crate::host::{Host, blocking};
 
-/// A comparison of the offsets from the last local record to the local end. It can span fetches.
+/// The state of an overlap check. It compares the copy with the source, from the copy's last record
+/// to its end offset, and can span several fetches.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Overlap {
     /// The first offset that is not compared yet.
     pub(crate) next: Offset,
     end: Offset,
-    /// The last local record, while the source has not returned an equal one. Once it has, this
+    /// The digest of the last local record, until the source returns an equal record. It then
     /// becomes `None`.
     pub(crate) unmatched: Option<RecordDigest>,
     /// An offset at which the two sides have different records.

@@ -1,7 +1,7 @@
-//! Ends the mirroring of topics, and makes them writable.
+//! Promotion ends the mirroring of topics, and makes them writable.
 //!
 //! The topics are paused first. Once every leader has seen the pause and committed its whole log,
-//! one command promotes them all.
+//! one metadata command promotes them all.
 
 mod checks;
 

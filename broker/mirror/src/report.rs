@@ -54,7 +54,7 @@ impl LeaderState {
     }
 }
 
-/// A fetcher's knowledge of one partition.
+/// The progress of copying one partition, as the fetcher sees it.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Progress {
     /// Whether the overlap check has passed, and every fetch since then has succeeded.

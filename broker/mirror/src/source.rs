@@ -117,7 +117,7 @@ pub struct FetchResponse {
     pub connection: u64,
     /// In request order. `None` if the source omitted the partition, as it does when it throttles.
     pub partitions: Vec<Option<Result<Fetched, SourceError>>>,
-    /// The reservation for the response and for one copy of it.
+    /// The memory reserved for the response and for one copy of its bytes.
     pub memory: Memory,
 }
 

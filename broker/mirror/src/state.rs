@@ -125,8 +125,9 @@ impl MirrorState {
                 } else {
                     format!("cannot {action}: {error}")
                 };
-                // This run has failed, so drop the older problems. Keep those about writes to a
-                // promoted topic's source: they stay true even if the source is unreachable now.
+                // This run of the duty has failed, so drop the problems that earlier runs found.
+                // Keep those that report writes to the source of a promoted topic: they stay true
+                // even if the source is unreachable now.
                 state
                     .notes
                     .problems

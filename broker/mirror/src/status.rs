@@ -1,4 +1,4 @@
-//! The progress of a mirror, over all brokers.
+//! Combines the reports of all brokers into the progress of a mirror.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,4 +1,5 @@
-//! Previews a change of a topic, with the records that it deletes, and applies it.
+//! The page that edits a topic. It previews the change, including the records that the change would
+//! delete, and then applies it.
 
 use headwater_broker_service::facade::TopicChange;
 use headwater_broker_service::runtime::auth::Action;

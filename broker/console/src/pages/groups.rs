@@ -109,7 +109,8 @@ pub(crate) async fn show(call: &Call) -> Reply {
     .render(call)
 }
 
-/// Explains why groups are missing, and what their consumers experience.
+/// Explains that groups are missing from the page because their coordinators are unavailable, and
+/// how that affects their consumers.
 pub(super) fn outage(call: &Call, unavailable: &[PartitionIdx]) -> Markup {
     let broker = call.broker();
     let hosts: BTreeSet<_> = unavailable

@@ -1,4 +1,4 @@
-//! The list of mirrors, and the progress of one.
+//! The page that lists all mirrors, and the page that shows one mirror's progress.
 
 use headwater_proto::v1::{Mirror, MirrorConfig, MirrorState, MirroredTopic};
 use maud::{Markup, html};

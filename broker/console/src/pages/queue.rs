@@ -1,4 +1,5 @@
-//! One queue: its records by state, its settings and its Kafka clients.
+//! The page of one queue. It shows the number of records in each state, the settings and the Kafka
+//! clients.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

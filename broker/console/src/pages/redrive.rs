@@ -1,4 +1,5 @@
-//! Counts a queue's dead letters, and appends them to their topics after a confirmation.
+//! The redrive page. It counts a queue's dead letters and, after a confirmation, appends them to
+//! their original topics again.
 
 use std::time::{Duration, Instant};
 
@@ -13,7 +14,8 @@ use crate::call::{Call, Reply, queue_link, redirect};
 use crate::format::{counted, quote};
 use crate::layout::{Page, empty, qualified};
 
-/// A redrive handles dead letters page by page. One request starts no new page after this time.
+/// A redrive handles dead letters page by page. An HTTP request starts no new page once it has run
+/// for this long.
 const DURATION_MAX: Duration = Duration::from_secs(10);
 
 /// Redrives page by page. The result has a page token if dead letters may remain.

@@ -1,4 +1,4 @@
-//! The fields for a topic's settings, which creating and editing share.
+//! The form fields for a topic's settings. The pages that create and edit a topic both use them.
 
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_core::metadata::{CleanupPolicy, TopicConfig};
@@ -71,7 +71,7 @@ pub(super) fn parse(call: &Call, current: &TopicConfig) -> Result<TopicConfig, B
     Ok(config)
 }
 
-/// Returns the command line's flags for the same change.
+/// Returns the CLI flags that would change a topic's settings from `current` to `wanted`.
 pub(super) fn flags(current: &TopicConfig, wanted: &TopicConfig) -> String {
     let changed = TOPIC_SETTINGS
         .iter()

@@ -128,7 +128,8 @@ impl Field {
         }
     }
 
-    /// Explains a search in which no record had a value to compare.
+    /// Returns a hint for the user if no searched record had a value that this condition could
+    /// compare.
     pub(super) fn hint(&self) -> Option<String> {
         let kind = match (self.is_ordered(), &self.number) {
             (false, _) => "",

@@ -53,8 +53,8 @@ impl Default for Permits {
     }
 }
 
-/// The permits of a search or a tail: its slot in the pool, and those that count it as a connection
-/// of its user.
+/// The permits of a search or a live tail: its slot in the pool, and the permits that count it
+/// against its user's connection quotas.
 pub(super) type ReaderPermit = (Reservation, Vec<ConnectionPermit>);
 
 impl Call {

@@ -1,4 +1,5 @@
-//! Validates the head of a Connect request, before its login and its body.
+//! Validates the HTTP request line and headers of a Connect call, before the caller is
+//! authenticated and the body is read.
 
 use std::time::Duration;
 
@@ -23,7 +24,7 @@ pub(super) enum Codec {
     Json(RecordFormat),
 }
 
-/// The parsed head of a Connect call, stored in the request's extensions.
+/// The parsed request line and headers of a Connect call, stored in the HTTP request's extensions.
 #[derive(Clone)]
 pub(super) struct ConnectCall {
     pub(super) method: MethodDescriptor,

@@ -1,4 +1,4 @@
-//! A gRPC status as the Connect protocol's error: an HTTP status and a JSON body.
+//! Converts a gRPC status to an error of the Connect protocol: an HTTP status and a JSON body.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;

@@ -1,4 +1,5 @@
-//! Request bodies in gzip. Their trailer states the size, so memory is reserved before they expand.
+//! Decompresses gzip request bodies. The gzip trailer states the decompressed size, so the memory
+//! is reserved before decompression starts.
 
 use std::io::Read as _;
 
@@ -31,7 +32,8 @@ pub(super) fn decompress(body: &[u8], size: usize) -> Result<Bytes, Status> {
     let mut decoder = MultiGzDecoder::new(body).take(size as u64 + 1);
     let problem = match decoder.read_to_end(&mut output) {
         Ok(length) if length == size => return Ok(output.into()),
-        // The trailer describes only the last of several members.
+        // A gzip file may consist of several concatenated members, and the final trailer states
+        // only the size of the last one.
         Ok(_) => "it is larger than its gzip trailer states; compress it in one piece".to_owned(),
         Err(error) => format!("it is damaged gzip: {error}"),
     };

@@ -1,7 +1,7 @@
 //! Converts between messages and protobuf's JSON mapping.
 //!
-//! `prost-reflect` converts all fields but the lists of records. Those have more formats, and as
-//! dynamic messages they would need a kilobyte each.
+//! `prost-reflect` converts all fields except the lists of records. Records support additional
+//! formats for keys and values, and each would need a kilobyte of memory as a `DynamicMessage`.
 
 use std::fmt;
 use std::sync::LazyLock;
@@ -105,7 +105,7 @@ impl<'a> Visitor<'a> for SplitRecords {
     }
 }
 
-/// A message as a JSON object, with one list that was converted separately.
+/// A message as a JSON object. Its list of records is converted separately from its other fields.
 #[derive(Serialize)]
 struct WithRecords<T> {
     #[serde(flatten)]

@@ -1,4 +1,5 @@
-//! Converts the messages of a Connect call that has logged in, within the memory budget.
+//! Converts the request and response messages of an authenticated Connect call, within the memory
+//! budget.
 
 use std::convert::Infallible;
 use std::sync::Arc;

@@ -1,8 +1,8 @@
-//! The session of a member, as the broker that holds its stream sees it.
+//! Tracks a group member's session on the broker that serves its `Consume` stream.
 //!
-//! This broker sends heartbeats on behalf of its client, partly to learn a remote coordinator's
-//! assignments. So the coordinator cannot tell when the client hangs, and this broker must detect
-//! that.
+//! This broker sends heartbeats on behalf of its client, partly to learn new assignments from a
+//! remote coordinator. The coordinator therefore cannot tell when the client hangs, so this broker
+//! must detect that.
 
 use std::time::Duration;
 
@@ -18,7 +18,8 @@ const STALL_THRESHOLD: Duration = Duration::from_secs(1);
 pub(super) struct Session {
     timeout: Duration,
     received_at: Instant,
-    /// The time of the last heartbeat, or of the decision that none was needed.
+    /// The last time at which this broker sent a heartbeat to the coordinator, or found that none
+    /// was needed.
     checked_at: Instant,
 }
 

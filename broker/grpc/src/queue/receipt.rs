@@ -1,4 +1,5 @@
-//! Receipts, which identify deliveries. Any broker can read one, and none stores them.
+//! A receipt identifies one delivery of a record, and the worker acknowledges the delivery with it.
+//! Receipts are self-contained, so any broker can decode one and none has to store them.
 
 use bytes::{Buf as _, BufMut as _, Bytes};
 use headwater_broker_service::runtime::auth::Principal;

@@ -1,10 +1,11 @@
 //! `Receive`: delivers a queue's records while the worker has credit.
 //!
-//! A task fetches the records, because the response stream is not polled while its client stalls, and
-//! other workers would wait for its half-finished fetch.
+//! A separate task fetches the records. The response stream cannot do that: it is not polled while
+//! its client stalls, and other workers would then wait for its half-finished fetch.
 //!
-//! A stream that the worker ends or loses releases its locks. One that the broker ends keeps them:
-//! after a restart or an expired login, the worker is still at work and acknowledges on a new connection.
+//! If the worker ends the stream or loses its connection, its locks are released. If the broker
+//! ends the stream, for a restart or an expired login, the locks stay: the worker is still
+//! processing the records, and acknowledges them on a new connection.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -33,7 +34,8 @@ use crate::status;
 
 type Requests = Receiving<v1::ReceiveRequest>;
 
-/// The large variants are boxed, because a channel allocates space for 32 items at once.
+/// An event for the response stream. The large variants are boxed, because a channel allocates
+/// space for 32 items at once.
 enum Event {
     Deliveries(Box<Pulled>),
     Drained { lock_duration_ms: u32 },

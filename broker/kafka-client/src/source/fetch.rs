@@ -27,8 +27,8 @@ pub(super) async fn fetch(
     if let Some(response) = try_fetch(pool, reserve, leader, &request).await? {
         return Ok(response);
     }
-    // A response that is too large is not read. Bisect the request to find the partition that
-    // causes it, so that only that one fails.
+    // The response was too large to be read. Bisect the request to find the partition that is
+    // responsible, so that the other partitions do not fail with it.
     let mut suspects = 0..request.partitions.len();
     while !suspects.is_empty() {
         let count = suspects.len().div_ceil(2);

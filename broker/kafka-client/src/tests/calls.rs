@@ -1,4 +1,5 @@
-//! The contract of `Source`, in the oldest and in the newest versions.
+//! Tests that the client implements `Source` correctly, with the oldest and the newest API
+//! versions.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Properties files as people write them.
+//! Tests the parser with realistic properties files.
 
 use std::path::Path;
 

@@ -214,7 +214,7 @@ async fn exhaustive_silent_and_trickling_brokers_time_out() {
     assert_fails(results.3, "connecting timed out");
 }
 
-/// A position, the number of bytes to remove there, and those to insert.
+/// An edit of a response: a position, the number of bytes to remove there, and the bytes to insert.
 type Edit = (Index, Option<usize>, Vec<u8>);
 
 /// Applies the edits, but leaves the length and the correlation id valid. An edit without a number

@@ -39,8 +39,8 @@ struct Run {
 }
 
 impl Run {
-    /// Whether the run may no longer hold only fillers. After an election, or at another isolation
-    /// level, the same offsets can have records.
+    /// Whether this remembered run of fillers may no longer be valid. After an election, or at
+    /// another isolation level, the same offsets can have records.
     fn is_outdated(&self, fetched: &FetchedPartition) -> bool {
         let view = |bounds: Bounds| (bounds.leader_epoch, bounds.isolation);
         match &fetched.result {
@@ -52,8 +52,9 @@ impl Run {
     }
 }
 
-/// The runs of fillers that a connection's fetches have passed without finding a record. A repeated
-/// fetch resumes after its run, so a consumer also gets past a run that is too long to read in one
+/// Remembers, for each partition, the consecutive fillers (a *run*) that a connection's fetches
+/// have read without finding a record. If the client fetches the same offset again, the read
+/// resumes after the run. So a consumer also gets past a run that is too long to read in one
 /// request.
 #[derive(Default)]
 pub(in super::super) struct FillerRuns(BTreeMap<PartitionKey, Run>);
@@ -169,8 +170,8 @@ impl FillerRuns {
         }
     }
 
-    /// Forgets the runs in excess of [`RUNS_MAX`]. It prefers to keep the unfinished runs of this
-    /// request's partitions.
+    /// Forgets the runs of fillers in excess of [`RUNS_MAX`]. It prefers to keep the unfinished
+    /// runs in the partitions of this request.
     pub(super) fn shrink(&mut self, starts: &[Option<ReadStart>]) {
         if self.0.len() > RUNS_MAX {
             let requested: BTreeSet<_> = starts.iter().flatten().map(|it| it.key).collect();

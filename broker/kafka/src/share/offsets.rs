@@ -75,7 +75,8 @@ async fn describe_topics(
         let topics = caller.queue_topics(&group).await;
         topics.map_err(|error| group_failure(caller, &error))?;
     }
-    // The lag comes from the partitions' leaders, so allow forwarding to them.
+    // Computing the lag needs offsets from the partitions' leaders, which may be other brokers. So
+    // allow the request to be forwarded.
     let principal = caller.principal.clone().with_direct(false);
     let partitions = match caller.broker.queue_view(&principal, &group).await {
         Ok(view) => view.partitions,

@@ -17,8 +17,8 @@ use crate::source::{Position, SourceMetadata};
 use crate::state::{Duty, Notes, SharedState};
 use crate::verify::Comparison;
 
-/// Starts the note on a topic that awaits its adoption. `headwater mirror describe --wait` matches
-/// this text, so it must not change.
+/// The prefix of the status note for a topic that awaits its adoption.
+/// `headwater mirror describe --wait` matches this text, so it must not change.
 const ADOPTION_NOTE_PREFIX: &str = "adoption in progress: ";
 
 /// The topics whose adoption has failed, by id and revision.
@@ -75,7 +75,7 @@ impl Adoptions {
         Ok(notes)
     }
 
-    /// Returns a note for each candidate that has not been rejected.
+    /// Returns an "adoption in progress" note for each candidate whose adoption has not failed.
     fn pending(&self, candidates: &[(&Unlinked<'_>, &Topic)]) -> Vec<String> {
         candidates
             .iter()

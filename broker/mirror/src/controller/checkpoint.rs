@@ -1,8 +1,9 @@
-//! Checkpoints: copies the groups' offsets, but only after all records that the source had when
-//! they were committed.
+//! A checkpoint copies the groups' committed offsets from the source. It first waits until the
+//! mirror has copied all records that the source had when those offsets were committed.
 //!
-//! Clamping each offset to its own partition's end is not enough. A job's input offset could arrive
-//! before the output that it wrote elsewhere, and a failover would then lose that output.
+//! Clamping each offset to its own partition's end is not enough. A job's input offset could be
+//! copied before the output that the job wrote to another partition, and a failover would then lose
+//! that output.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -116,7 +117,8 @@ impl Checkpoints {
         }
         let leaders = leaders(context.host.reports(&context.mirror.name, &new).await);
         for topic in new {
-            // Keep the earlier end, unless the source has been truncated below it since.
+            // A topic's first copy is complete once it reaches the source's end as first seen. Keep
+            // that end, unless the source has since been truncated below it.
             let first_ends = of_topic(ends, topic)
                 .map(|(key, end)| (*key, *earlier.get(key).unwrap_or(end).min(end)));
             self.first_ends.extend(first_ends);

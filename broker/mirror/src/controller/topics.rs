@@ -1,4 +1,5 @@
-//! Creates the source's topics, and follows their partitions and settings.
+//! Creates a local topic for each mirrored topic of the source, and keeps its partition count and
+//! settings up to date.
 
 use headwater_core::metadata::{
     CopyPhase, CreateTopic, Image, LinkState, MirrorChange, MirrorLink, Topic, TopicConfig,

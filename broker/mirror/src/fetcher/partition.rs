@@ -1,4 +1,5 @@
-//! The copy of one partition under one leader epoch.
+//! Tracks the copying of one partition from the source, for as long as the local leader epoch
+//! lasts.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -266,9 +267,9 @@ impl PartitionCopy {
         match (overlap.conflict, overlap.one_sided_offset()) {
             (Some(offset), _) => self.fail(&diverged(offset)),
             _ if !overlap.is_complete() => {}
-            // Only compaction explains a record that just one side has. The source may have turned
-            // it on recently, so fail only after the grace period, within which the setting is
-            // copied.
+            // If only one side has a record, compaction is the only harmless explanation. The
+            // source may have enabled compaction so recently that the setting is not copied yet. So
+            // fail only after a grace period.
             (None, Some(offset)) if !self.is_compacted => self.suspect(now, diverged(offset)),
             (None, Some(_)) if !self.is_marked_in_doubt => {
                 self.is_in_doubt = true;

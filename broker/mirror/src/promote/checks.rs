@@ -1,4 +1,5 @@
-//! The conditions of a planned promotion.
+//! The checks that topics must pass before a planned promotion, which ends their mirroring without
+//! losing data.
 
 use headwater_core::metadata::LinkState;
 use headwater_record::Offset;
@@ -13,7 +14,7 @@ use crate::overlap::Overlap;
 use crate::source::{Position, SourceMetadata};
 use crate::verify::Comparison;
 
-/// The source's state at one time, and the checks that it has failed.
+/// A snapshot of the source's state, and the promotion checks that have failed against it.
 pub(super) struct Checks<'a> {
     context: Context<'a>,
     topics: &'a [Linked<'a>],

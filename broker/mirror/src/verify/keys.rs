@@ -1,4 +1,5 @@
-//! The last record of each key on both sides, for as many keys as fit into memory.
+//! Remembers the last record of each key in the source and in the copy, for as many keys as fit
+//! into memory.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,7 @@ use crate::digest::RecordDigest;
 /// `end`, and leaves the higher hashes to the next pass.
 pub(super) struct KeyTable {
     start: u128,
-    /// The start of the next pass. `None` if this pass is the last.
+    /// The key hash at which the next pass starts. `None` if this pass is the last.
     pub(super) end: Option<u128>,
     keys_max: usize,
     keys: BTreeMap<u128, LastValue>,

@@ -1,5 +1,5 @@
-//! Reads the committed records of one side. It deliberately shares no logic with `convert`, so that
-//! it can reveal mistakes there.
+//! Reads the committed records of the source or of the copy, for a verification. It deliberately
+//! shares no logic with `convert`, so that it can reveal mistakes there.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
