@@ -50,8 +50,8 @@ impl Caller {
 
     /// Returns `None` if there is no such queue. Checks no permission.
     async fn queue_topics(&self, group: &GroupKey) -> Result<Option<Vec<TopicId>>, BrokerError> {
-        // Queues exist only from this feature level on. Below it, do not send the request, because
-        // that would raise the cluster's level.
+        // Queues exist only from this feature level on. Below it, any queue request makes the
+        // broker try to raise the cluster's level, which a mere lookup must not do. So answer here.
         if self.broker.image().feature_level() < RECOVERY_LEVEL {
             return Ok(None);
         }

@@ -10,8 +10,9 @@ use crate::digest::{RecordDigest, visit_records};
 use crate::error::MirrorError;
 use crate::host::{Host, blocking};
 
-/// The state of an overlap check. It compares the copy with the source, from the copy's last record
-/// to its end offset, and can span several fetches.
+/// The state of an overlap check. The copy's log can end with offsets that have no record, so the
+/// check compares a range with the source: from the copy's last record to its end offset. That can
+/// take several fetches.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Overlap {
     /// The first offset that is not compared yet.

@@ -197,7 +197,8 @@ impl State {
         chunks.take_while(|it| range.start < it.range.end).collect()
     }
 
-    /// Puts a new or existing chunk at the end of the queue of finished or of unread chunks.
+    /// Adds or replaces a chunk, as the most recently used one in its queue. `is_finished` selects
+    /// the queue: `finished` or `unread`.
     fn insert(&mut self, key: ChunkKey, chunk: Arc<Chunk>, is_finished: bool) {
         self.remove(key);
         self.use_count += 1;

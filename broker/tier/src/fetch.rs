@@ -21,11 +21,12 @@ use crate::tier::Tier;
 
 impl Tier {
     /// Reads whole batches, starting with the one that contains `from` and omitting those that
-    /// start at or above `limit`. Returns at most `bytes_max` but at least one batch, or nothing at
-    /// `limit`. Every batch is verified against its CRC and context.
+    /// start at or above `limit`. Returns at most `bytes_max` bytes, except that the first batch is
+    /// returned even if it is larger. Returns nothing if `from` has reached `limit`. Each batch's
+    /// CRC is verified, and so are its offsets.
     ///
-    /// A read stops at the end of a chunk, unless the next chunk was read ahead and fits too. That
-    /// way, the cache need not keep a partly read chunk for each partition.
+    /// A read usually stops at the end of a chunk, unless the next chunk was read ahead and fits
+    /// too. That way, the cache need not keep a partly read chunk for each partition.
     ///
     /// # Errors
     /// [`TierError::DataLoss`] if the object that contains `from` is missing, or truncated or

@@ -13,8 +13,8 @@ use crate::context::Context;
 /// Bounds how long a hanging object store delays a reconciliation.
 const NAME_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Records the name, and returns a `Readiness` if `spec.restoreFrom` does not match how the cluster
-/// was created.
+/// Records the Cluster's name in its tier. Returns a stalled `Readiness` if `spec.restoreFrom` does
+/// not match how the cluster was created.
 pub(super) async fn reconcile(
     context: &Context,
     cluster: &Cluster,

@@ -61,7 +61,8 @@ impl fmt::Display for Program {
     }
 }
 
-/// Returns the programs of `cargo test --workspace`, and those whose tests need other tools.
+/// Returns the test programs that `cargo test --workspace` builds, plus those that it builds only
+/// with the feature `tools`.
 pub(super) fn all(workspace: &Metadata) -> Vec<Program> {
     let packages = workspace.packages.iter();
     let mut programs: Vec<Program> = packages.flat_map(programs_of).collect();

@@ -9,8 +9,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 pub struct MemoryContext {
     /// Memory used by the broker's other coordinators.
     pub other_bytes: usize,
-    /// Memory used by all of the broker's coordinators when it last loaded or restored any state. It can exceed
-    /// the limit after a failover, an upgrade, or a reduction of the limit.
+    /// The highest total memory use of the broker's coordinators just after one of them loaded or
+    /// restored state. When a coordinator stops, this is capped at the remaining use. Loading
+    /// ignores the limit, so this can exceed it after a failover, an upgrade, or a reduction of the
+    /// limit.
     pub stored_bytes: usize,
     /// Whether offsets from a backup are being committed. They are treated like state loaded from
     /// the log, so the limit does not apply.

@@ -106,7 +106,8 @@ impl State {
         self.stored_bytes() + self.classic.bytes() + self.queues.ledger.total()
     }
 
-    /// Approximate memory use of the stored fields. The encoded form is smaller.
+    /// Approximate memory use of the state that is stored in the log: the groups and the pending
+    /// offsets. The same state takes fewer bytes in the log.
     pub(crate) fn stored_bytes(&self) -> usize {
         self.groups.bytes() + self.pending.bytes()
     }

@@ -321,8 +321,9 @@ impl Work {
                 filter.mark_unreadable(range.start);
             }
         }
-        // Before any record is removed, persist the tombstone removal offset and the end of the
-        // records that justify the removals (`referenced_end`).
+        // Persist the state before any record is removed. After a crash, the log must still know
+        // below which offset tombstones may be gone, and up to which offset compaction has relied
+        // on newer records to remove older ones (`referenced_end`).
         self.write_state()?;
         let phase = Phase::Rewrite(filter, Position::Probe(Offset::ZERO));
         Ok((phase, worked(0, 0)))

@@ -67,8 +67,9 @@ pub(super) async fn run(
     Ok(())
 }
 
-/// Returns the stored rules to remove. The actions that all roles share stay as long as another
-/// role needs them.
+/// Returns the stored rules to remove. A role is stored as one rule per action, and the roles share
+/// the actions in [`VIEW`]. So revoking the produce role keeps those rules if the user can still
+/// consume, and vice versa.
 fn select<'a>(stored: &'a [Rule], revoked: &Rule, default_namespace: &str) -> Vec<&'a Rule> {
     let target = |rule: &Rule| {
         let it = in_kafka_spelling(rule, default_namespace);

@@ -231,9 +231,9 @@ impl Simulation {
                 let is_only_copy = partition.is_some_and(|it| it.isr == own_id.as_slice());
                 let history = self.check.history(key);
                 if is_only_copy && history.damaged_on == Some(id) {
-                    // Also count the damaged batch as destroyed if it is below the log start. The
-                    // report of the log's recovery omits such damage, although the recovery replays
-                    // the deleted batches of the first segment.
+                    // When a log is opened, it also replays the batches of its first segment that
+                    // are below the log start. Damage there destroys a batch too, but
+                    // `report.damaged` omits it. So add such a batch here.
                     let batch = history.damaged_batch.clone();
                     let deleted = batch.filter(|it| it.end <= history.highest_log_start);
                     history.destroyed.extend(deleted);

@@ -104,9 +104,10 @@ impl Image {
     /// Sets a topic's replication factor to the smallest replica count of its partitions. The
     /// default minimum ISR follows the factor.
     ///
-    /// After a restore, some partitions may still wait for their replicas, and must not lower the
-    /// factor. So the factor never falls below `reduced_count`, the smallest replica count among
-    /// the partitions that the command shrinks.
+    /// A restore can leave partitions with fewer replicas than the factor, and those must not lower
+    /// it. So from `RECOVERY_LEVEL` on, only the partitions that the command shrinks can lower the
+    /// factor. `reduced_count` is their smallest new replica count, or `usize::MAX` if there are
+    /// none.
     fn update_replication_factor(&mut self, id: TopicId, reduced_count: usize) {
         let revision = self.next_revision();
         let keeps_missing_replicas = self.supports_feature_level(RECOVERY_LEVEL);

@@ -31,7 +31,8 @@ pub struct GroupView {
 pub struct PartitionView {
     pub topic: TopicName,
     pub partition: u32,
-    /// The member that the partition is assigned to. A queue's members share all partitions.
+    /// The member that the partition is assigned to. Always `None` for a queue, because its members
+    /// share all partitions.
     pub member: Option<MemberId>,
     pub committed: Option<CommittedOffset>,
     /// Set for a queue's partition that has a start offset.

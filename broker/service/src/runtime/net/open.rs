@@ -145,10 +145,12 @@ impl OpenConnections {
         }
     }
 
-    /// Frees memory by closing up to `count` connections of one tenant: the one with the most
-    /// connections that have large buffers. Those are closed first, then the tenant's others,
-    /// newest first in both cases. `kept_min` of each kind stay open. Returns the tenant and the
-    /// number closed, if any.
+    /// Frees memory by closing up to `count` connections of one tenant. It picks the tenant that
+    /// has the most connections with large buffers.
+    ///
+    /// Connections with large buffers are closed first, and then the tenant's other connections. In
+    /// each of these two sets, the newest are closed first, and the oldest `kept_min` stay open.
+    /// Returns the tenant and the number of closed connections, or `None` if none was closed.
     pub(crate) fn shed(
         &self,
         count: usize,

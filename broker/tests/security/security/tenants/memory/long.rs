@@ -118,7 +118,8 @@ async fn capped_together() {
     survive(&[&stored, &others]).await;
 }
 
-/// The memory limit is barely above the minimum, which covers connections only while they are idle.
+/// A broker's minimum memory limit assumes that its connections are idle. This limit is barely
+/// above that minimum, so active connections exhaust it and the broker must close some.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs root and a release build"]
 async fn capped_small_broker_sheds_active_connections() {
