@@ -1,5 +1,5 @@
-//! Chooses partitions for a rack-aware producer (KIP-1123, ADR 58). It prefers those whose leader
-//! is in the producer's rack, and avoids those without a leader.
+//! Chooses the partition of records without a key. It avoids partitions without a leader. For a
+//! rack-aware producer, it prefers those whose leader is in that rack (KIP-1123, ADR 58).
 
 use crate::ids::BrokerId;
 use crate::metadata::{Image, Topic};

@@ -11,8 +11,8 @@ use tokio::time::{Instant, timeout};
 const LATENCY_FACTOR: u32 = 3;
 const DELAY_MIN: Duration = Duration::from_millis(100);
 
-/// Credits limit the repeated requests: each costs this many, and each successful read earns one.
-/// So an overloaded store gets at most 5% more requests.
+/// A hedge is a second request for a read that is slow. Each hedge costs this many credits, and
+/// each successful read earns one. So an overloaded store gets at most 5% more requests.
 const CREDITS_PER_HEDGE: u32 = 20;
 const CREDITS_MAX: u32 = 8 * CREDITS_PER_HEDGE;
 

@@ -5,7 +5,7 @@ use std::fs;
 use super::{Broker, Shell};
 
 /// Two brokers, `primary` and `standby`. Each has a mirror source file named after the other. The
-/// CLI has a context named after each.
+/// CLI reaches them through two contexts, which are also named `primary` and `standby`.
 pub struct Pair {
     pub primary: Broker,
     _standby: Broker,
