@@ -100,7 +100,8 @@ mod tests {
     use crate::ids::Revision;
     use crate::limits::RECOVERY_GAP;
 
-    /// Returns the stored settings that remain after a start with the built-in values.
+    /// Starts a broker with the built-in topic defaults in a cluster that has stored different
+    /// ones. Returns the stored settings that the broker's proposal keeps.
     fn kept(mut image: Image, explicit_keys: &[&'static str]) -> Vec<String> {
         let stored = image.topic_defaults.insert(TopicDefaults::default());
         stored.partition_count = 4;

@@ -258,9 +258,12 @@ impl Partition {
     }
 }
 
-/// The end of a replica's log. Of two logs, the one with the greater `LogEnd` has the other's
-/// committed records. The exception is records that a leader of an even later epoch has committed
-/// without appending any record of its own.
+/// The end of a replica's log, ordered by leader epoch and then by offset. If log A has a greater
+/// `LogEnd` than log B, then A has all of B's committed records.
+///
+/// There is one exception. A leader can commit records of earlier epochs without appending a record
+/// of its own, so its `LogEnd` does not show its epoch. Log A may lack those records if that
+/// leader's epoch is later than A's.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LogEnd {
     /// The last leader epoch in the log, or `None` if nothing was ever written.

@@ -112,8 +112,9 @@ impl KafkaValues {
         self.0.keys().map(level).max().unwrap_or(1)
     }
 
-    /// Removes the keys that need [`RECOVERY_LEVEL`] if they have their default value. Tools often
-    /// write back all settings that they have read, and that should not raise the feature level.
+    /// Removes each key that needs [`RECOVERY_LEVEL`] but has its default value. Tools often write
+    /// back all settings that they have read. Such a write changes nothing, so it should not raise
+    /// the cluster's feature level.
     pub fn drop_recent_defaults(&mut self) {
         self.0.retain(|name, value| {
             !RECOVERY_LEVEL_KEYS.contains(name)

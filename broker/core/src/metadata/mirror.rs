@@ -21,8 +21,9 @@ pub struct Mirror {
     /// same.
     pub source_cluster: Option<String>,
     pub is_paused: bool,
-    /// Unix time at which a completed checkpoint read the source's group offsets. Later checkpoints
-    /// may have completed without being recorded here yet.
+    /// A checkpoint copies the source's group offsets to this cluster. This is the Unix time at
+    /// which a completed checkpoint read those offsets. Later checkpoints may have completed
+    /// without being recorded here yet.
     pub checkpoint_time_ms: Option<i64>,
 }
 

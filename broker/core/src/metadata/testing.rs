@@ -179,8 +179,9 @@ pub(crate) fn update(image: &Image, topic: &str, change: impl FnOnce(&mut Update
     Command::UpdateTopic(update)
 }
 
-/// Returns a command that sets a group's `values`, and otherwise resets its heartbeat interval and
-/// session timeout. `group` is `namespace/name`, or a name in the default namespace.
+/// Returns a command that sets `values` for a group. The command also resets the group's heartbeat
+/// interval and session timeout, unless `values` sets them. `group` is `namespace/name`, or a name
+/// in the default namespace.
 pub(crate) fn group_settings(group: &str, values: &[(&str, &str)]) -> Command {
     let (namespace, name) = group.split_once('/').unwrap_or(("default", group));
     Command::AlterGroupSettings(super::AlterGroupSettings {

@@ -27,8 +27,9 @@ pub struct ReplicaConfig {
     /// Whether appends are accepted even while the disk counts as full. Set if the writer does its
     /// own check for free disk space.
     pub uses_reserve: bool,
-    /// Whether the log starts with a snapshot of some state, as a coordinator's log does. Its start
-    /// advances only once later records repeat the state of the earlier ones.
+    /// Whether the log starts with a snapshot of some state, as a coordinator's log does. The log
+    /// start advances only after a newer snapshot in the log has made the earlier records
+    /// unnecessary.
     pub starts_at_snapshot: bool,
     /// Whether a recovery point is configured: records must reach the tier within a set time.
     pub has_recovery_point: bool,

@@ -129,18 +129,18 @@ impl Follower {
         (local.committed.is_reset() || may_be_compacted).then_some(oldest.first_offset)
     }
 
-    /// Whether the log may start at a snapshot whose last records were lost (see
-    /// `starts_at_snapshot`). The log would then lack state that the leader still has in earlier
-    /// records.
+    /// Whether this log's start may have advanced to a snapshot (see `starts_at_snapshot`) whose
+    /// last records the partition has since lost. This log would then have only a part of the
+    /// snapshot, and would lack the earlier records from which the leader rebuilds the same state.
     fn is_start_in_doubt(&self, local: &LocalLog) -> bool {
         local.config.starts_at_snapshot
             && self.predates_loss(local)
             && local.log.log_start() > Offset::ZERO
     }
 
-    /// Whether the log is empty, and may have been reset before the partition lost committed
-    /// records. Its start offset and its producer state may then come from lost records, and it has
-    /// no epoch that would reveal the divergence.
+    /// Whether the log is empty, and may have been reset to a leader's log start before the
+    /// partition lost committed records. Its start offset and its producer state may then come from
+    /// the lost records. Comparing leader epochs cannot reveal that, because an empty log has none.
     fn is_reset_in_doubt(&self, local: &LocalLog) -> bool {
         self.predates_loss(local)
             && !self.has_leader_producers
@@ -325,8 +325,9 @@ impl Follower {
             Some(Truncation::Diverged(diverged, end)) => truncation::apply(local, &diverged, end)
                 .map(|was_reset| self.has_leader_producers |= was_reset),
             Some(Truncation::InDoubt(end)) => {
-                // The truncation may reopen earlier transactions. That is harmless, because the
-                // leader has their markers.
+                // If the truncation removes the marker of an earlier transaction, that transaction
+                // is open again in this log. That is harmless, because the follower copies the
+                // marker from the leader again.
                 let result = local.log.truncate(end);
                 self.is_checked_since_loss = result.is_ok();
                 result

@@ -125,9 +125,9 @@ impl Replica {
         }
     }
 
-    /// Finds the local records that an abort marker may hide although the tier has them as
-    /// committed. That can happen if the abort replaced a lost marker. Call it before the first
-    /// step. Blocking.
+    /// If a commit marker was lost, an abort marker may have replaced it. That abort would hide
+    /// local records that the tier has as committed. This finds such records. Call it before the
+    /// first step. Blocking.
     pub(crate) fn recover_tier_outcomes(
         &mut self,
         tier_end: Offset,

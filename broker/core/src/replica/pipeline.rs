@@ -52,8 +52,8 @@ impl Pipeline {
             .is_some_and(|(_, next)| next == base_sequence)
     }
 
-    /// Whether a batch that is in flight, or was rejected and will be retried, may precede the one
-    /// with this base sequence.
+    /// Whether the batch with this base sequence may have an outstanding predecessor: a batch that
+    /// is still in flight, or a rejected batch that the client will retry.
     pub fn may_precede(&self, base_sequence: i32) -> bool {
         let rejected = self.rejected_sequences;
         self.in_flight > 0 || rejected.is_some_and(|(first, _)| first != base_sequence)

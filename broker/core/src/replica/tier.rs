@@ -138,9 +138,10 @@ impl LocalLog {
             self.log.last_epoch() < Some(election.tier_epoch) && committed.is_some_and(may_differ);
     }
 
-    /// Lets the tier decide the outcome of transactions that are open here but already tiered.
-    /// Uploads wait for markers, so such a transaction has lost its marker. Every new leader checks
-    /// this, because it may have copied such a transaction after the loss.
+    /// Lets the tier decide the outcome of transactions that are open in this log but already
+    /// tiered. A transaction is uploaded only after its marker is written, so such a transaction
+    /// must have lost its marker. Every new leader runs this check, not only the first one after a
+    /// loss, because a follower can copy the open transaction and be elected later.
     pub(super) fn leave_open_transactions_to_tier(&mut self) {
         let tier_end = self.tier_range.end;
         let oldest_open = self.log.transactions().oldest_first().next();

@@ -46,8 +46,8 @@ impl Image {
     }
 
     /// Returns the feature level that a broker must support to use this image. An older broker
-    /// would ignore a pause of cleanup, so a pause requires a higher level. The pause does not
-    /// raise the cluster's own level, because a higher one could start compaction.
+    /// would ignore a pause of cleanup, so an image with a pause requires `RECOVERY_LEVEL`. The
+    /// cluster's own feature level stays as it is, because raising it could start compaction.
     pub(in crate::metadata) fn required_feature_level(&self) -> u32 {
         match self.cleanup_pause {
             Some(_) => self.feature_level.max(RECOVERY_LEVEL),

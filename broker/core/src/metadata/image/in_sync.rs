@@ -135,7 +135,7 @@ impl Image {
 
 impl Partition {
     /// Whether the change adds a target replica of a move to the ISR. A replica joins the ISR only
-    /// right after a fetch, so this proves that its broker is running.
+    /// right after a fetch, so such a change proves that the target's broker is running.
     fn gains_target_replica(&self, change: &IsrChange) -> bool {
         let mut followers = change.in_sync_followers.iter().map(|peer| peer.broker);
         followers.any(|id| self.moving_to.contains(&id) && !self.isr.contains(&id))

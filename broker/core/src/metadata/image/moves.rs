@@ -133,9 +133,9 @@ impl Image {
     /// broker until that broker is fenced.
     fn awaits_confirmation(&self, partition: &Partition, live: &LiveBrokers) -> bool {
         let complete = partition.isr.iter().chain(&partition.eligible);
-        // Count the original replicas on live brokers too. They may be complete without being
-        // eligible leaders: a lower replication factor can lower the minimum ISR, which ends their
-        // eligibility.
+        // Also count the replicas that the move started from, if their brokers are live. Such a
+        // replica may have all committed records without being listed in `eligible`: lowering the
+        // replication factor can lower the minimum ISR, and the replica then loses its eligibility.
         let running = partition
             .moving_from
             .iter()
@@ -148,7 +148,8 @@ impl Image {
     }
 
     /// Whether a move must wait for a report from an intact target replica before it removes other
-    /// copies. It cannot while the cluster has older brokers, which send no such reports.
+    /// copies. Older brokers send no such reports, so moves do not wait while the cluster has an
+    /// older broker.
     pub(super) fn moves_need_confirmation(&self) -> bool {
         self.feature_level >= OUTCOMES_LEVEL && self.supports_feature_level(RECOVERY_LEVEL)
     }
@@ -261,8 +262,9 @@ impl Image {
             return Err(invalid("partition", &given, &allowed));
         }
         let is_new = !partition.replicas.contains(&broker);
-        // The metadata does not list former replicas, so we cannot verify that this broker was one.
-        // The planner has checked that it has a copy.
+        // A broker that is neither a replica nor a move's target is taken to be a former replica.
+        // The metadata does not list former replicas, so this cannot be verified here. The planner
+        // has checked that the broker has a copy of the log.
         let is_former = is_new && !partition.moving_to.contains(&broker);
         if !live.contains(broker) || (is_former && level < OUTCOMES_LEVEL) {
             let allowed = format!("name a live broker that holds a replica of {given}");
@@ -292,9 +294,10 @@ impl Partition {
         self.moving_to = replicas;
     }
 
-    /// Returns the target replicas of a move after a former replica was elected leader. The former
-    /// replica replaces a target that is down. If no target is down, it leads only until the
-    /// targets have copied its log.
+    /// Returns the replicas that the partition should move to after `former`, a broker that was no
+    /// longer a replica, has been elected leader. If one of the intended replicas is down, `former`
+    /// takes its place. Otherwise `former` leads only until the intended replicas have copied its
+    /// log.
     fn target_with_former(&self, former: BrokerId, live: &LiveBrokers) -> Vec<BrokerId> {
         let mut target = self.final_replicas().to_vec();
         if live.is_fully_available(former)

@@ -62,8 +62,9 @@ impl Image {
         Ok(producer)
     }
 
-    /// Returns the number of producer names of each namespace, and its limit. Counting visits all
-    /// names, so the result is empty while they are too few for any limit to matter.
+    /// Returns, for each namespace, the number of its named producers and its limit. Counting
+    /// visits every name, so it is skipped, and the result is empty, while the cluster has fewer
+    /// than three quarters of `NAMED_PRODUCERS_MAX` names.
     pub fn named_producer_usage(&self) -> Vec<TenantUsage> {
         let total = self.named_producers.len();
         if total < NAMED_PRODUCERS_MAX / 4 * 3 {

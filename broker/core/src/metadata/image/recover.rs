@@ -16,9 +16,9 @@ impl Image {
         self.restored_from.is_some() || self.revision.recovery_count() > 0
     }
 
-    /// Copies each of these from `other`, an image of the same cluster, if it is newer there:
-    /// counters, tier heads, security, topic defaults and deletions. Use it only before a metadata
-    /// backend owns the image.
+    /// Updates this image from `other`, an image of the same cluster. Copies the counters, tier
+    /// heads, security state, topic defaults and topic deletions that are newer in `other`. This
+    /// bypasses the metadata log, so use it only before a metadata backend owns the image.
     pub fn catch_up(&mut self, other: &Image) {
         if other.security.revision() > self.security.revision() {
             self.security = other.security.clone();

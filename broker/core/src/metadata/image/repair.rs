@@ -25,10 +25,11 @@ impl Image {
     /// there is nothing to do yet.
     ///
     /// A damaged replica still holds most records and accepts new ones. So it stays in the ISR
-    /// until enough other replicas are in sync, one of them without recorded damage. Until then, it
-    /// yields the leadership to an intact replica. While some replica is catching up, it yields
-    /// even to a damaged one, because the replica that is catching up may need to fetch the damaged
-    /// range from the leader.
+    /// until enough other replicas are in sync, and at least one of them has no recorded damage.
+    ///
+    /// Until then, a damaged leader yields the leadership to an intact replica. If some replica is
+    /// catching up, it may need the records that are damaged on the leader. In that case the leader
+    /// yields even to another damaged replica, whose damage may be elsewhere.
     pub fn next_repair_step(
         &self,
         key: PartitionKey,
@@ -70,8 +71,9 @@ impl Image {
         let mut damaged_in_sync = partition.damaged.clone();
         damaged_in_sync.retain(|id| partition.isr.contains(id));
         let has_intact_peer = in_sync_peer_count > count_usable_peers(&damaged_in_sync);
-        // A move to this replica may be waiting for this repair. In that case, do not wait for the
-        // replicas that the move removes, because they may never catch up.
+        // If this damaged replica is the target of a move, the move may be waiting for its repair.
+        // The repair must then not wait for the replicas that the move removes, because they may
+        // never catch up.
         let mut other_targets = partition.moving_to.iter().filter(|id| **id != broker);
         let may_block_move = partition.moving_to.contains(&broker)
             && other_targets.all(|id| partition.isr.contains(id))

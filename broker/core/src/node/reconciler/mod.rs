@@ -243,8 +243,9 @@ impl Reconciler {
         }
     }
 
-    /// Sends a topic's new read-only state to its replicas, so that a new leader does not append
-    /// under the old state. The configuration that is sent keeps the previous minimum ISR size.
+    /// If a topic's read-only state has changed, sends the new state to its replicas, so that a new
+    /// leader does not append under the old state. The message is a whole replica configuration,
+    /// but it still has the minimum ISR size from `before`.
     fn configure_read_only(&self, host: &mut impl ReplicaHost, before: &Image, topic: TopicId) {
         if let Some((old, new)) = before.topic_by_id(topic).zip(self.image.topic_by_id(topic))
             && ReadOnly::of(old) != ReadOnly::of(new)

@@ -204,10 +204,9 @@ impl<P: LeaderPartition> FetchSession<P> {
             let is_overdue = self.overdue.remove(&token);
             let (update, published) = match partition.poll(&fetch, token) {
                 Poll::Ready(update, published) => (update, published),
-                // Force one response to an offline replica, which discards its damaged log only
-                // after the leader has responded. Otherwise it might wait forever: the leader's
-                // high watermark and log start can stay at zero until then, leaving nothing to
-                // send.
+                // An offline replica discards its damaged log only after the leader has responded
+                // to it. But the leader may have nothing to send, because its high watermark and
+                // log start can stay at zero until that log is discarded. So force one response.
                 Poll::Pending
                     if partition.lacks_response
                         && image

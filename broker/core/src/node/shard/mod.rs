@@ -175,7 +175,8 @@ impl<H: ShardHost> Shard<H> {
         self.reclaim_one_segment();
     }
 
-    /// Returns the monotonic time from which a step has work even without new input.
+    /// Returns the monotonic time at which the shard must run its next step, even if no input
+    /// arrives.
     pub fn deadline_ms(&self) -> Option<u64> {
         if self.needs_reclaim.is_empty() {
             self.is_sync_delayed.then_some(self.next_sync_ms)

@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use crate::ids::BrokerId;
 use crate::limits::{TRANSFER_BACKOFF_MS_MAX, TRANSFER_BACKOFF_MS_MIN, TRANSFER_RECOVERY_MS};
 
-/// A step of a transfer. A failed download affects only its follower.
+/// A step of a transfer that can fail. A failed upload affects all followers, and a failed download
+/// only the follower that it names.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Step {
     Upload,

@@ -58,8 +58,9 @@ impl Flush {
         }
     }
 
-    /// Returns the next object, or `None` at the end of the flush. Records are sent directly if they
-    /// are too few to pay for an object, or if `reserve` denies their memory. Blocking.
+    /// Returns the next object to upload, or `None` at the end of the flush. Records are left out,
+    /// and sent directly, if an object for so few bytes would cost more than direct replication, or
+    /// if `reserve` denies their memory. Blocking.
     pub fn next_upload(&mut self, mut reserve: impl FnMut(usize) -> bool) -> Option<Upload> {
         while !self.sources.is_empty() {
             let (parts, bytes) = self.read(&mut reserve);

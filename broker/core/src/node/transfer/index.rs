@@ -80,8 +80,9 @@ impl Index {
         }
     }
 
-    /// Returns the record of a partition's recently packed batches. Returns `None` if it is
-    /// outdated, because the leader epoch or the log's generation has changed since.
+    /// Returns the index entry for a partition's recently packed batches. Returns `None` if the
+    /// entry is outdated, because the leader epoch has changed or the log was truncated after the
+    /// batches were packed.
     pub(super) fn tail(
         &mut self,
         key: PartitionKey,

@@ -34,8 +34,8 @@ enum OfferState {
     Downloading {
         extent_count: usize,
     },
-    /// The follower has downloaded the object. `extent_count` is the number of its extents in the
-    /// object that no response has referenced yet.
+    /// The follower has downloaded the object. `extent_count` counts the object's extents (runs of
+    /// batches) that are meant for this follower and that no response has referenced yet.
     Held {
         extent_count: usize,
     },
@@ -85,8 +85,9 @@ impl Offers {
         }
     }
 
-    /// Offers new objects to the follower, and releases those that it has used or that are late.
-    /// Returns `None` if nothing has changed that could affect how a fetch is served.
+    /// Offers newly uploaded objects to the follower. Also tells the follower to drop an object
+    /// once responses have referenced all its batches, or if its download is overdue. Returns
+    /// `None` if nothing has changed that could affect how a fetch is served.
     pub(in crate::node) fn poll(&mut self, now_ms: u64) -> Option<Notices> {
         let state = &mut *lock(&self.packer.state);
         if self.polled_version.replace(state.version) == Some(state.version) {
@@ -194,8 +195,9 @@ impl Offers {
         lock(&self.packer.state).rate.add(bytes, now_ms);
     }
 
-    /// Returns references to all consecutive extents from `from` on that the follower has
-    /// downloaded, so that it does not need one fetch per object.
+    /// Returns references to the consecutive batches that start at `from` and that the follower has
+    /// already downloaded. The references may span several objects, so that the follower does not
+    /// need one fetch per object.
     fn take_references(&mut self, tail: &Tail, from: Offset) -> Option<Route> {
         let mut references = Vec::new();
         let mut end = from;

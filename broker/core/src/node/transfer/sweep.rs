@@ -35,8 +35,8 @@ impl Sweep {
         }
     }
 
-    /// Returns this broker if it deletes only its own objects, or `None` if it must list those of
-    /// all brokers.
+    /// Returns whose transfer objects the sweep must list: this broker's id if it deletes only its
+    /// own objects, or `None` for the objects of all brokers.
     pub fn scope(&self) -> Option<BrokerId> {
         Some(self.own.broker).filter(|own| self.unfenced.first() != Some(own))
     }

@@ -25,10 +25,11 @@ pub enum LogMatch {
     /// No truncation makes the logs match, so the follower must start again with an empty log. The
     /// possible causes are:
     ///
-    /// - A recorded data loss reaches below its local start, or into records for which compaction
-    ///   has removed earlier ones.
-    /// - It has missed tombstones that the leader has removed.
-    /// - Lost records may have determined its log start.
+    /// - The partition has lost records that lie below the follower's local start.
+    /// - The partition has lost a record, and the follower's compaction has already removed the
+    ///   earlier records that it superseded.
+    /// - The leader has removed tombstones that the follower never copied.
+    /// - The follower's log start may have been set by records that the partition has lost.
     MustCopyAgain,
     /// This replica was removed, and holds records that the leader lacks because the partition has
     /// lost them. Its log is not truncated, because it no longer follows the leader.
@@ -45,8 +46,9 @@ pub(super) enum Truncation {
 }
 
 /// Whether a truncation would remove records that may have been committed before the partition's
-/// last recorded loss. Once that loss has reset the commit mark (the persisted high watermark), any
-/// removed record counts, because even the old mark may have lagged behind the commits.
+/// last recorded loss. The commit mark (the persisted high watermark) can lag behind the commits,
+/// so it cannot show that a record was uncommitted. So after a loss has reset the mark, the removal
+/// of any record counts.
 pub(super) fn removes_lost_records(local: &LocalLog, diverged: &Diverged) -> bool {
     let from = first_difference(local, diverged).max(local.log.local_start());
     local.committed.is_reset() && from < local.log.end()

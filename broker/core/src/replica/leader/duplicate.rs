@@ -17,12 +17,13 @@ pub(super) fn duplicate_of(appended: AppendedBatch, has_append_time: bool) -> Ou
     }
 }
 
-/// Returns the original outcome if a batch is a retry of the stored batch with the same sequence
-/// numbers.
+/// Checks whether a batch is a retry of the stored batch with the same sequence numbers, and if so
+/// returns the outcome of the original append.
 ///
-/// If the two must be compared, but the stored batch is damaged or only in the tier, the result is
-/// `None`: wrongly treating a new batch as a retry would lose its records. The exception is a
-/// request with a cursor, whose batch counts as a retry if the stored one is only in the tier.
+/// Some requests require a comparison of the two batches' contents. That is impossible if the
+/// stored batch is damaged or only in the tier. The result is then `None`, because wrongly treating
+/// a new batch as a retry would lose its records. As an exception, a batch from a request with a
+/// produce cursor counts as a retry if the stored batch is only in the tier.
 pub(super) fn match_retry(
     local: &LocalLog,
     append: &Append,

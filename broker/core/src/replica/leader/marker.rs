@@ -97,9 +97,9 @@ impl Leader {
         self.write_marker(local, context, marker, receipt, outputs)
     }
 
-    /// Returns the damaged offsets that were skipped when the transaction state was rebuilt, but
-    /// only if the partition has other replicas. They trust the offsets in a marker, so the leader
-    /// must not derive a marker from a damaged log.
+    /// Returns the damaged offsets that were skipped when the transaction state was rebuilt.
+    /// Followers trust the offsets in a marker, so the leader must not derive a marker from such
+    /// incomplete state. Returns `None` if the partition has no other replicas to mislead.
     fn unreplayed(&self, log: &Log) -> Option<Range<Offset>> {
         log.unreplayed()
             .filter(|_| self.removal_offsets.has_replicas())

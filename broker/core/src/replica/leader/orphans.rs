@@ -103,8 +103,10 @@ impl OwnerChecks {
         self.round = Some((now_ms, log.end()));
     }
 
-    /// Handles a coordinator's answer to an owner check. Returns the marker to append once a
-    /// receipt shows that the transaction has ended, or all coordinators have denied owning it.
+    /// Handles a coordinator's answer to the question whether it owns an open transaction. Returns
+    /// a marker that ends the transaction in two cases: the coordinator's
+    /// [receipt](crate::transaction::Receipt) for the producer's last marker shows that the
+    /// transaction has ended, or all coordinators have denied owning it.
     pub(super) fn on_result(
         &mut self,
         log: &Log,

@@ -56,8 +56,8 @@ impl Leader {
         if planted::substitute(Bug::ReadOnlyWritesMarker, is_needed, true) {
             return None;
         }
-        // The transaction may have batches that this leader cannot see: on a newer leader if the
-        // lease has expired, or in a damaged part of this log.
+        // The transaction may have batches that this leader cannot see. If the lease has expired, a
+        // newer leader may have them. If this log is damaged, they may be in the damaged part.
         if context.lease_expired || local.log.unreplayed().is_some() {
             return Some(Err(Rejection::NotLeader));
         }

@@ -1,5 +1,6 @@
-//! Issues a [`Receipt`] for each transaction marker. When the coordinator returns one, compares it
-//! with the log to detect a lost marker.
+//! Detects lost transaction markers. For each marker, the leader gives the coordinator a
+//! [`Receipt`] with the marker's position. The coordinator sends the receipt back with the
+//! producer's next transaction, and the leader checks that its log still has the marker.
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::{Log, OpenTransaction};
@@ -74,9 +75,11 @@ pub(super) fn lost_marker(
     planted::substitute(Bug::LostMarkerIgnored, Some(decision), None)
 }
 
-/// Returns the offset from which the producer's next marker applies. If a replay has skipped a
-/// damaged marker, the batches before it look open. The new marker must not cover them, because the
-/// abort index already has their outcome.
+/// Returns the offset from which the producer's next marker applies.
+///
+/// If the producer's previous marker is damaged, the replay of the log has skipped it, and the
+/// previous transaction's batches look open. The abort index already has their outcome, so the new
+/// marker must apply only from the previous marker on.
 pub(super) fn first_offset(log: &Log, open: &OpenTransaction, previous: Option<Receipt>) -> Offset {
     let stored = previous.filter(|receipt| has_marker(log, receipt));
     stored.map_or(open.first_offset, |receipt| {
@@ -121,8 +124,8 @@ pub(super) fn issue_skipped(log: &Log, marker: &Marker, previous: Option<Receipt
         })
 }
 
-/// Returns the [`CommitRun`] for the receipt of a commit marker. It extends the previous receipt's
-/// run if that ends at the producer's last marker. Otherwise a new run starts.
+/// Returns the [`CommitRun`] for the receipt of a commit marker. If the run in the previous receipt
+/// ends at the producer's last marker, that run is extended. Otherwise a new run starts.
 fn run_after_commit(
     log: &Log,
     producer_id: i64,

@@ -106,9 +106,9 @@ pub(super) fn claim(append: &Append) -> Option<(&TransactionRef, Producer)> {
     ))
 }
 
-/// Whether a batch needs no verification, because its transaction is already open here. A
-/// transaction inherited from an earlier leader does not count: the batch may belong to the next
-/// one.
+/// Whether a batch needs no verification, because its transaction is already open in this log. An
+/// open transaction that was inherited from an earlier leader does not count. Its marker may have
+/// been lost, and the batch may belong to the producer's next transaction.
 fn is_verified(local: &LocalLog, epoch: LeaderEpoch, producer: Producer) -> bool {
     let open = local.log.transactions().open(producer.id);
     let is_open = open.is_some_and(|open| {

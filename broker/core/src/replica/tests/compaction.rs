@@ -377,8 +377,8 @@ fn a_copy_of_a_log_compacted_with_a_lost_marker_is_copied_again_after_a_restart(
     let mut copy = unfinished_copy(&mut former).restart();
     elected.lead(2, &[]);
     let fetch = rejoin(&mut copy, 2);
-    // The follower's log is as long as the leader's. If it joined the ISR, it could neither be
-    // reset nor append.
+    // The follower's log is as long as the leader's, but its fetch must keep it out of the ISR.
+    // Inside the ISR, it could neither reset its log nor append to it.
     assert!(fetch.stored_end == at(0) && fetch.is_leaving);
     let confirmation = fetch_response(&elected, fetch, 100).unwrap();
     copy.run(Input::Replicate(confirmation));
@@ -424,8 +424,8 @@ fn an_empty_log_that_was_reset_before_a_loss_is_copied_again() {
     leader.write(2);
     follower.replica.local.reset(at(2), at(2), &[]).unwrap();
     let fetch = rejoin(&mut follower, 2);
-    // If the follower joined the ISR, it could become the leader with a log start that deletes the
-    // first batch.
+    // The follower's fetch must keep it out of the ISR. Otherwise it could become the leader, and
+    // its higher log start would delete the first batch.
     assert!(fetch.stored_end == at(0) && fetch.is_leaving);
     let records = fetch_response(&leader, fetch, 100).unwrap();
     follower.run(Input::Replicate(records));
@@ -494,7 +494,8 @@ fn an_empty_log_is_copied_again_if_its_open_transaction_predates_a_loss() {
     let fetch = rejoin(&mut stale, 2);
     assert_eq!(confirm(&mut stale, fetch), LogMatch::MustCopyAgain);
 
-    // The new copy must be accepted, or the follower would start over forever.
+    // A replica that starts again with an empty log must pass the same check. Otherwise the
+    // follower would discard its log again and again.
     let mut copy = compacted_replica();
     let fetch = rejoin(&mut copy, 2);
     let fetch = reset(&mut copy, fetch);

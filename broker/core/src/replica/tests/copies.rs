@@ -5,7 +5,8 @@ use super::support::leader_with;
 use super::*;
 use crate::placement::{Copies, LogCopy};
 
-/// Whether `other` is elected although the operator has named `named`.
+/// Whether an unclean election picks the replica `other`, although the operator has asked for the
+/// replica `named`.
 fn is_better(other: &Harness, named: &Harness) -> bool {
     let key = named.replica.log().key();
     let mut copies = Copies::default();

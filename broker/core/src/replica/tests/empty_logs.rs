@@ -1,7 +1,9 @@
-//! A move of an idle partition whose records are all in the tier, so that every log is empty.
+//! Tests the move of an idle partition whose records are all in the tier, so that every log is
+//! empty.
 //!
-//! A rejected append starts an epoch in the old leader's log. Followers learn epochs from batches,
-//! so the new replica never gets it, and the old log looks longer than the new one.
+//! A rejected append adds a leader epoch, but no batch, to the old leader's log. Followers learn
+//! epochs from batches, so the new replica never learns that epoch. The old leader's log then looks
+//! more recent than the new replica's.
 
 use super::follower::{FOLLOWER, catch_up, empty_replica};
 use super::mirrored::make_read_only;

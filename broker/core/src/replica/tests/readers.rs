@@ -78,7 +78,7 @@ fn only_a_follower_with_readers_gets_a_new_high_watermark_without_delay() {
     assert_eq!(high_watermarks(true, false), [at(3)]);
 }
 
-/// The leader sends it again because the follower may have ignored the first response.
+/// The follower may have ignored the first response, so the leader repeats the high watermark.
 #[test]
 fn a_repeated_fetch_gets_the_high_watermark_again() {
     assert_eq!(high_watermarks(false, true), [at(3), at(3)]);

@@ -361,8 +361,8 @@ pub(super) fn end(
     }
 }
 
-/// Runs transactions with these outcomes, and serials from 1, on another replica. Returns the last
-/// receipt.
+/// Runs one transaction for each of `outcomes` on a separate leader, numbering them from 1. Returns
+/// the receipt for the last transaction's marker.
 fn receipt_after(outcomes: &[TransactionOutcome]) -> Option<Receipt> {
     let mut harness = leader();
     let mut receipt = None;

@@ -116,8 +116,8 @@ pub(super) fn commands() -> Vec<Command> {
     vec![command(of_principal.into()), command(of_cluster)]
 }
 
-/// Returns two variants of `base`: one that requires authentication, and one in which it is
-/// optional again, without accounts and issuers.
+/// Returns two variants of `base`. The first requires authentication. In the second, authentication
+/// is optional again, and there are no accounts or issuers.
 pub(super) fn images(base: &Image) -> [Image; 2] {
     use QuotaKind::{Connections, ConsumeBytes, Partitions, ProduceBytes, Requests};
     let account = Account {

@@ -41,9 +41,10 @@ impl<P: LeaderPartition> FetchSession<P> {
         notices
     }
 
-    /// Chooses whether a response's records go directly or through the bucket. While they wait for
-    /// the bucket, the follower gets a response only if its consumers are waiting for the high
-    /// watermark.
+    /// Chooses whether a response's records go directly or through the bucket. Returns `None`, for
+    /// no response yet, while the records are on their way through the bucket. If the follower's
+    /// consumers are waiting for the high watermark during that time, returns a response without
+    /// records instead.
     pub(super) fn route(
         &mut self,
         planned: PlannedResponse,
