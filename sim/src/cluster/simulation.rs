@@ -30,8 +30,8 @@ use crate::trace::Trace;
 /// Producers continue for this long after the last fault.
 const SETTLE_MS: u64 = 3_000;
 const SUPERVISION_INTERVAL_MS: u64 = 500;
-/// The share of seeds in which some clients use `ProduceRecords` and `Poll`. The other seeds go
-/// without them, so that partitions stay idle for longer.
+/// The share of seeds in which some clients use `ProduceRecords` and `Poll`. The other seeds have
+/// no such clients, so that their partitions stay idle for longer.
 const SEEDS_WITH_UNARY_CLIENTS_PER_MILLE: u64 = 300;
 
 pub(super) enum Event {
@@ -201,7 +201,8 @@ impl Simulation {
         self.network = Network::default();
         self.streams = Streams::default();
         self.scenario.messages = MessageFaults::default();
-        // Keep the producers themselves, because their indexes identify their batches.
+        // Each batch is identified by its producer's index in this list. So keep the producers, and
+        // drop only their batches.
         self.producers
             .iter_mut()
             .for_each(Producer::abandon_batches);
@@ -275,8 +276,8 @@ impl Simulation {
 
     /// Schedules an event. Events of the same millisecond run in random order.
     pub(super) fn schedule(&mut self, delay_ms: u64, event: Event) {
-        // The random high bits shuffle simultaneous events. The id in the low bits only breaks
-        // ties: a run has fewer than 2^32 ids, so it never reaches the high bits.
+        // The rank orders simultaneous events. Its random high bits shuffle them, and the unique id
+        // in its low 32 bits breaks ties. A run has fewer than 2^32 ids, so the id always fits.
         let rank = self.rng.bits() << 32 | self.next_id();
         self.queue
             .push(self.now_ms + delay_ms, rank, Box::new(event));

@@ -27,8 +27,8 @@ fn a_seed_gives_the_same_trace_to_the_byte() {
 #[test]
 fn a_planted_bug_fails_a_seed_that_passes_without_it() {
     let failure = |seed, bug| run(Profile::Replication, seed, bug, false).failure;
-    // Try several seeds. About every second one finds the bug, but any change of timing alters
-    // which ones do.
+    // Try several seeds. About half of all seeds find the bug, but any change of timing changes
+    // which seeds those are.
     let seed = (1..=20).find(|seed| failure(*seed, Some(Bug::HighWatermarkAhead)).is_some());
     assert_eq!(failure(seed.unwrap(), None), None);
 }

@@ -57,7 +57,8 @@ impl Simulation {
         injects
     }
 
-    /// Schedules the moment at which the store handles a request, if it ever does.
+    /// Schedules a request to reach the store after a random latency. Drops the request if the
+    /// store is not responding.
     pub(super) fn request_transfer(
         &mut self,
         process: ProcessId,

@@ -29,9 +29,9 @@ macro_rules! command_kinds {
                 }
             }
 
-            /// Whether only brokers, remedies and workloads propose this command, and the simulated
-            /// administrator never does. The coverage check over many seeds requires each such
-            /// command to have been proposed.
+            /// Whether the simulated administrator leaves this command to others: the brokers, the
+            /// workloads, or the code that repairs a cluster (`remedies.rs`). The coverage check
+            /// over many seeds requires each such command to have been proposed.
             pub(super) fn is_internal(self) -> bool {
                 matches!(self, $(CommandKind::$internal)|*)
             }

@@ -91,8 +91,9 @@ impl Simulation {
         })
     }
 
-    /// Asks the brokers how complete their copies are of the partitions that `operation` would
-    /// elect uncleanly. Returns `None` if a live broker does not respond.
+    /// An unclean election needs to know which replica has the most records. For each partition in
+    /// which `operation` would hold such an election, asks the brokers how complete their copies
+    /// are. Returns `None` if a live broker does not respond.
     pub(super) fn query_copies(&mut self, image: &Image, operation: &Operation) -> Option<Copies> {
         let mut copies = Copies::default();
         for key in operation.unclean_partitions(image) {

@@ -87,8 +87,8 @@ impl Simulation {
             let is_short =
                 |it: &Partition| it.final_replicas().len() < topic.min_in_sync() as usize;
             let mut partitions = topic.partitions.iter();
-            // A mirrored topic needs the same remedy if its replication factor exceeds the number
-            // of brokers, because the mirror then cannot add partitions to it.
+            // A mirror cannot add partitions to a topic whose replication factor exceeds the number
+            // of brokers. So reduce such a topic to one replica too.
             let blocks_mirror = topic.unpromoted_link().is_some()
                 && topic.replication_factor as usize > image.remaining_brokers().count();
             if partitions.any(|it| is_recovered(it) && (is_short(it) || blocks_mirror)) {

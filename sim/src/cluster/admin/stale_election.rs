@@ -1,6 +1,6 @@
-//! Provokes the loss of committed records, also in the groups topic, in three steps. First, one
-//! broker is isolated and falls behind. It then returns just as a partition's ISR is cut off.
-//! Finally, an impatient operator elects it as the leader.
+//! Provokes the loss of committed records, in user topics and in the groups topic. First, one
+//! broker is isolated and falls behind. Second, a partition's in-sync replicas are isolated just as
+//! that broker returns. Third, an operator elects the stale broker as the leader.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::placement::Operation;
@@ -13,7 +13,9 @@ use crate::cluster::simulation::Simulation;
 const ISOLATION_MS: u64 = 9_000;
 
 impl Simulation {
-    /// Takes the next of the three steps that the module's documentation describes.
+    /// Takes the next step towards an unclean election: isolates one broker, isolates a partition's
+    /// in-sync replicas when that broker is about to return, or elects a live replica of each
+    /// partition that has no leader.
     pub(super) fn elect_stale_replica(&mut self, id: MachineId) -> Option<()> {
         let image = self.check.image.clone();
         let is_live = |id: &BrokerId| image.broker(*id).is_some_and(|broker| !broker.fenced);

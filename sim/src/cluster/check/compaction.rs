@@ -113,9 +113,9 @@ impl Simulation {
             "compaction: replicas copied again after a loss"
         } else {
             let (end, progress) = (state.view.end(), state.view.compaction());
-            // A replica that started from an empty log and is still catching up may have to start
-            // again. A new leader may know a higher tombstone removal offset than the one that
-            // applied when the replica's log was empty.
+            // A replica that started from an empty log may have to discard its log and copy it
+            // again while it is still catching up. The cause is a new leader whose tombstone
+            // removal offset is higher than it was when the replica began to copy.
             let is_copying = history
                 .compaction
                 .tombstone_removal_offsets_when_empty

@@ -37,8 +37,8 @@ impl Simulation {
         {
             return;
         }
-        // Ignore a broker that is fenced or impaired, or has registered again. It may have left the
-        // ISR before the move removed it.
+        // Find the in-sync replicas that the move has removed. Ignore a broker that is fenced or
+        // impaired, or has registered again, because it may have left the ISR before the move.
         let image = self.check.image.clone();
         let mut removed = before.isr.iter().filter(|id| {
             let brokers = previous.broker(**id).zip(image.broker(**id));

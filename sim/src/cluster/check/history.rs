@@ -212,10 +212,10 @@ impl History {
         self.batches.insert(offset, batch);
     }
 
-    /// Whether `batch` is a producer's retry of a batch that was destroyed by damage on the only
+    /// Whether `batch` is a producer's retry of a batch that disk damage has destroyed on the only
     /// in-sync replica. That replica forgot the original when it restarted, so it cannot detect the
-    /// duplicate. This is accepted only if the original is below the log start, because damage
-    /// above it would cause a repair.
+    /// duplicate. The checks accept the duplicate only if the original is below the log start: the
+    /// replica would have had to repair damage above the log start.
     fn repeats_destroyed_batch(&self, batch: &Batch) -> bool {
         self.destroyed_batches().map(Batch::header).any(|first| {
             first.base_offset < self.highest_log_start && first.producer == batch.header().producer
@@ -265,14 +265,15 @@ impl History {
         self.highest_log_start = log_start;
         let lost: Vec<Batch> = self.batches.split_off(&end).into_values().collect();
         // If a coordinator's new leader has deleted all records below `end`, its log cannot be
-        // compared with the history. It may then hold a rewrite of the coordinator's state from
-        // before an earlier loss. Count that as a new loss, which starts where the earliest one
-        // did.
+        // compared with the history. The log may then hold a copy of the coordinator's state that
+        // was written before an earlier loss. Treat this case as a new loss, which starts at the
+        // same offset as the earliest recorded loss.
         let earlier = self.losses.iter().map(|loss| loss.state_start).min();
         let fork = earlier.filter(|_| self.is_internal && end <= log_start);
         if !offsets.is_empty() || fork.is_some() {
-            // A follower's log can start between two rewrites of the coordinator's state. If it
-            // also ends before the next rewrite is complete, any part of the state may be lost.
+            // A coordinator periodically rewrites its whole state into its log, and then deletes
+            // the older records. An elected follower may have deleted those records before it
+            // received a complete rewrite. Any part of the state may then be lost.
             let rewrite = self.rewrite_ends.range(log_start..).next();
             let lacks_rewrite = log_start > Offset::ZERO && rewrite.is_some_and(|it| *it.1 > end);
             self.losses.push(Loss {

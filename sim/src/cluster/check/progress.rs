@@ -15,8 +15,8 @@ use crate::cluster::simulation::Simulation;
 /// continues after the other faults have ended, plus a failover.
 const STALL_MS_MAX: u64 = 60_000;
 
-/// Identifies an offset in a partition, such as a consumer's position, whose rise shows that a
-/// recovery makes progress.
+/// Identifies an offset in a partition, such as a consumer's position. A rise of the offset shows
+/// that a recovery makes progress.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cursor {
     Consumer(usize),
@@ -75,8 +75,8 @@ impl Simulation {
 
     /// Returns the longest time for which a transaction may stay open. Normally that is its
     /// timeout. But if a coordinator has lost the transaction's state, the timeout never fires. The
-    /// transaction then stays open until the periodic check for its owner finds none, which can
-    /// take two intervals.
+    /// transaction then ends only when a periodic check finds that no coordinator knows it, which
+    /// can take two intervals of `OWNER_CHECK_MS`.
     fn open_transaction_ms_max(&self) -> u64 {
         let mut histories = self.check.histories.values();
         let may_have_orphans = self.scenario.transactions.is_some()

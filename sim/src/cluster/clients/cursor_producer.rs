@@ -17,8 +17,8 @@ use super::{BatchId, BatchSource, ProduceRequest, ProduceResponse};
 use crate::cluster::network::Message;
 use crate::cluster::simulation::{Event, Phase, Simulation};
 
-/// The number that identifies this client in its batches. It increases by 1 with each disaster. All
-/// other producers have lower numbers.
+/// The number that identifies this client in its batches, until the first disaster. The client's
+/// number increases by 1 with each disaster. All other producers have lower numbers.
 pub(super) const FIRST_NUMBER: usize = 1 << 19;
 const RESPONSE_LOST_PER_MILLE: u64 = 250;
 

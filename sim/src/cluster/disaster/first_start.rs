@@ -33,8 +33,9 @@ impl Simulation {
         );
         self.run_until(self.now_ms + 20);
         expected.check_metadata(&self.check.image);
-        // Act as the administrator: delete the topics again whose deletion was lost. The cluster
-        // has only one broker now, so also reduce topics to one replica to make them writable.
+        // Act as the administrator. A deleted topic reappears if the disaster has lost its
+        // deletion, so delete it again. The cluster has only one broker now, so also reduce topics
+        // to one replica to make them writable.
         for topic in image.topics() {
             if expected.last.topic_by_id(topic.id).is_none() {
                 self.propose(id, self.delete_topic_command(topic.id), Caller::Background);

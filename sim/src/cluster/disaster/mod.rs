@@ -63,7 +63,7 @@ enum Method {
 }
 
 struct PointInTime {
-    /// The Unix time to restore to. No broker's clock was ahead of it at that moment.
+    /// The Unix time to restore to. When this time was chosen, no broker's clock had passed it.
     until_ms: i64,
     committed_ends: Ends,
 }
@@ -128,8 +128,9 @@ impl Simulation {
         }
     }
 
-    /// Waits until the bucket has a metadata snapshot. Brokers get no new faults meanwhile: if each
-    /// election triggered a power loss, no broker could ever upload one.
+    /// Waits until the bucket has a metadata snapshot. No new faults are injected into brokers
+    /// meanwhile, because a fault such as a power loss after each election could keep every broker
+    /// from uploading a snapshot.
     fn await_snapshot(&mut self) {
         self.disasters.awaits_snapshot = true;
         self.wait_until("the bucket has no snapshot", |simulation| {
@@ -138,8 +139,8 @@ impl Simulation {
         self.disasters.awaits_snapshot = false;
     }
 
-    /// Chooses at random how the cluster will be rebuilt, and runs it for the last `duration_ms`
-    /// before the disaster.
+    /// Chooses at random how the cluster will be rebuilt. Then runs the old cluster for the last
+    /// `duration_ms` before the disaster.
     fn approach_disaster(&mut self, duration_ms: u64) -> Method {
         let end_ms = self.now_ms + duration_ms;
         let method = match self.rng.below(7) {
@@ -197,8 +198,9 @@ impl Simulation {
         Some(())
     }
 
-    /// Chooses the broker whose disk survives the disaster, and stops it. It stops now, or at
-    /// `end_ms`. In the second case, it may be isolated until then, so that its disk is stale.
+    /// Chooses the broker whose disk survives the disaster. The broker is stopped either now or at
+    /// `end_ms`. If it runs until `end_ms`, it may be isolated meanwhile, so that its disk is
+    /// stale.
     fn choose_survivor(&mut self, end_ms: u64) -> Option<SurvivingDisk> {
         let machine = self.random_accepting_machine()?;
         let all = self.machine_ids();

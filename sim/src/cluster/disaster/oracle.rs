@@ -16,8 +16,8 @@ use super::Method;
 use super::offsets::{Offsets, flatten};
 use crate::cluster::simulation::Simulation;
 
-/// An offset that the rebuilt cluster must reach. The text, for failure messages, names the place
-/// that holds the records below it.
+/// An offset that the rebuilt cluster must reach, and a text for failure messages. The text says
+/// where the records below the offset have survived, such as "a restore".
 pub(super) type Bound = (Offset, &'static str);
 
 pub(super) struct Expected {
@@ -33,7 +33,7 @@ pub(super) struct Expected {
     pub(super) candidates: Vec<Arc<Image>>,
     pub(super) ends: BTreeMap<PartitionKey, Bound>,
     /// For a restore to a point in time, the latest timestamp that each partition's last batch may
-    /// have. Partitions for which the restore reports that it exceeds that time have no entry.
+    /// have. A partition has no entry if the restore has reported that it includes later records.
     pub(super) until_ms: BTreeMap<PartitionKey, i64>,
     /// Sets of offsets that the groups must reach. Each text, for failure messages, names the place
     /// that holds the set.
@@ -52,9 +52,9 @@ impl Expected {
         for scan in &restore.scan.partition_scans {
             self.require(scan.key, scan.seed.end, "a restore");
         }
-        // Cap each required offset at the one with which the group resumed after the previous
-        // disaster. That disaster may have moved the group back, and the restore may use an older
-        // backup that still has the higher offset.
+        // The previous disaster may have moved a group's offset back, while an older backup still
+        // has the higher offset. This restore may read that backup. So require at most the offset
+        // with which the group resumed after the previous disaster.
         let mut offsets = flatten(&restore.offsets.groups);
         for (entry, offset) in &mut offsets {
             *offset = resumed.get(entry).map_or(*offset, |it| *it.min(offset));

@@ -41,8 +41,8 @@ pub(super) struct Exchange<'a> {
 #[derive(Debug, Default)]
 pub(super) struct GroupCheck {
     sequence: Sequence,
-    /// For each millisecond in which requests arrived, the value of `sequence` just before the last
-    /// of them. It is used to convert a time to a sequence number.
+    /// Maps a millisecond to the value that `sequence` had just before the last request of that
+    /// millisecond arrived. `sequence_at` uses it to convert a time to a sequence number.
     arrivals: BTreeMap<u64, Sequence>,
     offsets: OffsetCheck,
     ownership: OwnershipCheck,

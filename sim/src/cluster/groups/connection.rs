@@ -55,9 +55,9 @@ impl Call {
         }
     }
 
-    /// Makes the checks treat a heartbeat as if it had arrived at `deposed_ms`, when its
-    /// coordinator was deposed. A heartbeat needs no write, so that coordinator may accept it until
-    /// its lease ends, unaware of members that have joined at the new coordinator.
+    /// A heartbeat needs no write, so a deposed coordinator may accept it until its lease ends,
+    /// unaware of members that have joined at the new coordinator. To allow that, the checks treat
+    /// the heartbeat as if it had arrived at `deposed_ms`, when the coordinator was deposed.
     pub(super) fn allow_stale_heartbeat(&mut self, check: &GroupCheck, deposed_ms: u64) {
         let is_heartbeat = matches!(
             self.query,

@@ -81,8 +81,8 @@ impl Simulation {
             check: &mut group.check,
             counts: &mut counts,
             topology: &self.groups.topology,
-            // A group that mixes protocols starts at the first record, because its Kafka members
-            // do.
+            // Kafka members start at the first record. So in a group that mixes protocols, all
+            // other members must start there too.
             initial_offset: &|partition| {
                 if is_shared {
                     Offset::ZERO

@@ -48,7 +48,8 @@ use super::simulation::{Event, Simulation};
 /// Share of the seeds that have groups. The others keep the groups topic out of the cluster.
 const SEEDS_WITH_GROUPS_PER_MILLE: u64 = 700;
 
-/// The protocols of a mixed group's members. One that is listed more often is chosen more often.
+/// Each member of a mixed group draws its protocol from this list. Repeating an entry makes it more
+/// likely.
 const SHARED_PROTOCOLS: [Protocol; 5] = [
     Protocol::Consumer,
     Protocol::Consumer,

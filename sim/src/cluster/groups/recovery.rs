@@ -15,7 +15,8 @@ impl Simulation {
         groups.try_for_each(|group| self.check_group_recovered(group))
     }
 
-    /// Returns the acknowledged offset of each group that has one, with the group's index.
+    /// Returns the index and the acknowledged offset of each group that has committed in partition
+    /// `key`.
     pub(in crate::cluster) fn group_offsets(
         &self,
         key: PartitionKey,

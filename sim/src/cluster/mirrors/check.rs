@@ -28,8 +28,8 @@ pub(super) struct TopicFacts {
     /// been writable.
     is_linked_again: bool,
     pub(super) was_adopted: bool,
-    /// From this metadata revision on, each checkpoint of the groups' offsets must take this topic
-    /// into account.
+    /// A checkpoint is the mirror's periodic copy of the source's group offsets. Each checkpoint
+    /// from this metadata revision on must take this topic into account.
     pub(super) checkpointed_since: Option<Revision>,
     promoted_ends: Vec<Offset>,
     pub(super) has_missed_tombstone: bool,
@@ -236,8 +236,9 @@ impl Simulation {
     }
 }
 
-/// Whether `records` are a correct copy of the source's `log` at `offsets`. Each must be committed
-/// in `log`, and none of the records that are still readable there may be missing.
+/// Whether `records` are a correct copy of the source's `log` at `offsets`. Each record must be
+/// committed in `log`, and `records` must include every record that a consumer can still read from
+/// `log` at those offsets.
 fn is_copy(log: &SourceLog, offsets: Range<Offset>, records: &[StoredRecord]) -> bool {
     offsets.end <= log.last_stable_offset()
         && records

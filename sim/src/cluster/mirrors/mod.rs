@@ -46,8 +46,9 @@ pub(super) struct MirrorWorld {
     tasks: BTreeMap<u64, MirrorTask>,
     /// Every topic that was ever linked.
     topics: BTreeMap<TopicId, TopicFacts>,
-    /// The links with which topics were proposed. The image may never show them, because one step
-    /// can apply both a topic's creation and the removal of its link.
+    /// The link to the source that each topic's creation command contained. The checks may never
+    /// see the link in the metadata, because one step can both create the topic and remove its
+    /// link.
     proposed_links: BTreeMap<TopicId, MirrorLink>,
     offsets: OffsetFacts,
 }
@@ -85,7 +86,8 @@ impl MirrorWorld {
 }
 
 impl Drop for MirrorWorld {
-    /// Breaks a reference cycle: pending calls hold the runtime, which holds them.
+    /// The runtime holds the pending calls, and each call holds the runtime. Drops the calls to
+    /// break this reference cycle.
     fn drop(&mut self) {
         self.tasks.clear();
         while self.runtime.pop(u64::MAX).is_some() {}
@@ -97,7 +99,7 @@ impl Simulation {
         self.mirrors.as_mut().expect("the run has a mirror")
     }
 
-    /// Runs the mirror's next call if it is due by `end_ms`, and returns whether it was.
+    /// Runs the mirror's next call if it is due by `end_ms`. Returns whether a call ran.
     pub(super) fn step_mirrors(&mut self, end_ms: u64) -> bool {
         let due = self.mirrors.as_ref().and_then(|it| it.runtime.pop(end_ms));
         let Some((time_ms, call)) = due else {

@@ -1,6 +1,6 @@
-//! Checks the offsets of mirrored groups. The offset of the source's copy job must never be ahead
-//! of its mirrored output, and the mirror must not overwrite an offset that a local client has
-//! committed.
+//! Checks the offsets of mirrored groups. At the source, a job copies an input topic to an output
+//! topic. The job's mirrored offset must never be ahead of its mirrored output. Also, the mirror
+//! must not overwrite an offset that a local client has committed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -37,8 +37,8 @@ pub(super) struct OffsetFacts {
 }
 
 impl OffsetFacts {
-    /// Forgets the job's final offsets in a topic that is mirrored again after a failed promotion.
-    /// Later checkpoints can then still change them.
+    /// After a failed promotion, the topic is mirrored again, and the mirror may change the job's
+    /// offsets in it. So forgets the offsets that were recorded as final.
     pub(super) fn on_mirroring(&mut self, topic: TopicId) {
         self.finals.retain(|(_, key), _| key.topic != topic.0);
     }
@@ -96,9 +96,9 @@ impl Simulation {
         let since = world.topics[&TopicId(output.topic)].checkpointed_since;
         since.filter(|since| *since <= commit.serial && world.source.former_count(OUTPUT) == 0)?;
         let offset = commit.offsets.first()?;
-        // A planned promotion of only the input topic commits the job's offset without waiting for
-        // the output topic. So check the commit only if the input was still being mirrored and
-        // checkpointed.
+        // Normally the mirror commits the job's offset only after the job's output. But a planned
+        // promotion of only the input topic does not wait for the output topic. So skip the check
+        // unless the input topic was still being mirrored at this commit.
         world.topics[&TopicId(offset.partition.topic)]
             .checkpointed_since
             .filter(|since| *since <= commit.serial)?;

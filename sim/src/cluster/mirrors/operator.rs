@@ -14,7 +14,7 @@ use crate::cluster::scenario::Scenario;
 use crate::cluster::simulation::{Phase, Simulation};
 use crate::rng::Rng;
 
-/// The source's clients stop for this long before and during a planned promotion.
+/// A planned promotion needs an idle source, so the source's clients stop for this long.
 const DOWNTIME_MS: u64 = 10_000;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

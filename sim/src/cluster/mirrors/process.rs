@@ -35,8 +35,8 @@ pub(super) struct MirrorTask {
 /// A mirrored batch that has been submitted to a replica, and awaits the result.
 pub(in crate::cluster) struct MirroredAppend {
     reply: oneshot::Sender<Result<(), Rejection>>,
-    /// Set to the partition if it had already been promoted when the batch was submitted. The
-    /// replica must then reject the batch.
+    /// The partition, if its topic had already been promoted when the batch was submitted. The
+    /// replica must reject such a batch.
     released: Option<PartitionKey>,
 }
 
@@ -136,8 +136,8 @@ impl Simulation {
     }
 
     /// Submits the batches of a stalled task at `deadline_ms`, or as soon as their topic is
-    /// promoted. That moment tests the race with the promotion: later, clients have appended, and
-    /// the batch no longer fits the log's end anyway.
+    /// promoted. Only a batch that arrives right after the promotion tests the race between the
+    /// two. Once clients have appended records, the batch would be rejected for its offset anyway.
     fn submit_by(&mut self, host: SimHost, deadline_ms: u64) -> Option<()> {
         let id = self
             .is_running(host.process)

@@ -62,9 +62,9 @@ impl Simulation {
         let may_have_diverged = self.may_have_diverged(topic.id);
         if let Err(missing) = self.has_caught_up(name, topic) {
             let findings = self.mirror_findings();
-            // Besides divergence, a missing link also excuses the lag. The mirror cannot adopt an
-            // unlinked topic if the source has deleted or compacted too many of the records that it
-            // must compare.
+            // A topic may lag if it has diverged from the source, or if it has no link to the
+            // source. To link an existing topic again, the mirror compares its records with the
+            // source's. That fails if the source has deleted or compacted too many of them.
             let has_cause = may_have_diverged || topic.link.is_none();
             if !has_cause
                 || !findings

@@ -65,9 +65,11 @@ pub(super) struct Process {
     rack: String,
     addresses: AddressBook,
     /// The state of peer discovery, and the registration that it sends. Set if the process started
-    /// as a member of a quorum. The registration must be the one from the process's start. A newer
-    /// one would name an incarnation that the quorum has not confirmed, so peers would take this
-    /// process for another one.
+    /// as a member of a quorum.
+    ///
+    /// The registration is built once, when the process starts. If it were built again later, it
+    /// could name a new incarnation id that the quorum has not confirmed yet. Peers would then
+    /// mistake this process for a different one.
     discovery: Option<(Discovery, RegisterBroker)>,
     /// `None` once the logs are open.
     startup: Option<Startup>,

@@ -45,8 +45,8 @@ pub(in crate::cluster) enum QueueCase {
     PartitionFull,
     MemoryFull,
     StartRestored,
-    /// This and the following cases name the reason why the queue's start offset was allowed to
-    /// move past a record.
+    /// Each `Passed...` case is a reason for which the queue's start offset may move past a record.
+    /// Here, a worker has accepted the record.
     PassedAccepted,
     PassedDeadLetter,
     PassedDiscarded,

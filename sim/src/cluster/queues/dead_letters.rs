@@ -24,8 +24,8 @@ impl Simulation {
         let process = self.process(broker).expect("the broker is running").id;
         self.note(format_args!("{broker} starts {call:?}"));
         let stamp = self.stamp(broker, index);
-        // Skip the check while the cluster is rebuilt after a disaster. A surviving broker
-        // continues with its old queue state, until the first start of the new cluster resets that.
+        // Skip the check while the cluster is rebuilt after a disaster. A surviving broker keeps
+        // working with its old queue state, until the new cluster's first start resets the queues.
         if self.phase != Phase::Rebuilding {
             self.queues.queues[index]
                 .check

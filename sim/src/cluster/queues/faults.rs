@@ -42,8 +42,8 @@ impl Simulation {
     pub(super) fn draw_queue_faults(&mut self) {
         let faults = QueueFault::value_variants().iter().copied();
         self.queues.enabled_faults = faults.filter(|_| self.rng.per_mille(600)).collect();
-        // In half of the runs, crash no coordinator. The crashes would keep the operator from ever
-        // electing a stale replica.
+        // The operator starts to provoke an unclean election only while all brokers are healthy,
+        // and frequent crashes would prevent that. So crash no coordinator in half of the runs.
         if self.scenario.is_healthy || self.rng.below(2) == 0 {
             self.queues.next_crash_ms = u64::MAX;
         }

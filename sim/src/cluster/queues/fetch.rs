@@ -74,9 +74,9 @@ impl Simulation {
                 if history.needs_tier(requested, metadata.loss_epoch)
                     && let Some(head) = metadata.tier
                 {
-                    // A real leader reads the tier through the manifest that it knows. The
-                    // simulator uses the newest one instead, which is valid only for the current
-                    // leader.
+                    // A real leader reads the tier through the manifest in its own metadata. The
+                    // simulator has only the newest manifest, which a deposed leader may not know.
+                    // So give up if this leader is deposed.
                     if metadata.leader_epoch != leader_epoch {
                         return None;
                     }

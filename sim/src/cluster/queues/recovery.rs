@@ -12,8 +12,8 @@ use crate::cluster::machine::MachineId;
 use crate::cluster::simulation::Simulation;
 
 /// A coordinator's memory may exceed its limit by this factor. The coordinator stops locking
-/// records at the limit. But each record that is already locked can still add a stored copy of its
-/// state, and an owner or a failure reason.
+/// records at the limit, but the records that are already locked can still use more memory: each
+/// can gain a stored copy of its state, and an owner or a failure reason.
 const MEMORY_FACTOR_MAX: usize = 3;
 
 impl Simulation {

@@ -30,8 +30,8 @@ pub(super) struct Worker {
     /// For each partition, the time at which the pending read or request times out.
     pub(super) deadlines_ms: BTreeMap<PartitionKey, u64>,
     pub(super) watch_deadline_ms: u64,
-    /// The time at which the worker finishes each record. It keeps working on one even after the
-    /// lock has expired.
+    /// The time at which the worker finishes each record. The worker keeps processing a record even
+    /// after its lock has expired.
     jobs: BTreeMap<(PartitionKey, MemberId), BTreeMap<Offset, u64>>,
 }
 

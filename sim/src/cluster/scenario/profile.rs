@@ -11,7 +11,7 @@ use crate::rng::Rng;
 pub enum Profile {
     /// The quorum, replicas and groups, without a tier.
     Replication,
-    /// The same with a tier.
+    /// The quorum, replicas and groups, with a tier.
     Tier,
     /// Compacted topics, and groups that mix protocols. Some seeds have a tier or racks.
     Compaction,
@@ -30,9 +30,9 @@ pub enum Profile {
 }
 
 impl Profile {
-    /// Picks one of `profiles` at random for a seed. It does not use `seed % profiles.len()`,
-    /// because scenarios are also selected by remainders of the seed. Some would then never occur
-    /// with some profiles.
+    /// Picks one of `profiles` at random for a seed. Scenarios are selected by remainders of the
+    /// seed, such as `seed % 8`. If the profile were `seed % profiles.len()`, some combinations of
+    /// profile and scenario would never occur.
     pub fn for_seed(profiles: &[Profile], seed: u64) -> Profile {
         *Rng::new(seed.rotate_left(32)).choose(profiles)
     }

@@ -8,8 +8,8 @@ use super::{MessageFaults, Scenario};
 use crate::cluster::transfers::TransferFault;
 use crate::rng::Rng;
 
-/// Seeds that are multiples of this number inject faults only into transfers. Those alone must
-/// never make an ISR shrink.
+/// Seeds that are multiples of this number inject faults only into transfers through the bucket.
+/// Such faults alone must never make an ISR shrink.
 const HEALTHY_SEED_INTERVAL: u64 = 5;
 /// Minimum memory budget for forwarded batches in this profile. A forwarded batch holds its memory
 /// until it is committed, which here waits for a flush to the bucket. With the smallest budget of

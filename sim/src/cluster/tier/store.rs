@@ -120,8 +120,8 @@ impl Store for StoreClient {
                 return Ok(bytes);
             }
             world.check.corrupted_in_transit.insert(key.to_owned());
-            // Flip two bits, because the fault that corrupts a write flips one. A single flip here
-            // could undo that corruption, and no verification could then detect the damaged object.
+            // Another fault flips one bit of an object when it is written. If this read flipped one
+            // bit too, it could undo that damage and hide it from verification. So flip two bits.
             Ok(flip_bits(&world.runtime, &bytes, 0b11))
         })
         .await

@@ -48,7 +48,7 @@ pub(in crate::cluster) struct CoordinatorRecords {
     partition: PartitionIdx,
     /// The number of times that the log had lost records before these were written.
     earlier_losses: usize,
-    /// The committed end once the last of the records was known to be committed.
+    /// The log's committed end at a time when all of these records were committed.
     end: Offset,
 }
 
@@ -287,9 +287,9 @@ impl Simulation {
             self.check
                 .counts
                 .count("transactions: batches that have lost their marker");
-            // A batch below the log start may get any outcome. No reader sees it, and the leader
-            // can no longer compare it with the receipt that the coordinator keeps for each written
-            // marker.
+            // A batch below the log start may get any outcome, because no reader sees it. The
+            // leader also cannot detect a wrong outcome: the coordinator keeps a receipt for each
+            // marker, but the leader no longer has the batch to compare with that receipt.
             let is_deleted = self.check.history(key).is_deleted(batch);
             if marker.outcome == TransactionOutcome::Abort || is_deleted {
                 return;
@@ -356,9 +356,10 @@ impl Simulation {
         self.may_be_lost(marker.copied().unwrap_or(written))
     }
 
-    /// Checks the input ranges that a job's transactions have copied, and returns the end of the
-    /// last one. Some transactions are exempt, after a late request or a lost decision. If no
-    /// commit follows the last of those, the end is unknown and the result is `None`.
+    /// Checks that the input ranges that a job's transactions have copied follow each other, and
+    /// returns the end of the last range. A transaction is exempt if a late request or a loss of
+    /// records has made its outcome unknown. Returns `None` if no commit follows the last exempt
+    /// transaction, because the end is then unknown too.
     fn check_copied_ranges(&mut self, start: Offset, numbers: &[usize]) -> Option<Offset> {
         let mut end = Some(start);
         for &number in numbers {

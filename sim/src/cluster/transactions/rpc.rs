@@ -71,8 +71,8 @@ pub(in crate::cluster) enum Requester {
     /// The result is discarded.
     Detached,
     Producer(Attempt),
-    /// A check that the transaction includes this offset commit. If it passes, the broker stores
-    /// the offset, even if the producer has moved on meanwhile.
+    /// A broker that asks whether a transaction includes this offset commit. If it does, the broker
+    /// stores the offset, even if the producer has moved on meanwhile.
     OffsetCommit(Attempt, CommittedOffset),
     /// Offsets that reached the group's coordinator only after their transaction's marker. The
     /// `CoordinatorRecords` locate that marker in the coordinator's log.
@@ -263,8 +263,9 @@ impl Simulation {
         requester: Requester,
         outcome: Option<Outcome>,
     ) {
-        // A real broker gets the current epoch through the quorum. Here it comes from the committed
-        // image.
+        // A leader may skip a marker, and that result counts only if the leader's epoch is still
+        // current. A real broker asks the quorum for the current epoch. The simulator reads it from
+        // the committed metadata.
         let epoch = self.check.image.partition(key).map(|it| it.leader_epoch);
         let result = match outcome {
             Some(Outcome::Marked {

@@ -152,8 +152,8 @@ impl Simulation {
                 let removed_end = local_start.max(Some(history.compaction.first_dirty_offset));
                 let has_lost = header.base_offset < history.compaction.loss_end
                     && lost.any(|it| it.id == producer.id);
-                // With `acks=1`, even a clean election may have removed the producer's last
-                // batches.
+                // A leader acknowledges an `acks=1` batch before its followers have it. So even a
+                // clean election may have removed the producer's last batches.
                 let is_outrun = !known.contains_key(&producer.id)
                     && history.acknowledged_sequences.get(&producer.id).copied()
                         > header.last_sequence();

@@ -25,8 +25,8 @@ pub(in crate::cluster) struct CompactionHistory {
     pub(in crate::cluster) tier_tombstone_removal_offset: Offset,
     /// Below this offset, records may have been removed in favour of others that were then lost.
     pub(in crate::cluster) loss_end: Offset,
-    /// The exceptions to `loss_end`: offsets of values below it that no lost record had replaced.
-    /// Compaction must keep them as if there had been no loss.
+    /// Offsets of the values below `loss_end` whose keys had no newer record among the lost ones.
+    /// The loss does not affect these values, so compaction must keep them.
     unaffected: BTreeSet<Offset>,
     /// Brokers that may return with a log that no leader has counted for a while.
     pub(in crate::cluster) former_replicas: BTreeSet<BrokerId>,

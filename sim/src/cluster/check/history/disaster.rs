@@ -41,9 +41,9 @@ impl History {
         self.inherited_end = end;
         self.mirrored = old.mirrored;
         self.keep_tiered_outcomes(tier_end);
-        // `end` is the base offset of the first missing batch. If the log is empty and starts
-        // inside that batch, `end` is below `start`. Only then does `truncate` need the log's
-        // start.
+        // `end` is the base offset of the first batch that the surviving log lacks. An empty log
+        // can start in the middle of that batch, so that `end` is below `start`. `truncate` needs
+        // the log's real start only in this case.
         self.truncate(end, if end < start { start } else { Offset::ZERO });
         self.forget_producers();
         self.first_epoch = epoch;

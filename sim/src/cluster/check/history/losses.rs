@@ -43,8 +43,8 @@ impl History {
         self.losses.iter().flat_map(|loss| &loss.batches)
     }
 
-    /// Whether a log may still hold records that an election has discarded: it reaches into the
-    /// offsets of a loss, and has no record from after the last loss.
+    /// Whether a log may still hold records that an election has discarded. That is so if the log
+    /// extends into the lost offsets, and all its records were written before the last loss.
     pub(in crate::cluster) fn may_hold_lost_records(&self, view: &LogView) -> bool {
         view.last_epoch() < Some(self.loss_epoch)
             && self

@@ -25,8 +25,8 @@ fn batch(offset: u64, id: i64, base_sequence: i32) -> Batch {
     batch.stamped(Offset::new(offset), LeaderEpoch(1))
 }
 
-/// Returns a history with the sequences 0 and 1 of [`PRODUCER`] at those offsets, and another
-/// producer's batch at offset 2. The only in-sync replica has restarted with damage at `offset`.
+/// Returns a history of three batches: [`PRODUCER`]'s sequences 0 and 1 at offsets 0 and 1, and
+/// another producer's batch at offset 2. Disk damage has destroyed the batch at `offset`.
 fn history_destroyed_at(offset: u64) -> History {
     let mut history = History::default();
     history.commit(MachineId(0), batch(0, PRODUCER, 0));

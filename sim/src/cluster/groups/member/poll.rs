@@ -23,7 +23,7 @@ struct Call {
     /// call.
     is_obsolete: bool,
     timeout_ms: u64,
-    /// The sequence number of the coordinator's response that carried the cursor's assignment.
+    /// The sequence number of the coordinator's response from which the cursor got its partitions.
     assigned: Sequence,
 }
 
@@ -35,7 +35,8 @@ pub(super) struct PollMember {
     obsolete_cursor: Bytes,
     assigned: Sequence,
     call: Option<Call>,
-    /// The response that the client is processing, and whether its records were requested.
+    /// The cursor of the response that the client is processing, and whether the simulator has been
+    /// asked to read that response's records.
     response: Option<(PollCursor, bool)>,
     positions: Positions,
     is_leaving: bool,
@@ -123,8 +124,8 @@ impl PollMember {
 
     fn respond(&mut self, context: &mut Context<'_>, call: Call) {
         let cursor = call.state.cursor;
-        // Record the start positions even if the response is lost. A repeated call must not start
-        // later than this one.
+        // If this response is lost, the client repeats the call, and the repetition must not start
+        // at a later offset. So tell the checks the start positions even for a lost response.
         for (partition, start) in cursor.reads() {
             context.check.on_start(partition, start, context.topology);
         }

@@ -188,7 +188,7 @@ impl Simulation {
 }
 
 impl SourceCluster {
-    /// Finds a partition by the name of its topic.
+    /// Returns the partition's log. Fails as Kafka does unless `leader` leads the partition.
     fn led_log(
         &self,
         leader: NodeId,

@@ -22,8 +22,8 @@ pub(super) const INPUT: &str = "input";
 pub(super) const OUTPUT: &str = "output";
 pub(super) const JOB_GROUP: &str = "job";
 /// A second group, which has the same offset at the source as the job's group. Its consumer moves
-/// to the Headwater cluster before the promotion, and so commits offsets there that the mirror must
-/// not overwrite.
+/// to the Headwater cluster before the promotion and commits there. The mirror must not overwrite
+/// those commits.
 pub(super) const EARLY_GROUP: &str = "early";
 
 const BROKER_COUNT: u64 = 2;
@@ -59,7 +59,7 @@ pub(super) struct JobOffset {
 
 #[derive(Clone)]
 pub(super) struct Topic {
-    /// `None` for a source before Kafka 2.8.
+    /// `None` simulates a source older than Kafka 2.8, which has no topic ids.
     pub(super) id: Option<TopicId>,
     pub(super) logs: Vec<SourceLog>,
     /// The leader of the first partition. The other partitions' leaders follow round-robin.
@@ -159,9 +159,9 @@ impl SourceCluster {
                 self.former_topics.push((name.to_owned(), topic.clone()));
                 topic.id = topic.id.map(|_| TopicId(rng.uuid()));
                 topic.logs = vec![SourceLog::default()];
-                // Without topic ids, the mirror cannot see that the topic is new. Break the
-                // connection in that case, because the resulting errors are the mirror's only sign
-                // that leader epochs may have restarted.
+                // A recreated topic's leader epochs start again from 0. If the source has no topic
+                // ids, a broken connection is the mirror's only hint that this may have happened.
+                // So break the connection in that case.
                 self.connection += u64::from(topic.id.is_none());
                 self.restart_job();
             }

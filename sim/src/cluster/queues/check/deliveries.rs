@@ -165,8 +165,9 @@ impl Deliveries {
 }
 
 impl Attempt {
-    /// Checks that this acknowledgement of the delivery `own` permits `other`, another delivery of
-    /// the same record. For example, no delivery may follow a confirmed accept.
+    /// Checks that `other`, another delivery of the same record, is consistent with this
+    /// acknowledgement of the delivery `own`. For example, no delivery may follow a confirmed
+    /// accept.
     pub(super) fn check_respected(
         &self,
         context: &Context,

@@ -20,10 +20,11 @@ pub(super) struct PartitionCheck {
     pub(super) key: PartitionKey,
     pub(super) offsets: BTreeMap<Offset, Deliveries>,
     /// The `Acquire` requests that have no successful response, and so may or may not have locked
-    /// records. Each has its member and the offsets that it could have locked.
+    /// records. The value is the request's member, and the offsets that the request could have
+    /// locked.
     in_doubt: BTreeMap<Arrival, (MemberId, Range<Offset>)>,
-    /// The `Align` requests so far. After an election has lost records, such a request may have
-    /// made the coordinator drop its state for those offsets.
+    /// The `Align` requests so far. Such a request tells the coordinator that an election has lost
+    /// records, so the coordinator may have dropped its state for their offsets.
     pub(super) truncations: Vec<Align>,
     pub(super) start: StartCheck,
 }
@@ -138,7 +139,8 @@ impl PartitionCheck {
             .flat_map(|it| each_offset(&it.offsets).map(|offset| (offset, it.delivery_count)));
         let mut previous = None;
         for (index, (offset, count)) in offsets.enumerate() {
-            // A committed read has a filler in place of each aborted batch.
+            // Find the batch that contains the offset. Skip markers and fillers, which must never
+            // be delivered. A `read_committed` read has a filler in place of each aborted batch.
             let mut headers = batches
                 .iter()
                 .map(Batch::header)
@@ -213,8 +215,9 @@ impl PartitionCheck {
         })
     }
 
-    /// Checks the deliveries of a record against its confirmed acknowledgements. Only the pairs
-    /// that involve the request `arrival` are new, so only those are checked.
+    /// Checks each delivery of a record against each of its confirmed acknowledgements. A pair is
+    /// skipped unless the request `arrival` made the delivery or the acknowledgement, because
+    /// earlier calls have checked all other pairs.
     fn check_acknowledgements(
         &self,
         context: &Context,
@@ -268,8 +271,9 @@ impl PartitionCheck {
         }
     }
 
-    /// Handles the result of an acknowledgement. If the coordinator has refused it, the checks
-    /// forget it. So if it has had an effect anyway, a later check fails.
+    /// Handles the result of an acknowledgement. The checks forget an acknowledgement that the
+    /// coordinator has refused. If the coordinator applied it anyway, a later check therefore
+    /// fails.
     pub(super) fn on_acknowledged(
         &mut self,
         context: &Context,

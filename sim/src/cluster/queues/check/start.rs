@@ -17,14 +17,15 @@ pub(super) struct StartCheck {
     /// The requests to initialize the queue's start offset in this partition. Each has the
     /// partition's leader epoch, and the offset that the reset policy has chosen.
     pub(super) requests: Vec<(Arrival, LeaderEpoch, Offset)>,
-    /// A response that proves that a start offset is committed. Later requests to set one have no
-    /// effect.
+    /// The response that has proved that the queue's start offset is committed. Any later request
+    /// to initialize the start offset has no effect.
     confirmed: Option<Stamp>,
     /// The log starts that workers have seen, each with its leader's epoch.
     pub(super) log_starts: BTreeSet<(LeaderEpoch, Offset)>,
-    /// The partition's leader epoch in the newest position that a coordinator has returned, and the
-    /// stamp of that coordinator's first response with this epoch. It shows whether the coordinator
-    /// knows about the partition's latest loss of records.
+    /// Shows whether the coordinator knows about the partition's latest loss of records. Each
+    /// position that a coordinator returns includes a leader epoch of the partition. This is the
+    /// epoch in the newest position, and the stamp of the coordinator's first response with that
+    /// epoch.
     aligned: Option<(LeaderEpoch, Stamp)>,
     pub(super) current: Option<Offset>,
     /// The records below this offset have been checked. `loss_count` is the number of the
