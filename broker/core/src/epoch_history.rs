@@ -29,10 +29,13 @@ impl EpochHistory {
         self.leader_epoch
     }
 
-    /// Whether the epochs in the tier's manifest are needed to find where `requested` ends. They
-    /// are needed if a reader's log may diverge from this one before the first epoch that this
-    /// replica knows. `loss_epoch` alone cannot rule that out, because it records neither a restore
-    /// nor the power failure of a sole replica.
+    /// Whether the epochs in the tier's manifest are needed to find where the epoch `requested`
+    /// ends.
+    ///
+    /// This replica may know only the epochs of its local records, but a reader's log can diverge
+    /// at an earlier, tiered offset. `loss_epoch`, the last epoch with a recorded loss of records,
+    /// cannot rule that out: neither a restore nor the power failure of a sole replica is recorded
+    /// as a loss.
     pub fn needs_tier(&self, requested: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
         let first = self.epochs.entries().first();
         let first_epoch = first.map_or(self.leader_epoch, |(epoch, _)| *epoch);
@@ -60,7 +63,8 @@ impl EpochHistory {
         }
     }
 
-    /// Returns the leader's own epoch and those that have records, each with its start offset.
+    /// Returns the current leader epoch and each earlier epoch that has records, with their start
+    /// offsets.
     pub(crate) fn newest_first(&self) -> impl Iterator<Item = (LeaderEpoch, Offset)> {
         let entries = self.epochs.entries().iter().rev().copied();
         let mut written = entries

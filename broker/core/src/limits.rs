@@ -323,9 +323,10 @@ pub const TRANSFER_OBJECT_BYTES: usize = 4 << 20;
 pub const TRANSFER_PUT_COST_BYTES: usize = 262 << 10;
 /// The amount of traffic between zones that costs as much as one GET, at $0.40 per million GETs.
 pub const TRANSFER_GET_COST_BYTES: usize = 21 << 10;
-/// The window in which replication traffic is measured. If one window has enough traffic to make
-/// the bucket cheaper, the next two use the bucket. A window spans several commits, so that
-/// producers that wait for acknowledgements do not count as idle.
+/// The length of the time windows in which replication traffic is measured. If the traffic in one
+/// window is high enough to make the bucket cheaper, replication uses the bucket during the next
+/// two windows. A window spans several commits, so that a producer does not seem idle while it
+/// waits for an acknowledgement.
 pub const TRANSFER_RATE_WINDOW_MS: u64 = 1_000;
 /// Time within which a follower must have downloaded a transfer object, counted from its flush. It
 /// is below [`PROBE_LAG_MS`], so that a slow store is not mistaken for a faulty network.

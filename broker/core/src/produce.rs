@@ -121,8 +121,9 @@ impl ProduceCursor {
         }
     }
 
-    /// Directs the keyless records of this cursor's request to a [`keyless_partition`]. Call it only on
-    /// a cursor that the client has not received, with the topic that it was made from.
+    /// Chooses the [`keyless_partition`] for the request that will carry this cursor. A repeated
+    /// request must use the same partition, so call this only before the client has received the
+    /// cursor. `topic` must be the topic that the cursor was made from.
     pub fn choose_keyless_partition(&mut self, image: &Image, topic: &Topic, rack: Option<&str>) {
         self.keyless_partition = keyless_partition(image, topic, rack, self.turn());
     }

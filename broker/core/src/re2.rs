@@ -18,8 +18,8 @@ use self::class::range;
 
 /// RE2's limit for the bounds in `x{n,m}`.
 const REPEAT_MAX: u32 = 1_000;
-/// Maximum number of character ranges that a translation may visit. This bounds its time, because
-/// it runs on a coordinator. `\pL` has about 700 ranges.
+/// Maximum number of character ranges that the translation of a pattern may visit. The translation
+/// runs on a group coordinator, so it must not take long. For scale, `\pL` has about 700 ranges.
 const VISITED_RANGES_MAX: usize = 65_536;
 
 /// The characters that the matched texts can contain.

@@ -9,10 +9,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 pub struct MemoryContext {
     /// Memory used by the broker's other coordinators.
     pub other_bytes: usize,
-    /// The highest total memory use of the broker's coordinators just after one of them loaded or
-    /// restored state. When a coordinator stops, this is capped at the remaining use. Loading
-    /// ignores the limit, so this can exceed it after a failover, an upgrade, or a reduction of the
-    /// limit.
+    /// The memory that stored state has needed. Loading stored state ignores the memory limit, so
+    /// this can exceed the limit, for example after a failover or an upgrade.
+    ///
+    /// It is the highest total usage of the broker's coordinators, measured each time that a
+    /// coordinator has loaded or restored its state. When a coordinator stops, the value is capped
+    /// at the remaining usage.
     pub stored_bytes: usize,
     /// Whether offsets from a backup are being committed. They are treated like state loaded from
     /// the log, so the limit does not apply.

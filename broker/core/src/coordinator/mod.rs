@@ -1,5 +1,6 @@
-//! The machinery of state machines that keep their state in a replicated partition. Its users are
-//! [groups](crate::group) and [transactions](crate::transaction), and it knows neither.
+//! The common parts of the state machines that keep their state in a replicated partition.
+//! [Groups](crate::group) and [transactions](crate::transaction) use this module, which depends on
+//! neither of them.
 //!
 //! Durable state changes only by writing a record, so the next leader can replay the log and
 //! continue. The in-memory state may be ahead of the high watermark, but outputs may not: the outbox

@@ -8,8 +8,9 @@ use headwater_record::{Batch, BatchBuilder, Compression, Offset, Record};
 
 use super::limits::BATCH_BYTES;
 
-/// The outbox, as one state machine (groups or transactions) sees it. `O` is the output type of
-/// that state machine, which therefore need not know the output types of the others.
+/// The interface through which a state machine (groups or transactions) writes to the shared
+/// outbox. `O` is that state machine's own output type, so groups and transactions need not know
+/// each other's outputs.
 pub(crate) trait Writer<O> {
     /// Appends a record and returns the offset after it.
     fn write(&mut self, value: Vec<u8>, wall_ms: i64) -> Offset;

@@ -12,8 +12,8 @@ use crate::pb::group::record::Body;
 /// The record version that this build writes, and the highest it can read.
 const VERSION: u32 = 1;
 
-/// Encodes the value of a record in the coordinator's log. `key` names the group that the record is
-/// about, and is empty if `body` itself says what it is about.
+/// Encodes the value of a record in the coordinator's log. For a group's record, `key` names the
+/// group. `key` is empty if `body` itself names the subject of the record.
 pub(crate) fn encode_envelope(key: String, body: Body) -> Vec<u8> {
     let envelope = Record {
         version: VERSION,

@@ -73,7 +73,8 @@ impl ReplayContext {
 /// that place may be outdated.
 #[derive(Debug, Default)]
 pub(crate) struct Loss {
-    /// The end offset of the records that precede the last place where records are missing.
+    /// The offset at which the last gap in the log begins. Records that end at or below this offset
+    /// were written before the loss.
     pub(crate) end: Offset,
     /// The offsets from the first to the last damaged record that the replay has skipped.
     pub(crate) damage: Option<Range<Offset>>,

@@ -22,9 +22,9 @@ use crate::pb::group as pb;
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Backup {
     pub groups: Vec<GroupOffsets>,
-    /// The log ends of the tiered partitions. They are read after the offsets, so all output that a
-    /// group appended before its commits is below them. `None` if a broker of the cluster did not
-    /// support feature level 13.
+    /// The log end offsets of the tiered partitions. They were read after the committed offsets, so
+    /// every record that a group produced before its commits lies below these ends. `None` if a
+    /// broker of the cluster did not support feature level 13.
     pub log_ends: Option<Arc<LogEnds>>,
 }
 

@@ -57,9 +57,9 @@ pub const STALL_THRESHOLD_MS: u64 = 3_000;
 /// Minimum and maximum delay before an empty group's expiry is checked again. Expiry uses the wall
 /// clock, which may jump, so a single long timer would not be reliable.
 pub const EXPIRY_CHECK_MS: RangeInclusive<u64> = 1_000..=3_600_000;
-/// The number of checks for abandoned topics (those that no member uses) per retention period.
-/// [`EXPIRY_CHECK_MS`] bounds the interval between checks. The number is small, because each check
-/// matches a group's patterns against all topics.
+/// How many times per retention period a group is checked for abandoned topics, which no member
+/// uses any more. [`EXPIRY_CHECK_MS`] bounds the interval between checks. The number is small,
+/// because each check matches a group's patterns against all topics.
 pub const ABANDONMENT_CHECKS: u64 = 20;
 
 /// Retention of an empty group's offsets. Kafka's default.

@@ -52,8 +52,8 @@ impl LogEnds {
         }
     }
 
-    /// Adds another broker's report. If both report a partition, the one from the later leader
-    /// counts.
+    /// Merges another broker's report into this one. If both reports have an end for a partition,
+    /// the end from the later leader epoch is kept.
     pub fn merge(&mut self, other: LogEnds) {
         self.revision = self.revision.max(other.revision);
         for (key, reported) in other.partitions {

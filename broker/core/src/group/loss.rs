@@ -18,9 +18,9 @@ impl GroupCoordinator<'_> {
         let empty_since_ms = Some(self.context.now.wall_ms);
         let mut changes = Vec::new();
         for (key, group) in self.state.groups.after(None) {
-            // A group is affected if its last record precedes the loss. If damaged records were
-            // skipped, every group is affected, because even its later records may depend on a
-            // revocation among the skipped ones.
+            // A group may have lost records if its last record precedes the loss. If the replay has
+            // skipped damaged records, every group is treated as affected: a skipped record may
+            // have revoked a partition, and the group's later records may rely on that revocation.
             if loss.damage.is_some() || group.written_end <= loss.end {
                 let removals = group.members.keys().cloned().map(Change::MemberRemoved);
                 let emptied = removals.chain([Change::group(group.kind, epoch, empty_since_ms)]);

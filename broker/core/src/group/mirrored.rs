@@ -13,17 +13,19 @@ use super::state::CommittedOffset;
 use crate::ids::Revision;
 use crate::names::GroupKey;
 
-/// The [`CommitMirrored::serial`] that a restore gives to mirrored offsets. Serials are metadata
-/// revisions, and a restore may set the revision back. With the lowest serial, every later
-/// checkpoint still replaces these offsets.
+/// The [`CommitMirrored::serial`] that a restore gives to mirrored offsets. A mirror replaces an
+/// offset only if the stored serial is not higher than its own. Serials are metadata revisions, and
+/// a restore may set the revision back. So restored offsets get the lowest serial, which lets the
+/// mirror replace them.
 pub(super) const LOWEST_SERIAL: NonZeroU64 = NonZeroU64::MIN;
 
 /// One group's part of a mirror's checkpoint, which copies the source's committed offsets. The
 /// group must be empty, and is created if missing.
 #[derive(Clone, Debug)]
 pub struct CommitMirrored {
-    /// Orders the checkpoints: it is the metadata revision at which this one started. A former
-    /// controller has a lower revision, and so cannot overwrite newer offsets.
+    /// The metadata revision at which this checkpoint started. It orders the checkpoints: a delayed
+    /// checkpoint from a broker that no longer controls the mirror has a lower revision, and so
+    /// cannot overwrite newer offsets.
     pub serial: Revision,
     pub offsets: Vec<MirroredOffset>,
 }
@@ -39,7 +41,8 @@ pub struct MirroredOffset {
 }
 
 impl CommitMirrored {
-    /// Returns, for each offset, whether the group now has it or one from a later checkpoint.
+    /// Returns, for each offset of the request, whether it was accepted. An offset also counts as
+    /// accepted if the group already has an offset from a later checkpoint.
     ///
     /// # Errors
     /// Fails if a retry could store more offsets, as when the coordinator does not know a new

@@ -218,8 +218,8 @@ impl PollCall {
     fn on_rejection(&mut self, rejection: Rejection) -> Result<Phase, Rejection> {
         let has_expired = match rejection {
             Rejection::UnknownMember { .. } | Rejection::GroupNotFound { .. } => true,
-            // Another call has joined with this member id. The client has either lost that call's
-            // response or no longer uses it.
+            // Another `Poll` call has joined with this member id. The client is not using the
+            // cursor from that call, for example because the response was lost.
             Rejection::StaleConnection { .. } => false,
             _ => return Err(rejection),
         };
@@ -228,8 +228,9 @@ impl PollCall {
         if has_expired && self.is_leaving {
             Ok(Phase::Respond)
         } else if self.has_heartbeat {
-            // This call's heartbeat succeeded earlier, so a later call has since left or joined.
-            // Joining again would undo that.
+            // This call's heartbeat has already succeeded, so the rejection comes from a newer call
+            // of the same member, which has left or rejoined the group since. If this call joined
+            // again, it would undo the newer call.
             self.cursor.forget(|_| true);
             Ok(Phase::Respond)
         } else if self.join_count < JOINS_MAX {

@@ -381,9 +381,9 @@ impl Group {
     pub(super) fn changes(&self) -> Vec<Change> {
         let mut changes = vec![Change::group(self.kind, self.epoch, self.empty_since_ms)];
         for (&topic, state) in &self.topics {
-            // Omit the plain offsets of partitions that have queue state, because that state
-            // includes the offset. Replaying a plain offset drops the queue state, and the log
-            // could end before the record that restores it.
+            // A queue's state for a partition includes the partition's offset, so do not also write
+            // that offset as a record of its own. Replaying such a record drops the queue state,
+            // which would be lost if the log ended before the record with the queue state.
             let offsets: Vec<_> = state
                 .offsets
                 .iter()

@@ -108,8 +108,8 @@ impl TopicPattern {
         compiled.map_err(|reason| SubscriptionError::InvalidPattern { reason })
     }
 
-    /// Rejects a pattern that a coordinator of version 0.1 could not compile, as long as the
-    /// feature level allows such brokers. On them, the pattern would match nothing.
+    /// A coordinator of version 0.1 cannot compile some patterns, and would match no topic with
+    /// them. Rejects such a pattern as long as the feature level allows brokers of that version.
     pub fn check_feature_level(self, level: u32) -> Result<TopicPattern, SubscriptionError> {
         if level < RECOVERY_LEVEL && compile_native(self.expression()).is_err() {
             return Err(SubscriptionError::NeedsFeatureLevel { level });
@@ -172,8 +172,8 @@ fn compile_native(pattern: &str) -> Result<Regex, regex::Error> {
             .size_limit(PATTERN_COMPILED_BYTES_MAX)
             .build()
     };
-    // Compile the bare pattern first. One such as `a)|(b` is invalid, but would compile inside our
-    // parentheses.
+    // Compile the pattern on its own first. An invalid pattern such as `a)|(b` would compile once
+    // it is wrapped in the parentheses below.
     compile(pattern)?;
     compile(&format!("^(?:{pattern})$"))
 }

@@ -240,8 +240,8 @@ impl Coordinator {
             .step(&mut self.outbox, log_bytes, state_bytes, write_part);
     }
 
-    /// Asserts the invariants, in every build. It visits no group, so it is cheap. No replayed log
-    /// can violate them.
+    /// Asserts the coordinator's invariants, in release builds too. The check visits no group, so
+    /// it is cheap. A violation is always a bug, because no contents of the log can cause one.
     fn check_invariants(&self, end_before: Offset) {
         let end = self.outbox.end();
         assert!(

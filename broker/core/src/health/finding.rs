@@ -53,8 +53,8 @@ impl Finding {
         }
     }
 
-    /// Overrides the default remedy. The new one may name only commands that the default names too,
-    /// because only those are tested.
+    /// Overrides the default remedy. Only the commands in the default remedy are tested, so the new
+    /// remedy must not name any other command.
     pub fn with_remedy(self, remedy: impl Into<String>) -> Finding {
         let remedy = remedy.into();
         let is_declared = |command: &str| {

@@ -74,8 +74,9 @@ pub(super) fn for_leaderless_partitions(image: &Image) -> String {
              lack with {elections}"
         );
     }
-    // Prefer to name a broker whose replacement has not started yet. While such a broker has a copy
-    // of the partition, the brokers that are already being replaced do not hold the last copy.
+    // The remedy tells the operator to replace one broker and to accept the loss of its records.
+    // Prefer a broker that is not being replaced yet. As long as such a broker has a copy of the
+    // partition, none of the brokers that are being replaced holds the last copy.
     let holders = leaderless().flat_map(|(_, _, partition)| &partition.replicas);
     let down = holders
         .filter_map(|id| image.broker(*id))

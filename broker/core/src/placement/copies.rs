@@ -46,8 +46,8 @@ impl LogCopy {
         }
     }
 
-    /// Whether this log lacks the last record of `committed`. Either it ends before that record, or
-    /// it has a record of a later epoch at that offset.
+    /// Whether this log lacks the committed record that ends at `committed`. That is the case if
+    /// the log ends before that record, or has a record of a later epoch at its offset.
     fn lacks(&self, committed: LogEnd) -> bool {
         self.end.offset < committed.offset
             || (self.end.leader_epoch > committed.leader_epoch
@@ -81,11 +81,14 @@ impl Copies {
     }
 
     /// Returns the broker with the best copy: `preferred`, unless another broker's copy is better.
+    /// Copies are compared by these criteria, in order:
     ///
-    /// The records that each copy knows to be committed are compared first. A higher epoch does not
-    /// imply more of them, because a leader can commit records of earlier epochs without writing
-    /// any of its own. Log ends are compared next, and damage last: a leader with a shorter log
-    /// would truncate the other copy, whereas a damaged leader is repaired from its followers.
+    /// - The records that a copy knows to be committed. A higher epoch does not imply more
+    ///   committed records, because a leader can commit records of earlier epochs without writing
+    ///   any.
+    /// - The log end.
+    /// - Damage. It matters least, because a damaged leader is repaired from its followers, whereas
+    ///   a leader with a shorter log would truncate the longer copy.
     pub fn best(&self, key: PartitionKey, preferred: Option<BrokerId>) -> Option<BrokerId> {
         let copies = planted::substitute(Bug::LiveCopiesIgnored, self.0.get(&key), None);
         let copies = copies.into_iter().flatten();

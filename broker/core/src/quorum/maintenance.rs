@@ -49,10 +49,10 @@ impl Quorum {
 
     /// Renews the lease that lets this broker act as a partition leader.
     ///
-    /// A message that the quorum has confirmed extends a valid lease. On a quorum follower, it
-    /// extends the lease only from the last time at which the follower's metadata was current. The
-    /// reason is that the follower may have missed a planned handover, after which the new leader
-    /// waits for only one lease period.
+    /// A valid lease is extended whenever the quorum confirms a message from this broker. But a
+    /// quorum follower with outdated metadata may have missed a planned handover of a partition,
+    /// and the new leader waits for only one lease period. So a follower's lease counts at most
+    /// from the last time at which its metadata was current.
     ///
     /// After the lease has expired, other brokers may have taken over this broker's partitions.
     /// Renewal then also requires metadata that is up to date and shows this broker as unfenced.

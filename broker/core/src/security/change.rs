@@ -94,8 +94,9 @@ impl Security {
         extended
     }
 
-    /// A certificate has several names. If `change` revokes rules from one of them, this returns
-    /// the removals of the same allow rules from the others.
+    /// One certificate can match several principal names. If `change` revokes allow rules from
+    /// `name`, this returns the changes that remove the same rules from the certificate's other
+    /// names.
     fn revoke_from_aliases(
         &self,
         name: &PrincipalName,

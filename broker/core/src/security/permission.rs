@@ -129,8 +129,8 @@ impl Security {
             || rules.any(|(it, _)| it.kind == kind && !it.is_deny && it.covers(Action::Describe))
     }
 
-    /// Returns Kafka's names for the identity's certificate. It omits a name that belongs to a user
-    /// with a password.
+    /// Returns the subject names of the identity's certificate, as Kafka writes them, such as
+    /// `CN=billing`. Only names that have an account without a password are included.
     pub(super) fn subjects_of<'a>(
         &'a self,
         identity: &'a Identity,

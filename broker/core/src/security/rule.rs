@@ -124,8 +124,9 @@ impl Rule {
         }
     }
 
-    /// Returns the name or prefix as Kafka clients spell it. A prefix in the default namespace has
-    /// no such spelling, because as a Kafka prefix it would match other namespaces too.
+    /// Returns the rule's name or prefix as Kafka clients spell it. Returns `None` for a prefix in
+    /// the default namespace: as a Kafka prefix, `sh` would also match `shop.orders` in the
+    /// namespace `shop`.
     pub fn kafka_name(&self, default_namespace: &str) -> Option<String> {
         match self.namespace.as_str() {
             "" => Some(self.name.clone()),

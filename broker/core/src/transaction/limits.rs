@@ -30,8 +30,8 @@ pub const ENDED_SERIAL_RETENTION_MS: i64 = 15 * 60 * 1_000;
 pub const RECEIPTS_PER_RECORD_MAX: usize = 1_000;
 /// Maximum number of entries that one step expires.
 pub const EXPIRATIONS_PER_STEP_MAX: usize = 256;
-/// Divide the groups' memory limit by this to get the memory at which one coordinator rejects new
-/// transactional ids. For all 16 coordinators, that adds up to half of the groups' limit. A
-/// coordinator's receipts have a separate allowance of the same size, which does not count against
-/// the groups' limit.
+/// A coordinator rejects new transactional ids once its ids use 1/32 of the memory limit for
+/// groups. For all 16 coordinators together, that is half of the limit. A coordinator's marker
+/// receipts have a separate allowance of the same size, which does not count against the limit for
+/// groups.
 pub const MEMORY_DIVISOR: usize = 32;

@@ -66,9 +66,9 @@ impl Decision {
 pub enum EndProtocol {
     /// The producer keeps its epoch.
     V1 {
-        /// The serial of the transaction that the last [`Request::AddPartitions`] on the same
-        /// connection added to. If another transaction is open by now, the request is rejected as
-        /// stale.
+        /// The serial of the transaction to which this connection last added partitions with
+        /// [`Request::AddPartitions`]. If another transaction is open by now, the request is
+        /// rejected as stale.
         serial: Option<Serial>,
     },
     /// The producer gets the next epoch.

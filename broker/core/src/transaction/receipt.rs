@@ -26,8 +26,9 @@ pub struct CommitRun {
     pub last: Position,
 }
 
-/// Describes a producer's last marker in a partition. An outdated receipt is still true about the
-/// marker that it describes.
+/// Describes a producer's last transaction marker in a partition. The partition's leader issues the
+/// receipt, and the coordinator keeps it. If the producer has had later markers since, the receipt
+/// is outdated, but still correct about its own marker.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Receipt {
     pub marker: Position,

@@ -27,8 +27,9 @@ use crate::names::GroupKey;
 pub const PLACEHOLDER_LEADER: &str = "(coordinator)";
 
 impl GroupCoordinator<'_> {
-    /// Turns a classic group into a mixed one, whose classic members keep their partitions. Fails
-    /// unless `checked_epoch` is the group's current epoch.
+    /// Turns a classic group into a mixed group, which accepts members of both Kafka group
+    /// protocols. The classic members keep their partitions. Fails unless `checked_epoch` is the
+    /// group's current epoch.
     pub(in crate::group) fn convert_classic(
         &mut self,
         key: &GroupKey,
@@ -75,8 +76,9 @@ impl GroupCoordinator<'_> {
         Ok(())
     }
 
-    /// Whether the group is mixed and has members. Only then is a classic request handled as one
-    /// from a mixed group's member, because an empty mixed group becomes classic again.
+    /// Whether a classic request must be handled as coming from a member of a mixed group. That
+    /// requires a mixed group that still has members, because an empty mixed group becomes classic
+    /// again.
     pub(in crate::group) fn hosts_classic_members(&self, key: &GroupKey) -> bool {
         let group = self.state.groups.get(key);
         group.is_some_and(|group| group.kind == GroupKind::Mixed && !group.members.is_empty())

@@ -98,8 +98,8 @@ impl PollCursor {
         reads
     }
 
-    /// Returns the number of bytes that probably hold `count` records. Reading more would be
-    /// wasted.
+    /// Estimates how many bytes a read needs to return `count` records, from the record size in the
+    /// last response. The estimate keeps a call from reading records that it cannot return.
     pub fn bytes_for(&self, count: usize) -> usize {
         match self.record_bytes as usize {
             0 => usize::MAX,

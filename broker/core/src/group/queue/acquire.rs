@@ -81,8 +81,8 @@ impl Partition {
         grant.ranges
     }
 
-    /// Locks the records of a batch that were delivered before and are available again. Returns
-    /// whether the grant may take more.
+    /// Locks those records in `batch` that were delivered before and are available again. Returns
+    /// whether the request may acquire further records.
     fn acquire_again(
         &mut self,
         grant: &mut Grant,
@@ -152,9 +152,9 @@ fn suspect_failures(delivery_limit: u32) -> u32 {
 
 /// Returns how many records of `run` may be delivered together, or `None` for no limit.
 ///
-/// A record that crashes its worker also fails the records delivered with it. So, as in Kafka,
-/// records that have reached half the delivery limit are delivered apart from others. The number
-/// per delivery shrinks with each further failure, down to one.
+/// If a record crashes its worker, the other records of that delivery fail too. So, as in Kafka,
+/// records that have reached half the delivery limit are delivered separately from other records.
+/// Each further failure reduces the number of records per delivery, down to one.
 fn suspect_records_max(run: &Run, delivery_limit: u32) -> Option<u64> {
     let halvings = run.failures.checked_sub(suspect_failures(delivery_limit))? + 1;
     let is_last = run.failures + 1 >= delivery_limit;

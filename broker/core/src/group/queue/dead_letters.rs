@@ -100,8 +100,8 @@ impl Partition {
         self.is_dirty = true;
     }
 
-    /// Starts a [`DeadLetterCall`], and returns the ranges that it must write. If an earlier call
-    /// is still in flight, that one counts as timed out.
+    /// Starts a [`DeadLetterCall`], and returns the ranges that it must write. An earlier call that
+    /// is still in flight counts as timed out.
     pub(super) fn start_dead_letters(&mut self, attempt: u64, now_ms: u64) -> Vec<DeadLetterRange> {
         if self.attempt.replace(attempt).is_some() {
             self.status.dead_letter_error = Some("the append has timed out".to_owned());

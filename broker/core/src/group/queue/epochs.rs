@@ -9,7 +9,8 @@ use headwater_record::{LeaderEpoch, Offset};
 use super::limits::RECENT_EPOCHS_MAX;
 use crate::epoch_history::EpochHistory;
 
-/// The last epochs of a leader's log with their start offsets, oldest first. The last is the leader's own.
+/// The most recent leader epochs of a leader's log with their start offsets, oldest first. The
+/// final entry is that leader's own epoch.
 pub type RecentEpochs = Vec<(LeaderEpoch, Offset)>;
 
 pub fn recent_epochs(history: &EpochHistory) -> RecentEpochs {

@@ -68,8 +68,9 @@ impl Position {
         }
     }
 
-    /// Whether a reader that waits at the position `known` must be woken for this new position. A
-    /// higher offset is no reason to wake it, because it watches the log for later records anyway.
+    /// Whether a reader that waits at the position `known` must be woken, now that the position is
+    /// `self`. A move to a higher offset does not wake the reader, because the reader already
+    /// watches the log for later records.
     pub(super) fn wakes(self, known: Position) -> bool {
         match (self, known) {
             (Position::Full, _) => false,

@@ -36,8 +36,9 @@ impl Membership {
 }
 
 impl GroupCoordinator<'_> {
-    /// Rejects a queue's request to a consumer group, and the reverse. Neither ever turns into the
-    /// other, because their offsets mean different things.
+    /// Rejects a queue request if the group is a consumer group, and a consumer group request if
+    /// the group is a queue. A group never changes between these types, because their offsets mean
+    /// different things.
     pub(in crate::group) fn check_group_type(
         &self,
         key: &GroupKey,
@@ -147,8 +148,8 @@ impl GroupCoordinator<'_> {
             self.rebalance(key);
             return Ok(response);
         }
-        // A client sends its topics again after an error. It may have missed the last assignment,
-        // so the response repeats it.
+        // After an error, a client sends a full heartbeat, which includes its topics. Such a client
+        // may have missed its last assignment, so the response repeats the assignment.
         let is_full = heartbeat.topics.is_some();
         if let Some(membership) =
             self.changed_membership(key, heartbeat, settings.session_timeout_ms)?
@@ -216,7 +217,8 @@ impl GroupCoordinator<'_> {
         Ok((updated != *current).then_some(updated))
     }
 
-    /// Sends each member its assignment again, and adds the topics that were created after their subscription.
+    /// Makes each member's next heartbeat response repeat its assignment. Also adds to the queue
+    /// any subscribed topic that did not exist yet when the member subscribed.
     pub(in crate::group) fn rebalance_queue(&mut self, key: &GroupKey) {
         let Some(group) = self.state.groups.get_mut(key) else {
             return;

@@ -16,7 +16,8 @@ use crate::ids::TopicId;
 /// [`crate::group::Response`].
 #[derive(Clone, Debug)]
 pub enum Request {
-    /// Kafka's ShareGroupHeartbeat, which has a member, an epoch, a client and topics. The response is `Consumer`.
+    /// Kafka's ShareGroupHeartbeat. It uses only the member, epoch, client and topics of the
+    /// heartbeat. The response is `Consumer`.
     Heartbeat(Box<consumer::Heartbeat>),
     /// Adds topics to the queue. The response is `Done`.
     Subscribe(Vec<TopicId>),
@@ -89,9 +90,9 @@ pub struct Align {
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Holder {
-    /// The only party that may acknowledge the records. For a Kafka client, it is the member id.
-    /// For other clients, it is a random id for each acquisition, which they get in the records'
-    /// receipts.
+    /// The only party that may acknowledge the locked records. For a Kafka client, this is its
+    /// member id. Other clients get a new random id for each acquisition, as part of the receipts
+    /// with which they acknowledge the records.
     pub owner: MemberId,
     /// Identifies the share session or stream. It is chosen at random.
     pub session: u64,

@@ -139,8 +139,9 @@ impl Partition {
         index + 1
     }
 
-    /// Marks offsets that have no record as done. Those that a worker has locked stay, so that it
-    /// can still acknowledge them. `offsets` must not start after `status.end`.
+    /// Marks `offsets` as done, because the log has no records there. Offsets that a worker has
+    /// locked stay locked, so that the worker can still acknowledge them. `offsets` must not start
+    /// after `status.end`.
     pub(super) fn skip(&mut self, offsets: Range<Offset>) {
         if offsets.is_empty() {
             return;

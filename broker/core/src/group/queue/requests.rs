@@ -18,7 +18,8 @@ use crate::names::GroupKey;
 use crate::step::Ticket;
 
 impl GroupCoordinator<'_> {
-    /// Returns `None` if the response goes through the outbox instead, now or later.
+    /// Handles a request to a queue. Returns the response, or `None` if the response is sent
+    /// through the outbox instead, now or later.
     pub(in crate::group) fn handle_queue(
         &mut self,
         ticket: Ticket,

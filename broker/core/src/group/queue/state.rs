@@ -221,7 +221,8 @@ impl GroupCoordinator<'_> {
         }
     }
 
-    /// Returns `None` if the partition has no start offset.
+    /// Returns a partition's state, and loads it first if necessary. Returns `None` if the
+    /// partition has no start offset.
     pub(super) fn load_partition(&mut self, slot: &Slot) -> Option<&mut Partition> {
         let queues = &mut self.state.queues;
         let Slot {

@@ -185,8 +185,9 @@ impl TransactionCoordinator<'_> {
         }
         self.state.receipts.evict(self.config.bytes_max);
         self.set_state(id, state);
-        // Responses need to wait only for the decision, not for the records just written. If those
-        // are lost, the markers are merely sent again.
+        // Responses about this transaction must wait until its decision (commit or abort) is
+        // durable, but not for the records that were just written. If those records are lost, the
+        // next coordinator merely sends the markers again.
         self.state.ids.set_written_end(id, decided_end);
     }
 
