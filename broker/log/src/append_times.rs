@@ -112,11 +112,12 @@ impl AppendTimes {
         self.latest_ms
     }
 
-    /// Records an append at `offset`. Returns its time, which is never earlier than the last
-    /// marker, and the write to perform if a marker was added.
+    /// Records an append at `offset`. Returns the append time, which is never earlier than the last
+    /// marker. If a marker was added, also returns the file write that stores it.
     ///
-    /// If there are `leader_markers`, `wall_ms` is only an upper bound of the real append time. The
-    /// leader's markers up to `offset` are then added instead.
+    /// A follower that catches up appends records later than its leader did, so `wall_ms` is only
+    /// an upper bound of their real append time. If it passes `leader_markers`, the leader's
+    /// markers up to `offset` are added instead of a marker with `wall_ms`.
     pub(crate) fn record_append(
         &mut self,
         offset: Offset,
@@ -232,9 +233,9 @@ impl AppendTimes {
         Some(self.rewrite())
     }
 
-    /// Frees an eighth of the capacity. A marker is removed only if the resulting gap is short
-    /// compared with its age, so every age keeps about the same relative precision. The oldest and
-    /// the newest marker stay.
+    /// Removes markers until an eighth of the capacity is free. A marker is removed only if the
+    /// time between its neighbours is short compared with its age. So old markers end up far apart,
+    /// and recent ones close together. The oldest and the newest marker stay.
     fn downsample(&mut self) {
         let newest_ms = self.markers.last().map_or(0, |mark| mark.ms);
         let mut gaps_per_age = APPEND_MARKERS_MAX as u64;

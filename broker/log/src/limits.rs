@@ -77,8 +77,8 @@ pub const READ_NOWAIT_BYTES_MAX: usize = 256 * 1024;
 /// directly is just as fast.
 pub const JOURNAL_RUN_BYTES_MAX: u64 = 64 * 1024;
 
-/// The number of bytes that a checkpoint of the journal should have to sync in each segment. In
-/// measurements, four times as much nearly doubled the p99 latency of appends.
+/// The journal aims for a checkpoint each time that it holds this many bytes per unsynced segment.
+/// In measurements, a value four times as large nearly doubled the p99 latency of appends.
 pub(crate) const JOURNAL_CHECKPOINT_BYTES_PER_SEGMENT: u64 = 64 * 1024;
 
 /// The step in which the journal is filled with zeros. One step takes 2 ms on a disk with 125

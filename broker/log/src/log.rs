@@ -456,8 +456,9 @@ impl Log {
         LogError::io("write", &segment.log_path())(source)
     }
 
-    /// Swaps in the leader's append time markers, from [`crate::LogView::copy_append_markers`], so
-    /// that the following appends use them. A second call swaps them out again.
+    /// Exchanges `markers` with the leader's append time markers that this log uses for its
+    /// appends. A follower calls this before it appends fetched batches, with the markers from
+    /// [`crate::LogView::copy_append_markers`], and again afterwards to take them out.
     pub fn swap_leader_markers(&mut self, markers: &mut Vec<(Offset, i64)>) {
         std::mem::swap(&mut self.leader_markers, markers);
     }

@@ -115,8 +115,8 @@ pub enum Bug {
     LostWritesStayEligible,
     /// A repaired replica returns under the leader epoch in which it reported its discarded log.
     RepairKeepsEpoch,
-    /// A move removes in-sync replicas although none of the remaining ones has proved that its
-    /// broker is running.
+    /// A move removes in-sync replicas before any target replica has proved that its broker is
+    /// running.
     MoveTrustsStoredIsr,
     /// An unclean election does not compare the copies on live disks.
     LiveCopiesIgnored,

@@ -50,8 +50,8 @@ impl ProducerMemory {
         })
     }
 
-    /// Announces that `count` more logs are about to open, so that the first of them leave memory
-    /// for the others.
+    /// Announces that `count` more logs are about to open. Without this, the logs that open first
+    /// could use up the memory that the later ones need.
     pub fn expect_logs(&self, count: usize) {
         self.expected_logs
             .store(self.open_logs.load(Relaxed) + count, Relaxed);
@@ -90,9 +90,10 @@ impl ProducerMemory {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the total usage above which the largest tenants have producers evicted. It is more
-    /// than this broker ever admits as a leader, and new partitions do not lower it. So only
-    /// producers that other leaders have admitted can push the usage this high.
+    /// Returns the total usage above which producers of the largest tenants are evicted. As a
+    /// leader, this broker rejects new producers before the usage gets this high. As a follower, it
+    /// must store every producer that other leaders have accepted, and only those can cause an
+    /// eviction. The threshold does not depend on the number of partitions.
     fn eviction_bytes(&self) -> usize {
         self.limit_bytes.saturating_add(self.limit_bytes / 3)
     }
@@ -115,8 +116,9 @@ impl ProducerMemory {
         let capacity = self.pool_bytes() / 4 * 3;
         let mut others = self.used_bytes.load(Relaxed).saturating_sub(tenant_bytes);
         if others > capacity {
-            // New partitions can lower the capacity below what a tenant already uses. That excess
-            // must not count against other tenants.
+            // Each new partition lowers the capacity, so a tenant can end up using more than the
+            // whole capacity. Count each tenant with at most the capacity, so that its excess does
+            // not lower the other tenants' limits.
             let tenants = self.tenants();
             let counted = tenants.values().map(|it| it.load(Relaxed).min(capacity));
             others = counted
@@ -264,8 +266,8 @@ impl Log {
         let memory = &account.share.memory;
         let used = account.share.tenant_bytes.load(Relaxed);
         let limit = memory.limit_of(used);
-        // Shrink only once the usage exceeds the limit by a margin. That way, new producers are
-        // rejected before known ones lose their older batches.
+        // A leader rejects new producers at the limit. Drop the older batches of known producers
+        // only when the usage exceeds the limit by a sixteenth, so that rejecting comes first.
         let excess = used.saturating_sub(limit + limit / 16);
         if excess == 0 {
             return;

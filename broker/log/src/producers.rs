@@ -421,8 +421,9 @@ impl Producers {
         }
     }
 
-    /// Frees `bytes` by dropping the unreserved batches of the least recent producers. The `spared`
-    /// most recent producers keep theirs. A retry of a dropped batch is rejected as out of order.
+    /// Frees `bytes` by forgetting the older batches of the least recently active producers, down
+    /// to the reserved number for each. The `spared` most recently active producers keep all their
+    /// batches. A retry of a forgotten batch is rejected as out of order.
     pub(crate) fn shrink_history_by(&mut self, bytes: usize, spared: usize) {
         let count_max = self
             .unreserved_batch_count

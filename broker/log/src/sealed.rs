@@ -10,8 +10,9 @@ use headwater_record::{LeaderEpoch, Offset};
 /// A local segment that is no longer appended to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SealedSegment {
-    /// The offset of its first record. The segment may still begin with deleted records. If some of
-    /// those are known to be damaged, this is the first offset after the damage instead.
+    /// The offset of the segment's first record, even if that record lies below the log start. If
+    /// records below the log start are known to be damaged, this is the first offset after the
+    /// damage instead.
     pub base_offset: Offset,
     /// Offset after its last record.
     pub end_offset: Offset,

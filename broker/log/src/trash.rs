@@ -139,8 +139,8 @@ impl Trash {
         // but never neither.
         let topics = Path::new(TOPICS_DIR);
         disk.sync_dir(topics).map_err(io_error("sync", topics))?;
-        // The topic's directory may be gone at startup: the topic may have been deleted since, or
-        // have no other partition here.
+        // When a deletion resumes at startup, the topic's directory may no longer exist. The topic
+        // may have been deleted since, or this may have been its last partition on this broker.
         let topic = topic_dir(key.topic);
         if disk.exists(&topic).map_err(io_error("stat", &topic))? {
             disk.sync_dir(&topic).map_err(io_error("sync", &topic))?;

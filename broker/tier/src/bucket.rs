@@ -87,9 +87,10 @@ impl Tier {
 
     /// Writes and verifies an object whose key names a revision.
     ///
-    /// If the stored object is damaged, it stays, and a numbered copy is written whose key sorts
-    /// between it and the next revision. Replacing the object would need a deletion, which could
-    /// take effect late and remove the replacement.
+    /// If the stored object turns out to be damaged, it is not replaced. That would need a
+    /// deletion, which could take effect late and remove the replacement. Instead, a numbered copy
+    /// is written. The copy's key sorts after the damaged object's key, and before that of the next
+    /// revision.
     async fn put_revision(
         &self,
         key: &str,

@@ -1,8 +1,8 @@
 //! Caches chunks of the segments that are read from the tier.
 //!
-//! A chunk stays until its reader has read past it or has gone away. If such unread chunks fill the
-//! cache, a new one is not admitted, because evicting one of them would mean fetching its bytes
-//! twice.
+//! A chunk counts as *unread*, and is never evicted, until its reader has read past it or has gone
+//! away. Evicting it earlier would mean fetching its bytes twice. So if unread chunks fill the
+//! cache, new chunks are not cached.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -86,9 +86,9 @@ impl ChunkCache {
         self.lock().bytes()
     }
 
-    /// Returns how many bytes of unread chunks one reader may hold: as much as is still free, but
-    /// at most half of the cache. `n` readers thus settle at `1 / (n + 1)` of the cache each, which
-    /// leaves a share for the next one.
+    /// Returns how many bytes of unread chunks one reader may hold: the space that unread chunks do
+    /// not use yet, but at most half of the cache. With `n` readers, each ends up with `1 / (n +
+    /// 1)` of the cache, and an equal share stays free for a new reader.
     pub(crate) fn share_bytes(&self) -> u64 {
         (self.capacity_bytes - self.lock().unread.bytes).min(self.capacity_bytes / 2)
     }

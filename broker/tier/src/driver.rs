@@ -307,8 +307,9 @@ impl Driver {
         self.parts.state.set_overdue_backups(since_ms, due_ms);
     }
 
-    /// Returns the partitions with changes that have not reached the tier within the recovery
-    /// point. This check sends no request, so it also reveals a store that hangs.
+    /// Returns the partitions whose changes have not reached the tier within the recovery point
+    /// (the configured maximum delay). The check uses only local state, so it works even while the
+    /// store hangs.
     fn missed_recovery_point(&self) -> Option<MissedRecoveryPoint> {
         let recovery_point_ms = self.parts.settings.recovery_point_ms?;
         let due_ms = self

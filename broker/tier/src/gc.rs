@@ -174,9 +174,11 @@ impl Tier {
     }
 
     /// Adds to `referenced` the objects of manifests that were written but never committed, and
-    /// returns whether there are any. A restore may prefer such a manifest to the committed one
-    /// (the head). After a compaction or a repeated upload, it may hold even the head's records in
-    /// different objects, so those must be kept.
+    /// returns whether there are any such manifests.
+    ///
+    /// A restore may prefer an uncommitted manifest to the committed one, so its objects must be
+    /// kept. That includes its objects for offsets that the committed manifest covers too: after a
+    /// compaction or a repeated upload, the two manifests hold those records in different objects.
     async fn add_uncommitted(
         &self,
         job: &GcJob,

@@ -23,10 +23,12 @@ pub const INDEX_INTERVAL_BYTES: u64 = 64 * 1024;
 /// and in the SDK, so that one read takes one whole chunk.
 pub const CHUNK_BYTES: u64 = 1024 * 1024;
 
-/// Largest request for a read that was not read ahead, unless a single batch is larger.
+/// Maximum size of the store request that a read sends for data that was not read ahead. The
+/// request is larger only if a single batch is.
 pub const CHUNK_BYTES_MAX: u64 = 2 * CHUNK_BYTES;
 
-/// Maximum chunks in one read. Tiny objects that were not read ahead are fetched one by one.
+/// Maximum number of chunks in one read. It bounds the read's latency: a read of many tiny objects
+/// fetches them one after another, unless they were read ahead.
 pub const READ_CHUNKS_MAX: usize = 32;
 
 /// A chunk that was read ahead can be evicted once its reader has been silent for this long.
@@ -69,8 +71,9 @@ pub const RETRY_MS_MIN: u64 = 500;
 /// Maximum backoff after store failures.
 pub const RETRY_MS_MAX: u64 = 30_000;
 
-/// Minimum interval between the manifests that only apply a log start moved by delete-records. The
-/// interval is shorter if the configured recovery point requires it.
+/// After a request to delete records, a new manifest must record the new log start. This is the
+/// minimum interval between manifests that are written only for that purpose. The interval is
+/// shorter if the configured recovery point requires it.
 pub const TRIM_INTERVAL_MS: u64 = 60_000;
 
 /// Maximum age, by the local clock, that the last check for a fence and a newer owner may have when

@@ -266,9 +266,9 @@ impl Indexer {
     }
 
     fn add_batch(&mut self, header: &BatchHeader, max_timestamp_ms: i64) {
-        // Give a large batch its own index entry, so that a chunk can end just before it. If it
-        // shared a chunk with the batches before it, a fetch might have room only for those. The
-        // chunk would then have to stay cached until the next fetch.
+        // Chunks end only at index entries. Give a large batch its own entry, so that it need not
+        // share a chunk with the small batches before it. Otherwise a fetch might have room only
+        // for the small batches, and the chunk would have to stay cached until the next fetch.
         let distance = self.position - self.last_entry_position;
         if distance > 0 && distance.max(header.size_bytes as u64) >= INDEX_INTERVAL_BYTES {
             let relative = header.base_offset.since(self.base_offset);

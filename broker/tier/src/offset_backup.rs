@@ -1,7 +1,8 @@
 //! Backs up committed offsets. See `docs/internals/format/groups.md`.
 //!
-//! A restore needs a backup from a time whose records have all been uploaded. That backup may be a
-//! day old or older. The bucket therefore keeps a history of backups, which gets sparser with age.
+//! A restore cannot always use the newest backup: it needs one for which the tier has all records
+//! that were written before the backup. That backup may be a day old or older. The bucket therefore
+//! keeps a history of backups, which gets sparser with age.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,8 +21,9 @@ use crate::{frame, keys, wire};
 
 const MAGIC: [u8; 4] = *b"HWTG";
 
-/// Older backups are thinned out to one per time window. The window is at most the backups' age
-/// divided by this number.
+/// Backups are thinned out to one per time window, and older backups have longer windows. A window
+/// is at most the backups' age divided by this number: at most an hour, for example, for backups
+/// that are 4 hours old.
 const WINDOWS_PER_AGE: u64 = 4;
 
 /// All groups of each coordinator that responded, by partition of the groups topic.
@@ -40,8 +42,9 @@ pub struct OffsetBackups {
 }
 
 impl OffsetBackups {
-    /// Removes the listings of the coordinators that need no new backup. If a coordinator has no
-    /// listing in this round, its last backup is still remembered.
+    /// Removes from `listings` the coordinators that need no new backup. A coordinator of this
+    /// broker that is missing from `listings` is not forgotten: a later round still compares its
+    /// offsets with its last backup.
     pub fn select(&mut self, listings: &mut GroupListings, image: &Image, own_id: BrokerId) {
         let is_own = |partition| coordinator_of(image, PartitionIdx(partition)) == Some(own_id);
         self.written.retain(|&partition, _| is_own(partition));
@@ -112,9 +115,9 @@ impl OffsetBackups {
     }
 }
 
-/// Whether a backup with the log ends `old` must be written again with `new`. A restore prefers
-/// backups whose log ends the tier has reached. The tier might never reach those in `old`, for
-/// example after a leader change or a truncation.
+/// Whether a backup must be written again because its log ends, `old`, are outdated by the current
+/// ones, `new`. A restore prefers a backup whose log ends the tier has reached. After a leader
+/// change or a truncation, for example, the tier might never reach `old`.
 fn is_outdated(old: &LogEnds, new: &LogEnds) -> bool {
     old.partitions
         .iter()
@@ -200,8 +203,9 @@ impl Tier {
 
 /// Returns the backups to delete. The oldest backup and the last one of each time window are kept.
 ///
-/// Windows are aligned, and their lengths are powers of two. So when windows later merge into a
-/// wider one, the last backup of the wider window is still there.
+/// Windows get wider as their backups age. Their lengths are powers of two, and they start at
+/// multiples of their length. So a wider window consists of whole earlier windows, and its last
+/// backup has not been deleted.
 fn surplus(times_ms: &[u64], now_ms: u64) -> Vec<u64> {
     let with_next = times_ms.iter().zip(times_ms.iter().skip(1));
     let surplus = with_next.skip(1).filter(|&(time_ms, next_ms)| {

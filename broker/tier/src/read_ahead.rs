@@ -91,8 +91,9 @@ impl Tier {
             .filter(|it| !it.offsets.is_empty())
             .take(width)
             .collect();
-        // If there are more partitions than fit into the window, load only one read of each. As
-        // soon as a read is consumed, the next partitions need its space.
+        // If the window cannot hold all of the reader's partitions, load only one read's worth of
+        // each. Loading more would take space that the partitions still outside the window need
+        // next.
         let depth_max = if positions.len() < width {
             window / positions.len().max(1) as u64
         } else {
@@ -151,7 +152,8 @@ impl Tier {
         join_all(loads).await.into_iter().collect()
     }
 
-    /// Loads the chunk at the start of `range`, and the later ones that fit in it.
+    /// Loads the chunks of an object that lie within the byte range `range`. The first chunk is
+    /// loaded even if it ends beyond the range.
     async fn read_object_ahead(
         &self,
         key: PartitionKey,

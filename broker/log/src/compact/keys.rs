@@ -49,7 +49,8 @@ pub struct KeyMap {
     base: Offset,
     pub(super) end: Offset,
     pub(super) is_full: bool,
-    /// The offset of the last record. A batch of a mirrored topic may end with a gap after it.
+    /// The offset of the last record that was mapped. It need not be just below `end`, because a
+    /// batch of a mirrored topic may end with offsets that have no record.
     pub(super) last_record: Option<Offset>,
 }
 

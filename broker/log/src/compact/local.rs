@@ -65,8 +65,9 @@ impl Log {
         self.compaction.stored.referenced_end
     }
 
-    /// Raises [`Log::referenced_end`] to the leader's, before compacted batches are copied from
-    /// that leader. If the value changes, the next append needs a new [`Log::begin_epoch`].
+    /// Raises [`Log::referenced_end`] to `to`, the leader's value. A follower calls this before it
+    /// copies compacted batches from that leader. If the value changes, the next append needs a new
+    /// [`Log::begin_epoch`].
     pub fn raise_referenced_end(&mut self, to: Offset) {
         if to > self.referenced_end() {
             self.change_compaction().referenced_end = to;
@@ -99,9 +100,9 @@ impl Log {
         };
     }
 
-    /// Lowers a tombstone removal offset that was inherited from one leader to that of the next
-    /// leader, whose log may not be compacted that far. If that changes anything, the next append
-    /// needs a new [`Log::begin_epoch`].
+    /// An empty follower inherits its leader's tombstone removal offset, but the next leader's log
+    /// may not be compacted that far. This lowers the inherited offset to the new leader's. If that
+    /// changes anything, the next append needs a new [`Log::begin_epoch`].
     pub fn lower_inherited_tombstone_removal_offset(&mut self, tombstone_removal_offset: Offset) {
         let first_dirty_offset = tombstone_removal_offset.max(self.end());
         if first_dirty_offset < self.compaction().first_dirty_offset {

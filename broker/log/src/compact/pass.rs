@@ -84,8 +84,9 @@ impl From<LogError> for PassError {
 #[derive(Clone, Debug)]
 struct Input {
     offsets: Range<Offset>,
-    /// The first offset that can be read. It is above `offsets.start` if the segment has damage
-    /// below the log start, because deleted records are never repaired.
+    /// The first offset that can be read. Damage below the log start is never repaired, because
+    /// those records are deleted. If the segment has such damage, this offset is above
+    /// `offsets.start`.
     readable_start: Offset,
     size_bytes: u64,
     /// It is damaged, and is left for the repair.
@@ -397,8 +398,9 @@ impl Work {
         Ok((position, worked(read_bytes, written_bytes)))
     }
 
-    /// Starts the output segment with the damaged bytes. They always come first, because they
-    /// belong to deleted records, which only the first segment has.
+    /// Copies an input segment's damaged bytes to the start of the output segment. No other output
+    /// can precede them: they lie below the log start, so they are at the start of the log's first
+    /// segment.
     fn copy_damage(
         &mut self,
         input: &Input,

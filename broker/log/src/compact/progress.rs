@@ -7,8 +7,8 @@ use crate::config::Now;
 use crate::limits::COMPACTION_PASSES_MAX;
 use crate::planted::{self, Bug};
 
-/// The state of compaction in one replica, or in the tier.
-/// `tombstone_removal_offset <= first_dirty_offset`.
+/// The state of compaction in one replica, or in the tier. `tombstone_removal_offset` never exceeds
+/// `first_dirty_offset`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
     /// Below this offset, each key has at most one record.
@@ -16,9 +16,9 @@ pub struct Progress {
     /// Tombstones below this offset may be removed, because no copy of the partition has held the
     /// values that they delete for the delete retention time.
     pub tombstone_removal_offset: Offset,
-    /// For some of the finished passes, oldest first: the offset of the [last
-    /// record](PassResult::last_record), and the wall-clock time at which the pass ended.
-    /// `tombstone_removal_offset` advances only through these offsets, so a log always keeps its
+    /// A sample of the finished compaction passes, oldest first. Each entry has the offset of the
+    /// pass's [last record](PassResult::last_record), and the wall-clock time at which the pass
+    /// ended. `tombstone_removal_offset` advances only to these offsets, so a log always keeps its
     /// last record and the transaction markers after it.
     pub passes: Vec<(Offset, i64)>,
     /// A lower bound on the offset of the first tombstone. `None` if there is no tombstone below

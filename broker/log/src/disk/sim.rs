@@ -34,8 +34,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tree::Tree;
 
-/// The default capacity of a simulated disk. No simulation can fill it, because the disk's pages
-/// are in memory.
+/// The default capacity of a simulated disk. It is in effect unlimited: the disk's pages are kept
+/// in memory, which would run out first.
 pub const DEFAULT_CAPACITY_BYTES: u64 = 1 << 40;
 
 /// A simulated data directory. Clones share the same disk; `snapshot` and `crash` create

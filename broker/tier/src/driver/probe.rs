@@ -9,12 +9,14 @@ use crate::limits::PROBE_INTERVAL_MS;
 use crate::{Owner, RequestKind, StoreError, TierError, keys};
 
 impl Driver {
-    /// Probes the store and takes ownership of the objects, if that has not succeeded yet or the
-    /// store has since returned a permanent error.
+    /// Checks that the store works. A full probe, which also takes ownership of the cluster's
+    /// objects, runs until it has succeeded once, and again after a permanent error from the store.
     ///
-    /// Otherwise it sends a test request in two cases. One is that a kind of request is failing and
-    /// none has been sent recently; the test detects when the store works again. The other is that
-    /// the store has been silent; the test detects a hang.
+    /// At other times, a single test request is sent in two cases:
+    ///
+    /// - One kind of request is failing, and no request of that kind was sent recently. The test
+    ///   detects when the store works again.
+    /// - The store has sent no response for a while. The test detects a hang.
     pub(super) fn probe(&mut self) {
         let now = self.parts.host.now();
         if self.is_probing || now.monotonic_ms < self.next_probe_at_ms {

@@ -16,8 +16,8 @@ const SEGMENTS_MAX: usize = 64;
 /// The log records append times only once a minute, so the driver notes when it first sees a segment.
 #[derive(Default)]
 pub(super) struct UntieredRecords {
-    /// For each segment that awaits its upload: its first offset, and the bounds of that record's
-    /// append time.
+    /// For each segment that awaits its upload: the offset of its first record, and the earliest
+    /// and latest time at which that record may have been appended.
     segments: VecDeque<(Offset, RangeInclusive<i64>)>,
     /// A deletion of records that has not reached the tier: the new log start, and the wall time at
     /// which it was seen.

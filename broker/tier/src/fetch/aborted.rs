@@ -45,9 +45,10 @@ impl Tier {
                         .to_owned(),
                 });
             };
-            // Apply each abort only to the offsets of the object that lists it. After a loss of
-            // committed records, later offsets may belong to other transactions. Also, a
-            // transaction that an earlier object has as committed may have been aborted since.
+            // Apply an abort only to the offsets of the object whose footer lists it. A loss of
+            // committed records makes the abort unreliable elsewhere: later offsets may have been
+            // reused by other transactions, and an earlier object may hold the same transaction as
+            // committed.
             let aborted = footer
                 .aborted
                 .as_slice()

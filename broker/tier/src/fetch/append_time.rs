@@ -8,9 +8,9 @@ use headwater_record::{Offset, headers};
 use crate::error::TierError;
 use crate::tier::Tier;
 
-/// Maximum number of object footers that are searched for an append time marker. If a partition has
-/// more objects between two markers, it fills an object within seconds, so the object's own append
-/// time is precise enough.
+/// Maximum number of object footers that are searched for an append time marker. Markers are about
+/// a minute apart. If more objects than this lie between two markers, each object was filled within
+/// seconds, so its own append time is precise enough.
 const FOOTERS_MAX: usize = 16;
 
 impl Tier {

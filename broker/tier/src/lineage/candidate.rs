@@ -74,9 +74,9 @@ impl Candidate {
             .is_some_and(|lineage| lineage.parameters.drill)
     }
 
-    /// Whether this cluster was restored from `other`. Older versions wrote no lineage. The only
-    /// evidence of their restores is the hold or the fence with which they protected the objects of
-    /// `other`.
+    /// Whether this cluster was restored from `other`. Older versions did not record a cluster's
+    /// parent. For a restore by such a version, the evidence is the hold or the fence that it
+    /// placed on `other` to keep `other`'s objects from being deleted.
     pub(super) fn descends_from(&self, other: &Candidate) -> bool {
         self.parent() == Some(other.cluster)
             || self
@@ -87,9 +87,9 @@ impl Candidate {
             || other.adopter == Some(self.cluster.to_string())
     }
 
-    /// Whether this cluster has replaced `other`, and `other` has written no snapshot since. It
-    /// counts as a replacement only once it has a snapshot of its own, because until then the
-    /// bucket may have only some of its topics.
+    /// Whether this cluster has replaced `other`, and `other` has written no snapshot since. This
+    /// cluster must also have written a snapshot of its own, because until then the bucket may have
+    /// only some of its topics.
     pub fn succeeds(&self, other: &Candidate) -> bool {
         let seen = self
             .lineage

@@ -15,9 +15,11 @@ pub struct Search {
     /// The id of the cluster being created. A candidate that this cluster itself fenced, in an
     /// earlier attempt to restore, can still be chosen.
     pub new_cluster: Uuid,
-    /// The name of the `Cluster` resource on Kubernetes. The resource keeps its `restoreFrom` after
-    /// a restore, and is used again after the next disaster. So if a name is set,
-    /// `parameters.cluster` also matches that cluster's successors, and `parameters.until_ms`
+    /// The name of the `Cluster` resource on Kubernetes.
+    ///
+    /// The resource's `restoreFrom` setting stays in place after a restore, and applies again after
+    /// the next disaster. That second restore must not return to the old state. So if a name is
+    /// set, `parameters.cluster` also matches that cluster's successors, and `parameters.until_ms`
     /// applies only to the first restore.
     pub name: Option<String>,
     /// Whether the new cluster may start empty if the bucket has no cluster with its name.

@@ -38,8 +38,8 @@ pub(super) struct SurvivingCopies {
     pub(super) revision: Revision,
     /// The partitions with any local copy. Their ends are unknown until the logs are opened.
     pub(super) partitions: BTreeSet<PartitionKey>,
-    /// The copies that had all committed records at `revision`, each with the last leader epoch in
-    /// which its partition lost records.
+    /// The partitions whose local copy had all committed records at `revision`. The value is the
+    /// last leader epoch in which the partition lost records.
     pub(super) complete: BTreeMap<PartitionKey, LeaderEpoch>,
     /// The coordinators whose offsets on this disk are safe to keep: the disk has every record that
     /// was written before their commits.
@@ -165,12 +165,12 @@ impl OffsetPlanner<'_> {
         end.offset <= tier_end
     }
 
-    /// Whether the surviving disk has the partition up to `end`, which a backup recorded at
-    /// `revision`.
+    /// Whether the surviving disk has the partition's records up to `end`, the log end that a
+    /// backup recorded at the metadata revision `revision`.
     ///
-    /// A replica leaves the ISR before any record is committed without it. So a copy that was still
-    /// complete at a later revision than the backup's has those records, unless the partition has
-    /// lost records since.
+    /// A replica leaves the ISR before any record is committed without it. So if the local copy was
+    /// still complete at `revision` or later, it has those records, unless the partition has lost
+    /// records since the backup.
     fn is_on_disk(&self, key: PartitionKey, end: PartitionEnd, revision: Revision) -> bool {
         let loss_epoch = self.copies.complete.get(&key);
         revision <= self.copies.revision
@@ -185,9 +185,10 @@ impl OffsetPlanner<'_> {
         let shows_deletions = |later: Revision| {
             revision <= later && revision.recovery_count() == later.recovery_count()
         };
-        // A topic that the bucket shows as vanished counts as deleted, even if the surviving disk
-        // keeps its copy. Otherwise its missing objects would look like lost output, and move the
-        // groups to an older backup.
+        // A topic has vanished if its objects are gone from the bucket, or if a newer topic has its
+        // name. It counts as deleted, even if the surviving disk keeps its copy. Otherwise its
+        // missing objects would look like lost output, and the groups would resume from an older
+        // backup.
         source
             .vanished_topics
             .iter()
@@ -253,11 +254,11 @@ impl OffsetPlanner<'_> {
     }
 }
 
-/// Returns the end offset of the uploads that were made before the first quorum recovery after
-/// `epoch`.
+/// Returns the offset up to which the partition was uploaded before a quorum recovery happened.
+/// Only recoveries after the leader epoch `epoch` count.
 ///
-/// Later uploads do not prove that a group's output survived. They may hold output that the
-/// recovery has aborted, and later deletions hide which records the recovery has lost.
+/// Uploads after such a recovery do not prove that a group's output survived. They may hold output
+/// that the recovery has aborted, and later deletions hide which records the recovery has lost.
 fn end_before_recovery(manifest: &Manifest, epoch: LeaderEpoch) -> Offset {
     let is_before = |other: LeaderEpoch| {
         other.0 / RECOVERY_LEADER_EPOCH_GAP <= epoch.0 / RECOVERY_LEADER_EPOCH_GAP

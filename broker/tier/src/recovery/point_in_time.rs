@@ -38,9 +38,11 @@ impl Cut {
             self.end.get_or_insert(offset);
             return;
         } else if self.end.is_none() || self.newest_earlier_ms <= Some(timestamp_ms) {
-            // This timestamp is too old to say when its batch was appended. But it continues a
-            // rising series of old timestamps, so a preceding batch that seemed too late may just
-            // have had a wrong clock. Keep all batches so far, and report the uncertainty.
+            // This timestamp is far older than the requested time, so it does not show when its
+            // batch was appended. An earlier batch may have seemed later than the requested time.
+            // But this timestamp continues the rising series from before that batch, so that batch
+            // may just have come from a producer with a wrong clock. Keep all batches so far, and
+            // report the uncertainty.
             self.end = None;
             self.is_uncertain = true;
         }

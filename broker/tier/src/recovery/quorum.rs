@@ -36,8 +36,7 @@ pub struct QuorumRecovery {
     pub image: Image,
     /// The topics that the survivor lacked, or had with older settings.
     pub topics_from_tier: Vec<String>,
-    /// Whether this survivor has been through an earlier recovery, which missed uploads that the
-    /// tier has.
+    /// Whether an earlier recovery of this survivor overlooked uploads that are in the tier.
     pub has_missed_uploads: bool,
     /// The topics that were deleted according to the survivor but are still in the tier, or the
     /// reverse.

@@ -167,9 +167,9 @@ impl SourceMetadata {
         }
     }
 
-    /// Whether the snapshot lacks this topic only because an earlier quorum recovery did not read
-    /// the bucket. The topic cannot have been deleted: the snapshot would list a deleted topic for
-    /// as long as it has objects.
+    /// Whether `topic` is missing from the snapshot only because an earlier quorum recovery did not
+    /// read the bucket. A deletion looks different: the snapshot lists a deleted topic for as long
+    /// as that topic has objects.
     fn was_missed_by_recovery(&self, topic: &Topic) -> bool {
         topic.revision.recovery_count() < self.image.revision().recovery_count()
             && self.image.topic(&topic.name).is_none()

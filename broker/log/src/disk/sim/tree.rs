@@ -22,7 +22,8 @@ struct Change {
     from: Option<DirEntry>,
     /// The entry to create or replace.
     to: Option<DirEntry>,
-    /// The parent directories of `from` and `to`. Each is cleared once it is synced.
+    /// The parent directories of `from` and `to` that have not been synced since this change. An
+    /// entry becomes `None` when its directory is synced.
     unsynced_dirs: [Option<NodeId>; 2],
 }
 
