@@ -45,7 +45,7 @@ impl Lag {
         }
     }
 
-    /// The cells for records, time and trend.
+    /// Renders three table cells: the lag in records, the lag in time, and the trend.
     pub(super) fn cells(&self) -> Markup {
         html! {
             td .number { (self.records.format(count)) }
@@ -55,8 +55,9 @@ impl Lag {
     }
 
     pub(super) fn trend(&self) -> Markup {
-        // A lag shorter than the sampling interval varies between samples only with the timing of
-        // the group's commits. Do not show that as a trend.
+        // If the oldest unread record is younger than the sampling interval, the group keeps up.
+        // Its lag then differs between samples only because of when it commits, so do not show that
+        // difference as a trend.
         let is_short = self.age_ms.is_complete()
             && u128::from(self.age_ms.known) < GROUP_SAMPLE_INTERVAL.as_millis();
         match (self.records.value(), self.growth) {

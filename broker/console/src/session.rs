@@ -44,7 +44,8 @@ impl CookieKey {
         }
     }
 
-    /// The hash is keyed, so a user cannot choose a group name that collides with another.
+    /// Returns a short hash of a group's name, for the session cookie. The hash uses a secret key,
+    /// so a user cannot choose a name that has the same hash as another group.
     fn group_hash(&self, group: &PrincipalName) -> String {
         self.fingerprint(group.as_str().as_bytes())[..GROUP_HASH_CHARS].to_owned()
     }

@@ -7,8 +7,8 @@ use maud::{Markup, html};
 use crate::call::{Call, PAGE_ROWS};
 use crate::layout::{pager, table_frame};
 
-/// A column's heading, as [`crate::layout::table`] takes it, and its name in the field `sort`. The
-/// name is empty if the list cannot be sorted by this column.
+/// A column's heading, in the form that [`crate::layout::table`] takes, and the value of the query
+/// parameter `sort` that selects the column. That value is empty if the column is not sortable.
 pub(super) type Column = (&'static str, &'static str);
 
 pub(super) struct Sort<'a> {

@@ -1,7 +1,8 @@
 //! Unary calls in the Connect protocol: a `POST` of one JSON or protobuf message (ADR 50).
 //!
-//! Each becomes a gRPC call, so that logins, rules, quotas and limits exist once. [`AcceptConnect`]
-//! runs before the login and only frames the body. [`Transcode`] runs after it and converts the messages.
+//! Each Connect call is converted to a gRPC call, so both protocols share the code for logins,
+//! rules, quotas and limits. [`AcceptConnect`] runs before the login, and only adds gRPC's framing
+//! to the body. [`Transcode`] runs after the login, and converts the messages.
 
 mod call;
 mod error;

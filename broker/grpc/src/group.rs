@@ -249,8 +249,8 @@ fn group_to_wire(group: &GroupSummary) -> v1::Group {
     let kind = match group.kind {
         GroupKind::Consumer | GroupKind::Mixed => v1::GroupKind::Consumer,
         GroupKind::Classic => v1::GroupKind::Classic,
-        // The public API's enum has no value for queues. It is already released, so none may be
-        // added (ADR 44).
+        // The API's `GroupKind` has no value for queues. That enum is already released, and a
+        // released enum must not get new values (ADR 44).
         GroupKind::Queue => v1::GroupKind::Unspecified,
     };
     let state = match group.state {

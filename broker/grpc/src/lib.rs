@@ -60,8 +60,9 @@ impl Service {
         principal.expect("every listener authenticates a call before it routes it")
     }
 
-    /// Returns the caller's principal for a call that any broker serves. It ignores the header
-    /// `headwater-direct`, with which a client refuses forwarding.
+    /// Returns the caller's principal, for a call that any broker may serve by forwarding it. A
+    /// client can normally forbid forwarding with the header `headwater-direct`; this ignores the
+    /// header.
     fn proxied_principal<T>(&self, request: &tonic::Request<T>) -> Principal {
         self.principal(request).with_direct(false)
     }

@@ -37,8 +37,9 @@ const PREFIX_BYTES: usize = 5;
 /// Memory of a message's entry in the queue.
 const ENTRY_BYTES: usize = 256;
 
-/// Counts a connection's incomplete messages that hold memory: each has one clone of the `Arc`. The
-/// lock is held while the connection is paused.
+/// Counts the messages of one connection that hold memory but have not fully arrived. Each such
+/// message holds a clone of the `Arc`, so the reference count gives their number. A task holds the
+/// mutex while it pauses the connection.
 pub(super) type PartialMessages = tokio::sync::Mutex<Arc<()>>;
 
 /// While this exists, an incomplete message counts against its connection and its tenant.
@@ -98,8 +99,9 @@ pub(super) fn meter(
 ) -> BodyEnd {
     let (end_sender, end) = oneshot::channel();
     let (sender, items) = mpsc::unbounded_channel();
-    // A produce stream's credit limits the bytes of its unacknowledged batches, but not the fields
-    // around them. So let the queue hold twice the credit.
+    // A produce stream's credit limits the bytes of its unacknowledged batches, but does not count
+    // the other fields of their messages. To leave room for those fields, the queue holds twice the
+    // credit.
     let queue_bytes = 2 * broker.limits().produce_stream_credit_bytes + CALL_UNRESERVED_BYTES;
     let queue = Arc::new(Semaphore::new(queue_bytes));
     let mut reader = Reader {
@@ -132,7 +134,7 @@ pub(super) fn meter(
 
 struct Reader {
     body: Body,
-    /// The rest of the last frame.
+    /// The bytes of the body's latest frame that have not been read yet.
     unread: Bytes,
     broker: Arc<Broker>,
     tenant: Tenant,
@@ -224,8 +226,8 @@ impl Reader {
         if reservation.is_none() && (!is_interleaved || memory.incomplete.is_half_free(tenant)) {
             let _paused = self.connection.status.pause();
             let take = timeout(MEMORY_WAIT_MAX, memory.ingest.take(tenant, bytes));
-            // Stop waiting if the connection closes. Until then, this request's body keeps the
-            // connection's buffers alive.
+            // A waiting request keeps its connection's buffers in memory, through its body. So stop
+            // waiting once the connection has closed.
             let taken = self.connection.closed.run_until_cancelled(take).await;
             reservation = taken.and_then(Result::ok);
         }

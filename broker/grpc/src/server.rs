@@ -65,8 +65,9 @@ pub fn serve(
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let limits = &settings.limits;
-        // The HTTP/2 window can be large. Request bodies are read at once, so only a client that
-        // sends more than its produce credit can fill it; see `request_memory`.
+        // The data in the HTTP/2 window is outside the memory budget. The window can still be
+        // large, because `request_memory` reads request bodies at once. Only a client that exceeds
+        // its produce credit can fill the window.
         let window = u32::try_from(settings.memory.produce_bytes / 4)
             .unwrap_or(u32::MAX)
             .clamp(
@@ -168,9 +169,10 @@ pub fn serve(
                         stopped.clone(),
                     )
             };
-        // A connection keeps a buffer the size of its largest frame, so only a limited number may
-        // send large frames. These channels need no limit of their own, because the connection
-        // limit bounds them.
+        // A connection keeps a buffer the size of its largest frame, so only a limited number of
+        // connections may send large frames. These two channels carry the new connections with
+        // large and with small frames. They can be unbounded, because the number of connections is
+        // limited.
         let (large, large_connections) = unbounded_channel();
         let (small, small_connections) = unbounded_channel();
         let buffers = Arc::new(Semaphore::new(settings.memory.large_frame_connections()));

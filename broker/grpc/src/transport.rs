@@ -31,7 +31,7 @@ static TIMED_METHODS: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
     methods
 });
 
-/// The released unary methods whose latency is not measured.
+/// The unary methods that [`TIMED_METHODS`] leaves out, so their latency is not measured.
 const UNTIMED_METHODS: &[&str] = &[
     "GetQuorum",
     "DrainBroker",

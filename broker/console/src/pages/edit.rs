@@ -43,8 +43,9 @@ fn editable_topic(call: &Call) -> Result<Topic, BrokerError> {
     Ok(topic.clone())
 }
 
-/// Parses the form. It submits every setting, so it would undo a change that was made since it was
-/// opened. It therefore carries the topic's revision, which must still match.
+/// Parses the form. The form submits every setting, so it could undo a change that another user
+/// made after the form was opened. To detect such a change, the form carries the topic's revision,
+/// which must still match.
 fn parse(call: &Call, topic: &Topic) -> Result<TopicChange, BrokerError> {
     if call.required_number::<u64>("revision")? != topic.revision.0 {
         let message = "it has changed since this form was opened; start again from its settings";

@@ -36,8 +36,8 @@ const LOOKUPS_MAX: usize = 8;
 
 pub(super) fn state(group: &GroupSummary) -> Markup {
     match group.state {
-        // Do not call a queue empty. Its gRPC workers are not members, so it may be busy without
-        // any.
+        // A queue's gRPC workers are not group members, so a queue without members may still be
+        // busy. Never show a queue as "empty".
         _ if group.kind == GroupKind::Queue => badge("info", "queue"),
         GroupState::Empty => badge("", "empty"),
         GroupState::Stable => badge("good", "stable"),

@@ -19,7 +19,7 @@ const COMMON: [&str; 4] = [
 ];
 
 /// Rejects a change to a topic that a Kubernetes resource manages. The operator would revert the
-/// change, but could not bring back records that it has deleted by then.
+/// change, but a shorter retention, for example, may have deleted records by then.
 pub(super) fn check_unmanaged(call: &Call, name: &TopicName) -> Result<(), BrokerError> {
     match call.broker().managed_resources().topics.get(name.as_str()) {
         Some(resource) => Err(BrokerError::invalid(

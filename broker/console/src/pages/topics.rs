@@ -1,5 +1,5 @@
-//! The list of topics. Sizes and lag are collected only for the rows that are shown, unless they
-//! determine the order.
+//! The list of topics. It collects sizes and lag only for the rows that are shown. If the list is
+//! sorted by size or lag, it needs that value for every topic.
 
 use std::collections::BTreeMap;
 use std::slice::from_ref;

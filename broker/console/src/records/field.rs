@@ -94,8 +94,8 @@ impl Field {
         self.operator.starts_with(['<', '>'])
     }
 
-    /// Whether the JSON value meets the condition. One without the field never does, whatever the
-    /// operator.
+    /// Whether the JSON value meets the condition. A value that lacks the field never matches,
+    /// whatever the operator.
     pub(super) fn matches(&self, json: &[u8]) -> bool {
         let lacks_value = |finder: &Finder<'_>| {
             finder.find(json).is_none() && memchr::memchr(b'\\', json).is_none()

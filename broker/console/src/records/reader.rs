@@ -23,8 +23,8 @@ use crate::call::{Call, record_link};
 use crate::format::time;
 use crate::text::Preview;
 
-/// Maximum numbers of concurrent searches and live tails for one tenant. A tenant may use three
-/// quarters of a shared pool, so the pools are a third larger than these numbers.
+/// Maximum numbers of concurrent searches and live tails for one tenant. A [`Pool`] lets one tenant
+/// use three quarters of its size, so each pool is created with 4/3 of the number here.
 const SEARCHES_MAX: usize = 2;
 const TAILS_MAX: usize = 8;
 /// A search holds its permit for at most this long, so another waits as long.
@@ -81,8 +81,8 @@ impl Call {
         ))
     }
 
-    /// Returns the tenant whose limits apply. They apply even if the cluster has no principals,
-    /// because they protect the broker's CPU.
+    /// Returns the tenant whose limits on searches and live tails apply. These limits protect the
+    /// broker's CPU, so they apply even if the cluster has no principals.
     fn tenant(&self) -> Tenant {
         self.principal.usage().last().map(|(name, _)| name.clone())
     }

@@ -32,8 +32,8 @@ pub(super) fn decompress(body: &[u8], size: usize) -> Result<Bytes, Status> {
     let mut decoder = MultiGzDecoder::new(body).take(size as u64 + 1);
     let problem = match decoder.read_to_end(&mut output) {
         Ok(length) if length == size => return Ok(output.into()),
-        // A gzip file may consist of several concatenated members, and the final trailer states
-        // only the size of the last one.
+        // The output can exceed the stated size if the body is several gzip streams in a row: the
+        // final trailer states only the size of the last stream.
         Ok(_) => "it is larger than its gzip trailer states; compress it in one piece".to_owned(),
         Err(error) => format!("it is damaged gzip: {error}"),
     };

@@ -71,8 +71,9 @@ pub(super) fn parse(
     Ok(encoded)
 }
 
-/// A visitor that splits a JSON object into its fields, each as the text `"name":value`. If the
-/// flag is set, the message has a field `records`, which is returned separately.
+/// A visitor that splits a JSON object into its fields, each as the text `"name":value`. The `bool`
+/// says whether the message type has a field `records`. If so, the visitor returns that field
+/// separately.
 struct SplitRecords(bool);
 
 impl<'a> Visitor<'a> for SplitRecords {

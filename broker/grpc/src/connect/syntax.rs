@@ -32,7 +32,8 @@ pub(super) fn is_portable(text: &str) -> bool {
     serde_json::from_str::<Decoded>(text).is_ok()
 }
 
-/// Decodes a value without keeping it. Serde's `IgnoredAny` only skips it.
+/// A JSON value that is fully decoded and then discarded. Serde's `IgnoredAny` would skip the value
+/// without decoding it, and so miss the errors that [`is_portable`] looks for.
 struct Decoded;
 
 impl<'a> Deserialize<'a> for Decoded {

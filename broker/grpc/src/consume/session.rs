@@ -11,8 +11,8 @@ use tokio::time::Instant;
 
 use super::open::HEARTBEATS_PER_SESSION;
 
-/// If a timer fires this late, the broker itself has stalled, and may have unread messages from the
-/// client.
+/// If a timer fires this late, the broker itself has stalled. The client may then only seem silent,
+/// because the broker has not read its messages yet.
 const STALL_THRESHOLD: Duration = Duration::from_secs(1);
 
 pub(super) struct Session {

@@ -47,7 +47,8 @@ pub(super) async fn respond(
             Err(error) => fail(index, error),
         }
     }
-    // The sort is stable, so two outcomes of one delivery keep their order.
+    // A request may acknowledge the same delivery twice. The sort is stable, so such entries keep
+    // their order.
     valid.sort_by_key(|it| it.1.partition);
     let (indexes, acknowledgements): (Vec<_>, Vec<_>) = valid.into_iter().unzip();
     let results = broker

@@ -104,8 +104,8 @@ impl Worker {
             error = broker.wait_for_session_end(principal) => return Err(error.into()),
             fetched = broker.fetch_queue(principal, request) => fetched?,
         };
-        // A draining broker returns an empty fetch without waiting. Fail instead, or the worker
-        // would call again in a busy loop.
+        // On a broker that is shutting down, a fetch returns empty without waiting. A worker would
+        // repeat such a fetch in a busy loop, so return an error instead.
         if fetched.partitions.is_empty() && *broker.draining().borrow() {
             return Err(BrokerError::Draining);
         }

@@ -16,7 +16,8 @@ const RECEIPT_BYTES: usize = 1 + 16 + 4 + 8 + 16;
 pub(super) struct Receipt {
     pub(super) partition: PartitionKey,
     pub(super) offset: Offset,
-    /// Random for each fetch, so that a late receipt cannot end a later delivery.
+    /// A random value that identifies the fetch. If the record is delivered again, the new delivery
+    /// has another token, so a late acknowledgement with the old receipt does not affect it.
     pub(super) token: Uuid,
 }
 

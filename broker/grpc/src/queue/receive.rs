@@ -132,7 +132,8 @@ impl WorkerStream {
     async fn serve(self, session: QueueSession, requests: Requests) {
         let broker = &self.worker.broker;
         let mut draining = broker.draining();
-        // Requests come first, so that a fetch uses all credit that has arrived.
+        // Poll the worker's requests first. They grant credit, and the next fetch should use all
+        // credit that has arrived.
         let (result, is_ended_by_worker) = tokio::select! {
             biased;
             result = self.read(requests) => (result, true),
@@ -199,7 +200,8 @@ impl WorkerStream {
         future::pending().await
     }
 
-    /// Fetches once the worker has credit, and the connection has taken the previous message. Cancel safe.
+    /// Waits until the worker has credit and the connection has taken the previous message, and
+    /// then fetches the next deliveries. Cancel safe.
     async fn deliver(&self) -> Result<(), BrokerError> {
         drop(self.credit.subscribe().wait_for(|it| *it > 0).await);
         let Ok(slot) = self.events.reserve().await else {
