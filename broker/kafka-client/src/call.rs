@@ -17,7 +17,8 @@ pub(crate) trait Call: Send + Sync {
     type Response: Send;
     const API: ApiKey;
 
-    /// Returns the versions that can carry the fields that are set.
+    /// Returns the API versions in which this request can be sent. They depend on which of its
+    /// fields are set.
     fn versions(&self) -> RangeInclusive<i16>;
 
     fn to_request(&self) -> Request;
@@ -59,7 +60,7 @@ calls! {
     SaslAuthenticate: SaslAuthenticateRequest, SaslAuthenticateResponse, |_| 1..=2;
     // Versions before 4 cannot turn off the automatic creation of topics.
     Metadata: MetadataRequest, MetadataResponse.throttle_time_ms, |_| 4..=12;
-    // Version 13 replaces names with ids.
+    // From version 13 on, a fetch names its topics by id. Stop at 12 if a topic's id is unknown.
     Fetch: FetchRequest, FetchResponse.throttle_time_ms,
         |it| FETCH_MIN..=if it.topics.iter().any(|it| it.topic_id.is_nil()) { 12 } else { 15 };
     // From version 5 on, a new leader fails instead of returning a stale high watermark.
@@ -69,7 +70,7 @@ calls! {
     ListGroups: ListGroupsRequest, ListGroupsResponse.throttle_time_ms, |_| 1..=5;
     FindCoordinator: FindCoordinatorRequest, FindCoordinatorResponse.throttle_time_ms,
         |it| if it.coordinator_keys.is_empty() { 1..=3 } else { BATCHED_LOOKUP..=4 };
-    // Version 10 replaces names with ids.
+    // Stop at version 9, because version 10 names topics by id instead of by name.
     OffsetFetch: OffsetFetchRequest, OffsetFetchResponse.throttle_time_ms,
         |it| if it.groups.is_empty() { 3..=7 } else { BATCHED_OFFSETS..=9 };
     // Stop at version 5. Up to there, a group that does not use the classic protocol is reported as

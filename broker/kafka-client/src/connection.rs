@@ -102,7 +102,8 @@ impl Connection {
         let exchange = try_join(send(&mut writer, &bytes), receive);
         let ((), frames) = within(REQUEST_TIMEOUT, exchange).await?;
         let responses = headers.iter().zip(frames).map(|(header, frame)| {
-            // A decoded partition takes up to three times its encoded size.
+            // Limit the memory of the decoded lists. A partition's entry takes up to three times as
+            // much memory decoded as encoded.
             let list_bytes_max = bytes_max / calls.len() + 3 * frame.len();
             self.decode::<C>(header, frame, list_bytes_max)
         });

@@ -33,8 +33,8 @@ pub(crate) const PARALLEL_BROKERS_MAX: usize = 4;
 /// Maximum size of a response before the cluster id is checked: API versions, SASL messages and the
 /// broker list.
 pub(crate) const HANDSHAKE_BYTES_MAX: usize = 512 << 10;
-/// Maximum size of a response without records. A partition with three replicas takes 42 bytes of
-/// metadata.
+/// Maximum size of any response that carries no records. For scale, a partition with three replicas
+/// takes 42 bytes in a `Metadata` response.
 pub(crate) const RESPONSE_BYTES_MAX: usize = 16 << 20;
 /// Maximum memory of one call's results, which may come from many responses.
 pub(crate) const RESULT_BYTES_MAX: usize = 128 << 20;

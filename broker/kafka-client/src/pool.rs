@@ -28,8 +28,9 @@ use crate::limits::{
 pub(crate) enum Target {
     Any,
     Broker(NodeId),
-    /// A broker's connections for fetches. They are kept apart, because whenever a fetch uses
-    /// another connection, the mirror must check again that the source's log continues its copy.
+    /// The connections to a broker that carry only fetches. Whenever a fetch arrives on a different
+    /// connection, the mirror must compare its last copied record with the source again. Keeping
+    /// other requests off these connections makes that rare.
     Fetch(NodeId),
 }
 
@@ -41,8 +42,8 @@ pub(crate) struct Pool {
 
 #[derive(Default)]
 struct State {
-    /// The servers from which the other fields were learned. If the properties file names other
-    /// servers, the whole state is reset.
+    /// The bootstrap servers that the properties file named when this state was built. If the file
+    /// later names other servers, the whole state is reset.
     bootstrap_servers: Vec<String>,
     bootstrap_count: usize,
     cluster_id: Option<String>,
@@ -195,8 +196,8 @@ impl Pool {
             .map(|it| self.connect(config, it))
             .collect();
         let mut connection = first_ok(attempts).await.map_err(|errors| {
-            // Sort the errors. The message ends up in a health finding, whose text should stay the
-            // same while the cause does.
+            // This message appears in a health finding, whose text should not change between
+            // attempts that fail for the same reason. So sort the errors.
             let errors: BTreeSet<String> = errors.iter().map(ToString::to_string).collect();
             Unavailable(Vec::from_iter(errors.into_iter().take(3)).join("; "))
         })?;

@@ -30,9 +30,11 @@ pub struct KafkaSource {
 }
 
 impl KafkaSource {
-    /// Creates a client. `file` is read again for each new connection. Every broker must report
-    /// `cluster_id`; without one, all must report the same id as the first. Before a fetch response
-    /// is read, `reserve` is called with twice its length.
+    /// Creates a client. The properties `file` is read again for each new connection.
+    ///
+    /// Every broker must report `cluster_id`. If that is `None`, every broker must report the same
+    /// id as the first broker did. Before the client reads a fetch response, it calls `reserve`
+    /// with twice the response's length.
     pub fn new(file: PathBuf, cluster_id: Option<String>, reserve: Reserve) -> KafkaSource {
         let pool = Pool::new(file, cluster_id);
         KafkaSource { pool, reserve }

@@ -50,8 +50,9 @@ impl Acl {
             (ResourceKind::Cluster, _) => (CLUSTER_NAME.to_owned(), false),
             (_, "") if rule.name.is_empty() => (WILDCARD.to_owned(), false),
             (kind, namespace) => {
-                // Kafka clients cannot name the groups or producers of another namespace. So no
-                // Kafka name is equivalent to an allow rule for them.
+                // Kafka clients can name only the groups and producers of the default namespace. If
+                // an allow rule covers those of another namespace, no Kafka name means the same, so
+                // the rule is listed as `namespace/name`.
                 let is_exact = kind == ResourceKind::Topic
                     || rule.is_deny
                     || ["", default_namespace].contains(&namespace);
@@ -199,8 +200,9 @@ fn parse(caller: &Caller, acl: &AclCreation) -> Result<SecurityChange, Failure> 
         permission_type: acl.permission_type,
     };
     let rule = terms.to_rule().map_err(invalid)?;
-    // `DescribeAcls` prints some allow rules as `namespace/name`, so a user may copy that form. A
-    // deny rule in that form would not match the resources of that namespace, so reject it.
+    // `DescribeAcls` lists some allow rules as `namespace/name`, so a user may write a deny rule in
+    // the same form. Such a rule would not match the namespace's resources, and so would silently
+    // fail to protect them. Reject it.
     let is_qualified = |(prefix, _)| caller.broker.tenants().contains(prefix);
     if rule.is_deny && rule.name.split_once('/').is_some_and(is_qualified) {
         return Err(invalid(

@@ -167,7 +167,8 @@ fn field_code(error: &BrokerError) -> ErrorCode {
         (_, Some("group")) => ErrorCode::InvalidGroupId,
         (_, Some("assignments")) => ErrorCode::InvalidReplicaAssignment,
         (_, Some("topic.partitions")) => ErrorCode::PolicyViolation,
-        // With any other error code, Java's consumer would keep retrying ListOffsets.
+        // Clients may not access `__consumer_offsets`. Report that as a missing permission, because
+        // Java's consumer would keep retrying `ListOffsets` after any other error code.
         (_, Some(offsets_topic::NAME)) => ErrorCode::TopicAuthorizationFailed,
         (_, Some("before_offset")) => ErrorCode::OffsetOutOfRange,
         _ => ErrorCode::InvalidRequest,

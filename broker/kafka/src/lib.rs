@@ -104,8 +104,9 @@ struct Caller {
     watched_transaction: Mutex<Option<TransactionalId>>,
     software: software::Software,
     drain: Arc<drain::Drain>,
-    /// The member that sent the last consumer heartbeat, and the revision of the permissions at
-    /// that time. A member is sent only the part of its assignment that the permissions allow.
+    /// The member that sent this connection's last consumer heartbeat, and the revision of the
+    /// permissions at that time. A member sees only the part of its assignment that the permissions
+    /// allow. So when the revision changes, its assignment may have to be sent again.
     last_heartbeat: Mutex<Option<(MemberId, Revision)>>,
     fetch_session: tokio::sync::Mutex<Option<fetch::FetchSession>>,
     share_session: tokio::sync::Mutex<Option<share::ShareSession>>,

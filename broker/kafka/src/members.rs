@@ -137,8 +137,8 @@ pub(super) fn client(caller: &Caller, header: &RequestHeader, rack: Option<&str>
     }
 }
 
-/// Returns the error's code, or `mismatch` if the group is a queue. Classic members do not expect
-/// the usual code for that, `GROUP_ID_NOT_FOUND`.
+/// Returns the error's code. If the error says that the group is a queue, returns `mismatch`
+/// instead: the usual code would be `GROUP_ID_NOT_FOUND`, which classic members do not expect.
 fn code_or_mismatch(caller: &Caller, error: &BrokerError, mismatch: ErrorCode) -> i16 {
     match (error.reason(), coordinator_code(caller, error)) {
         (Reason::GroupTypeMismatch, _) => mismatch.into(),

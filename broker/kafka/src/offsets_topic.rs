@@ -13,7 +13,8 @@ use super::{Caller, names};
 
 pub(super) const NAME: &str = "__consumer_offsets";
 
-/// Returns the groups topic if the caller may describe it. An ordinary topic of that name hides it.
+/// Returns the internal groups topic if `name` is `__consumer_offsets` and the caller may describe
+/// it. Returns `None` if a user has created an ordinary topic with that name.
 pub(super) fn by_name<'a>(caller: &Caller, image: &'a Image, name: &str) -> Option<&'a Topic> {
     let id = image.groups_topic().filter(|_| name == NAME)?;
     let name = names::from_kafka(caller, image, name).ok()?;

@@ -38,9 +38,9 @@ const RETRYABLE: [ErrorCode; 8] = [
 #[derive(Default)]
 pub(super) struct Pipelines {
     hasher: RandomState,
-    /// The key is a pair of hashes: one of the partition index and the producer, and one of the
-    /// topic. Hashes keep the memory independent of the length of topic names, which the client
-    /// chooses.
+    /// The pipeline of each producer and partition. The key is `(hash of the partition index and
+    /// the producer, hash of the topic)`. The client chooses the topic names, so storing hashes
+    /// keeps long names from taking more memory.
     pipelines: BTreeMap<(u64, u64), Pipeline>,
     /// Number of pipelines whose last batch was rejected.
     rejected_count: usize,
@@ -60,9 +60,10 @@ impl Pipelines {
         let key = self.key(topic, partition, producer);
         let pipeline = self.pipelines.entry(key).or_default();
         let position = pipeline.begin(producer.base_sequence);
-        // A recreated topic has a new id, so the producer's previous batch may still be outstanding
-        // under the old id. Check the pipelines of other topic ids too. A retry needs no such
-        // check, because nothing is outstanding before it.
+        // If the topic was recreated, it has a new id, and the producer's previous batch may still
+        // be outstanding under the old id. So a batch that seems to be the first is also compared
+        // with the producer's pipelines under other topic ids. A resent batch needs no such check,
+        // because no batch is outstanding before it.
         let mut of_any_topic = self.pipelines.range((key.0, 0)..=(key.0, u64::MAX));
         match (position, topic) {
             (PipelinePosition::First, TopicRef::Id(_))

@@ -23,8 +23,9 @@ pub(super) async fn dispatch(
     }
     let responses = &caller.broker.memory().responses;
     let tenant = caller.principal.tenant();
-    // Clients need `Metadata` to move away from a failed broker. So it waits for memory only if it
-    // lists all topics, or if the tenant's unread list responses already exceed their limit.
+    // Clients need `Metadata` responses to move away from a failed broker, so a `Metadata` request
+    // normally does not wait for memory. It waits only if it lists all topics, or if the tenant's
+    // unread list responses already exceed their limit.
     let is_metadata = matches!(request, Request::Metadata(_));
     let memory = if is_list(&request) || (is_metadata && responses.has_list_overdraft(tenant)) {
         responses.take_for_list(tenant).await

@@ -110,8 +110,9 @@ impl Consumer {
         let group = group
             .ok_or_else(|| failure(ErrorCode::InvalidRequest, "group_id is empty; set group.id"))?;
         let group = authorized_group(caller, Action::Read, group)?;
-        // Reject control characters. The lock owners of gRPC clients start with one, and a Kafka
-        // client must not be able to name them.
+        // A member id also names the owner of record locks. For gRPC workers, the broker makes up
+        // ids that start with a control character. Reject such characters here, so that a Kafka
+        // client cannot pose as a gRPC worker.
         let member =
             member.filter(|it| it.len() <= MEMBER_ID_BYTES_MAX && !it.contains(char::is_control));
         let member = member

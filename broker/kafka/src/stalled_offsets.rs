@@ -28,9 +28,10 @@ const FAILOVER_WAIT_MAX: Duration = Duration::from_secs(5);
 const FAILOVER_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 impl Caller {
-    /// Returns the transactional id if this client can stall as the module describes, and may
-    /// describe the id. A proxied client cannot stall, because its only broker never leaves the
-    /// Metadata response.
+    /// Returns the transactional id if this client could get stuck waiting for a former group
+    /// coordinator, and has permission to describe the id. Only librdkafka gets stuck, and only
+    /// when its coordinator leaves the `Metadata` response. That never happens to a proxied client,
+    /// which sees a single broker.
     fn id_to_check(&self, name: &str) -> Option<TransactionalId> {
         if self.software != Software::Librdkafka || self.is_proxied() {
             return None;
@@ -48,9 +49,12 @@ impl Caller {
         }
     }
 
-    /// Delays the response to a lookup of a transaction's coordinator. The client then connects to
-    /// that coordinator late enough for librdkafka to treat the new connection as a wake-up. Waking
-    /// it by closing this connection could leave it with no connection for its next lookup.
+    /// Delays the `FindCoordinator` response for a transaction that is waiting to commit offsets.
+    ///
+    /// librdkafka looks for its group's new coordinator when a connection opens, but not within a
+    /// second of its last lookup. After the delay, its connection to the transaction's coordinator
+    /// opens late enough to have that effect. Closing this connection would work too, but could
+    /// leave librdkafka without any connection for the lookup.
     pub(super) async fn delay_coordinator_lookup(&self, name: &str) {
         let Some(id) = self.id_to_check(name) else {
             return;

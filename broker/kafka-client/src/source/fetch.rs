@@ -70,8 +70,9 @@ async fn try_fetch(
 ) -> Result<Option<FetchResponse>, SourceError> {
     let target = Target::Fetch(leader);
     let encoded = to_wire(request);
-    // Allow a quarter more than requested for the list of aborted transactions. Each entry has 17
-    // bytes, and its batch at least 68.
+    // A response also lists aborted transactions, which `max_bytes` does not count. An entry of
+    // that list takes 17 bytes, and stands for a batch of at least 68 bytes. So accept a response
+    // that is a quarter larger than requested.
     let bytes_max = (encoded.max_bytes.unsigned_abs() as usize / 4 * 5).max(BATCH_BYTES_MAX);
     let (mut connection, was_idle) = pool.acquire(target).await?;
     let mut result = connection.fetch(&encoded, bytes_max, reserve).await;

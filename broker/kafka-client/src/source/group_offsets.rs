@@ -17,7 +17,8 @@ use crate::pool::{Pool, Target};
 
 const API: ApiKey = ApiKey::OffsetFetch;
 
-/// Kafka before 2.5 cannot report pending offsets, so `requires_stable` has no effect there.
+/// Returns each group's committed offsets. With `requires_stable`, a group fails if it has offsets
+/// in an open transaction. Kafka before 2.5 cannot report such offsets, and ignores the flag.
 pub(super) async fn fetch(
     pool: &Pool,
     groups: &[String],

@@ -71,8 +71,9 @@ pub(super) async fn topics(pool: &Pool, groups: &[String]) -> Result<Vec<Topics>
         .collect()
 }
 
-/// Returns the topics of groups that have the same coordinator. The classic and the consumer
-/// protocol each need their own describe request, which reports the other's groups as unknown.
+/// Returns the topics of groups that have the same coordinator. This takes up to two describe
+/// requests: `ConsumerGroupDescribe` knows only the groups of the consumer protocol, and
+/// `DescribeGroups` only the classic groups.
 async fn topics_at(
     pool: &Pool,
     target: Target,

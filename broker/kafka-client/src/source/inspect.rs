@@ -91,8 +91,8 @@ impl Inspector<'_> {
         Ok(sizes)
     }
 
-    /// Returns a timestamp for each topic that has an open transaction: that of the last write by
-    /// the producer whose transaction has been idle longest.
+    /// Returns, for each topic, the time since which its longest-idle open transaction has written
+    /// nothing. The time is `None` if the topic has no open transaction.
     pub async fn open_transactions(
         self,
         leader: NodeId,

@@ -39,8 +39,8 @@ pub(super) async fn metadata(pool: &Pool) -> Result<SourceMetadata, SourceError>
     })
 }
 
-/// Returns `None` for a topic with an error, and for one with a gap in its partition indexes, whose
-/// partition count would be wrong.
+/// Converts a topic's metadata. Returns `None` if the topic has an error. Also returns `None` if
+/// its partition indexes have a gap, as in 0, 1, 3, because the partition count would be wrong.
 fn topic(mut topic: MetadataResponseTopic) -> Option<(String, SourceTopic)> {
     if topic.error_code != 0 || topic.partitions.is_empty() {
         return None;

@@ -153,7 +153,8 @@ impl Session {
     }
 }
 
-/// Partition 7 is omitted, 8 is out of range and 9 has no log start. The others return their index.
+/// Builds a fetch response. Partition 7 is omitted, 8 is out of range and 9 has no log start. In
+/// place of records, each partition has one byte: its index.
 fn fetched(request: FetchRequest) -> FetchResponse {
     use fetch::*;
     assert_eq!((request.isolation_level, request.replica_id), (1, -1));

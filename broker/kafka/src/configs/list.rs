@@ -9,8 +9,8 @@ use super::{BROKER, GROUP, LOGGER, TOPIC, check_type};
 use crate::error::to_failure;
 use crate::{Caller, names};
 
-/// The first version that can list resource types other than client metrics subscriptions, of which
-/// Headwater has none.
+/// The first version of `ListConfigResources` that can list any resource type. Version 0 lists only
+/// client metrics subscriptions, and Headwater has none of those.
 const TYPES_SINCE: i16 = 1;
 
 pub(crate) fn list(

@@ -39,8 +39,8 @@ struct Run {
 }
 
 impl Run {
-    /// Whether this remembered run of fillers may no longer be valid. After an election, or at
-    /// another isolation level, the same offsets can have records.
+    /// Whether this remembered run of fillers may no longer be valid. Offsets that held only
+    /// fillers can hold records after a leader election, or when read at another isolation level.
     fn is_outdated(&self, fetched: &FetchedPartition) -> bool {
         let view = |bounds: Bounds| (bounds.leader_epoch, bounds.isolation);
         match &fetched.result {
@@ -145,12 +145,12 @@ impl FillerRuns {
         }
     }
 
-    /// Gives a partition that had only fillers an empty batch at their last offset, to advance the
-    /// consumer.
+    /// If a partition's read found only fillers, adds an empty batch at their last offset, which
+    /// moves the consumer's position past them.
     ///
-    /// Such a batch makes the Java client's `poll` return no records, which applications take for
-    /// the end of the partition. So it is sent only if the run does reach the end, or if the
-    /// connection may forget the run.
+    /// An empty batch makes the Java client's `poll` return no records, and applications take that
+    /// for the end of the partition. So the batch is sent only if the fillers do reach the end, or
+    /// if the connection has more than [`RUNS_MAX`] runs of fillers and may forget this one.
     pub(super) fn add_empty_batches(
         &self,
         starts: &[Option<ReadStart>],

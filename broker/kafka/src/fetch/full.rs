@@ -29,7 +29,8 @@ const READ_COMMITTED: i8 = 1;
 pub(super) const TOPIC_IDS_SINCE: i16 = 13;
 const LEADER_HINTS_SINCE: i16 = 16;
 
-/// A fetch may spend this long on reading past fillers, even if its wait is shorter.
+/// A fetch may spend this long on skipping fillers (batches that cover offsets without records),
+/// even if the client asked for a shorter wait.
 const SKIP_TIME_MIN: Duration = Duration::from_millis(500);
 
 /// The results of a request's partitions, in request order.

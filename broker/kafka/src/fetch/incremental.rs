@@ -39,8 +39,9 @@ impl FetchSession {
         version: i16,
         request: &FetchRequest,
     ) -> Option<FetchSession> {
-        // Older versions get no fetch session. Within a session, they might never get past the
-        // fillers at the end of a partition.
+        // A partition can end with fillers: batches that cover offsets without records. Older
+        // versions cannot be sent the empty batch that moves a consumer past them, and in a fetch
+        // session they might never get past. So those versions get no session.
         if version < EMPTY_BATCH_ALONE_SINCE
             || full::partition_count(request) < FETCH_SESSION_PARTITIONS_MIN
         {

@@ -63,7 +63,7 @@ async fn try_fetch(caller: &Caller, request: ShareFetchRequest) -> Result<HeldRe
         sleep(wait(&request).min(FAILURE_DELAY_MAX)).await;
         return Err(failure);
     }
-    // Read while the acknowledgements are being committed.
+    // Commit the acknowledgements and acquire new records concurrently.
     let (acknowledged, mut results) = futures::join!(
         acknowledge::apply(caller, &session.consumer, acknowledgements(&request)),
         acquire(caller, session, &request),

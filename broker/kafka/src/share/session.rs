@@ -32,8 +32,8 @@ pub(crate) struct ShareSession {
 }
 
 impl ShareSession {
-    /// Opens a session in place of the connection's previous one. If both belong to the same
-    /// consumer, it keeps its record locks, as in Kafka.
+    /// Opens a session in place of the connection's previous session. If both sessions belong to
+    /// the same consumer, the new one takes over the record locks, as in Kafka.
     pub(super) fn open<'a>(
         caller: &Caller,
         slot: &'a mut Option<ShareSession>,
