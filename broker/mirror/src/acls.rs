@@ -216,8 +216,8 @@ fn reject_excess(results: &mut [Result<PrincipalRule, String>]) {
     }
 }
 
-/// Whether the ACL could deny an action that Headwater has. A deny ACL for an operation that
-/// Headwater lacks, such as `TWO_PHASE_COMMIT`, cannot.
+/// Whether the ACL could deny an action that exists in Headwater. The result is `false` for a deny
+/// ACL on an operation that only Kafka has, such as `TWO_PHASE_COMMIT`.
 fn may_deny(acl: &SourceAcl) -> bool {
     acl.permission_type != ALLOW && Action::VALUES.iter().any(|it| acl.operation <= *it as i8)
 }

@@ -1,7 +1,9 @@
-//! Copies topics, settings, group offsets and ACLs. It runs on the quorum's leader.
+//! A mirror's controller copies topics, settings, group offsets and ACLs. It runs on the quorum's
+//! leader.
 //!
-//! A former leader may keep running it for a moment. That is safe: each command names the revision
-//! that it expects, and each offset commit carries a serial, so outdated ones have no effect.
+//! A former leader may keep running its controller for a moment. That is safe, because its outdated
+//! changes have no effect: each metadata command names the revision that it expects, and each
+//! offset commit carries a serial number that orders it.
 
 mod adoption;
 mod checkpoint;

@@ -16,8 +16,9 @@ use crate::error::MirrorError;
 use crate::limits::{BATCH_BYTES_MAX, DECODED_BYTES_MAX, GAP_OFFSETS_MAX};
 use crate::source::Fetched;
 
-/// Returns the batches below the last stable offset in a response to a fetch at `from`. Each comes
-/// with a flag that says whether it has committed records. The caller must stop at the first error.
+/// `fetched` is the response to a fetch at `from`. Returns its batches below the last stable
+/// offset, each with a flag that says whether the batch has committed records. The caller must stop
+/// at the first error.
 pub(crate) fn stable_batches(
     fetched: &Fetched,
     from: Offset,
@@ -141,8 +142,9 @@ impl Converted {
 }
 
 fn copy_from(batch: &SourceBatch, start: Offset) -> Result<Vec<Batch>, RecordError> {
-    // Drop the producer id. Both clusters assign these ids from about 0, so a local producer could
-    // get the same one. Once the topic is writable, its batches would be mistaken for retries.
+    // Drop the producer id. Both clusters count producer ids from about 0, so a local producer
+    // could get the same id. Once the topic is writable, that producer's batches would be mistaken
+    // for retries of the copied ones.
     let producer = Some(batch.producer).filter(|it| it.id >= 0);
     let copy = batch.to_batch(planted::substitute(
         Bug::MirrorKeepsProducer,

@@ -95,8 +95,8 @@ impl Fetcher<'_> {
             ),
             Event::Metadata(result) => {
                 self.metadata_at_ms = Some(now_ms);
-                // After a failed refresh, keep the last good metadata. Its leaders may still
-                // respond, and a fetch from one that does not reports its own error.
+                // After a failed refresh, keep the last good metadata, because the leaders that it
+                // names may still respond. If a leader is gone, the fetch from it reports an error.
                 if result.is_ok() || !matches!(self.metadata, Some(Ok(_))) {
                     self.metadata = Some(result);
                 }
@@ -111,8 +111,9 @@ impl Fetcher<'_> {
                 assert!(was_busy, "a fetch has ended that never started");
                 self.state.lock().fetched_bytes += round.fetched_bytes;
                 if let Some(rate) = self.mirror.config.bytes_per_second_max {
-                    // Let the limiter catch up on up to one second of unused allowance. Otherwise
-                    // the time spent on each fetch would keep the rate below the limit.
+                    // Count this fetch's bytes from when the previous throttle ended, but from at
+                    // most one second ago. Counting from now would add each fetch's own duration to
+                    // the delay, and keep the rate below the limit.
                     let since_us = self
                         .throttled_until_us
                         .max(now_ms.saturating_sub(1_000) * 1_000);
@@ -222,7 +223,8 @@ impl Fetcher<'_> {
         self.refresh_metadata(now);
     }
 
-    /// Applies the topic's state to a copy. Returns `false` if the copy has ended.
+    /// Updates `copy` from its topic's current metadata. Returns `false` if the partition must no
+    /// longer be copied.
     fn configure(&self, copy: &mut PartitionCopy) -> bool {
         let topic = self.image.topic_by_id(TopicId(copy.key.topic));
         let Some((topic, link)) =

@@ -33,8 +33,9 @@ pub const TRUNCATION_GRACE_MS: u64 = 60_000;
 /// How long a health finding reports that the source deleted records before they were copied.
 pub const MISSED_FINDING_MS: u64 = 24 * 3_600_000;
 
-/// A checkpoint fails after this long if it waits for a partition that is not being copied. It also
-/// bounds the time between two polls of a waiting checkpoint.
+/// A checkpoint waits for records to be copied. If it has waited this long, and a partition that it
+/// waits for is not being copied, it fails. This is also the longest time between two checks during
+/// that wait.
 pub const CHECKPOINT_IDLE_MS_MAX: u64 = 5_000;
 /// Least time between two updates of the checkpoint time in the metadata. Each change of the
 /// metadata is sent to every broker and to the bucket.
@@ -63,8 +64,8 @@ pub const VERIFIED_KEYS_MAX: usize = 1 << 18;
 pub const MESSAGES_MAX: usize = 100;
 /// Least time between a fetcher's requests for the source's leaders.
 pub const METADATA_INTERVAL_MS_MIN: u64 = 500;
-/// Maximum number of partitions that search the local log for its last record at the same time, to
-/// compare it with the source. Each holds one batch in memory.
+/// Before copying starts, a partition searches its local log for the last record, to compare that
+/// with the source. At most this many searches run at once, because each holds a batch in memory.
 pub const CONCURRENT_STARTS_MAX: usize = 8;
 /// Maximum number of record digests that `verify` buffers for the source, and for the copy. Each
 /// takes 48 bytes.

@@ -66,8 +66,8 @@ impl Mirrors {
 
     /// Runs one mirror's tasks until the mirror is deleted.
     async fn run_mirror(&self, host: &dyn Host, first: Arc<Mirror>, state: Arc<SharedState>) {
-        // Returns the mirror's current definition. The tasks restart whenever the definition
-        // changes, so it omits the checkpoint time, which changes regularly.
+        // Returns the mirror's current definition, without its checkpoint time. The tasks restart
+        // whenever this result changes, and each new checkpoint time would otherwise restart them.
         let current = || {
             let image = host.image();
             let mirror = image

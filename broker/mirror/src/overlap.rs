@@ -1,5 +1,6 @@
-//! The overlap check: before a copy continues, its last record must still be the source's record at
-//! that offset, and the source must have no further record below the copy's end.
+//! The overlap check, which runs before copying continues. It confirms two things: the source still
+//! has the last copied record at the same offset, and the source has no record between that offset
+//! and the end of the local log.
 
 use std::ops::Range;
 

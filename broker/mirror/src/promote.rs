@@ -220,9 +220,12 @@ impl Promotion {
             .await
     }
 
-    /// Copies the groups' final offsets. A commit with a lower serial never overwrites one with a
-    /// higher serial. These use the image's revision, which is at least that of the pause, so a
-    /// late periodic checkpoint cannot overwrite them.
+    /// Copies the groups' final offsets.
+    ///
+    /// A periodic checkpoint that began before the topics were paused may still commit older
+    /// offsets. It cannot overwrite the final ones: each commit carries the revision of its
+    /// metadata image as a serial, a lower serial never overwrites a higher one, and `image`
+    /// already has the pause.
     async fn copy_last_offsets(
         &mut self,
         context: Context<'_>,
@@ -256,8 +259,9 @@ fn unpromoted<'a>(image: &'a Image, ids: &[TopicId]) -> Vec<Linked<'a>> {
         .collect()
 }
 
-/// Waits until the leaders of the read-only topics among `ids` have stopped appending and committed
-/// their logs. Returns their reports, and the image under which they have stopped.
+/// Waits until the leaders of the read-only topics among `ids` have stopped appending, and have
+/// committed their whole logs. Returns the metadata image against which that was confirmed, and the
+/// leaders' reports.
 pub(crate) async fn wait_until_stopped(
     host: &dyn Host,
     mirror: &Mirror,

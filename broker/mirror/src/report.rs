@@ -31,8 +31,9 @@ pub struct LeaderState {
     pub log_start: Offset,
     pub last_stable_offset: Offset,
     pub log_end: Offset,
-    /// Set while the topic is read-only and not even a mirror may append. It holds the topic's
-    /// revision, which shows that the leader has applied the change that stopped the appends.
+    /// The topic's revision as this leader knows it. It is set only while the topic accepts no
+    /// appends, not even from a mirror. A caller compares it with the metadata, to confirm that the
+    /// leader has applied the change that stopped the appends.
     pub stopped_revision: Option<Revision>,
 }
 

@@ -65,7 +65,8 @@ pub type Memory = std::sync::Arc<dyn Send + Sync>;
 
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum SourceError {
-    /// The configuration, the connection, the login or the cluster id is at fault.
+    /// The source cannot be used: the configuration is invalid, the connection or the login has
+    /// failed, or the source reports the wrong cluster id.
     #[error("{0}")]
     Unavailable(String),
     /// The login lacks a permission.

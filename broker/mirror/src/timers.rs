@@ -12,8 +12,8 @@ pub struct Timers {
     /// An open transaction delays a checkpoint, so this exceeds Kafka's default transaction timeout
     /// of one minute.
     pub checkpoint_wait_ms_max: u64,
-    /// An error becomes a finding only after this long, so that an election or a restart causes
-    /// none.
+    /// An error is reported as a health finding only once it has lasted this long. The brief errors
+    /// during an election or a restart thus raise no finding.
     pub error_grace_ms: u64,
     /// A planned promotion requires that the source's end offsets stay unchanged for this long.
     pub quiet_ms: u64,

@@ -29,8 +29,8 @@ pub struct Verification {
     pub difference: Option<(Offset, String)>,
 }
 
-/// Verifies a partition of the topic that has this name at the source. A promoted topic is compared
-/// up to its promotion.
+/// Compares one partition with its source. `name` is the mirror's name, and `topic` is the topic's
+/// name at the source. A promoted topic is compared only up to the offset at which it was promoted.
 pub async fn verify(
     host: &dyn Host,
     name: &str,

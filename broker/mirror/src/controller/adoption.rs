@@ -68,9 +68,9 @@ impl Adoptions {
                 }
             }
         }
-        // Report even a topic that was just adopted as pending, until the next round. Other brokers
-        // learn of its link to the mirror a little later, and would meanwhile show it as neither
-        // pending nor mirrored.
+        // Other brokers learn of an adoption a little later than this one. Until then, they would
+        // show the topic as neither pending nor mirrored. So a topic that was just adopted is still
+        // reported as pending, until the next round.
         notes.ignored = self.pending(&candidates);
         Ok(notes)
     }
@@ -148,8 +148,8 @@ async fn link(
     let topic = image
         .topic_by_id(id)
         .ok_or(Rejected::TopicNotFound { id })?;
-    // Partitions may have been added during the wait. The command that links the topic detects only
-    // changes from now on, so check the partition count again.
+    // Partitions may have been added during the wait, so check the partition count again. The
+    // command that links the topic to the mirror detects only changes made after this point.
     check_partition_count(topic, candidate)?;
     let settings = source
         .topic_settings(&[candidate.name.to_owned()])

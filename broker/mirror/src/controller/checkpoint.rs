@@ -97,8 +97,9 @@ impl Checkpoints {
         })
     }
 
-    /// Returns the topics that this checkpoint includes. It leaves out those still in their first
-    /// copy, because waiting for their history would delay the offsets of all others.
+    /// Returns the topics that this checkpoint includes. It leaves out each topic whose existing
+    /// records are still being copied for the first time. Waiting for such a topic would delay the
+    /// offsets of all other topics.
     async fn without_first_copies(
         &mut self,
         context: Context<'_>,
@@ -117,8 +118,9 @@ impl Checkpoints {
         }
         let leaders = leaders(context.host.reports(&context.mirror.name, &new).await);
         for topic in new {
-            // A topic's first copy is complete once it reaches the source's end as first seen. Keep
-            // that end, unless the source has since been truncated below it.
+            // The first copy is complete once it reaches the end offset that the source had when
+            // the partition was first seen. Keep that earlier end as the goal, unless the source's
+            // end is now lower because of a truncation.
             let first_ends = of_topic(ends, topic)
                 .map(|(key, end)| (*key, *earlier.get(key).unwrap_or(end).min(end)));
             self.first_ends.extend(first_ends);
@@ -188,8 +190,8 @@ async fn wait_for_records(
     }
 }
 
-/// Stores a completed checkpoint in the metadata. To keep metadata changes rare, a stored time is
-/// updated only once it has become old.
+/// Stores the time of a completed checkpoint in the metadata. To keep metadata changes rare, it
+/// replaces a stored time only if that time is old enough.
 async fn record(
     Context { host, mirror, .. }: Context<'_>,
     topics: &[TopicId],
@@ -199,9 +201,9 @@ async fn record(
     links::edit(host, mirror, topics, |topic, link| {
         link.phase = link.phase.after_checkpoint();
         let is_old = |retention_ms| time_ms.abs_diff(link.complete_time_ms) > retention_ms / 4;
-        // The source may have removed a tombstone before it was copied, and catching up does not
-        // bring that back. In that case keep the old time, so that the topic still has to be
-        // verified against the source.
+        // A topic needs a verification if the source may have removed a tombstone before it was
+        // copied. Catching up does not bring that tombstone back. The need is derived from
+        // `complete_time_ms`, so do not advance that time for such a topic.
         if links::delete_retention_ms(topic).is_some_and(is_old)
             && !links::needs_verification((topic, link), now_ms)
         {

@@ -55,8 +55,8 @@ pub(super) struct PartitionCopy {
     source_start: Offset,
     /// Monotonic time since which the source has lacked records that were already copied from it.
     short_since_ms: Option<u64>,
-    /// The high watermark of the source that the copy is working towards. `None` once it has caught
-    /// up.
+    /// The source's high watermark that the copy is trying to reach. `None` once the copy has
+    /// caught up.
     target: Option<Target>,
     /// If an open transaction at the source keeps the copy from reaching `target` for this long, an
     /// error is reported.

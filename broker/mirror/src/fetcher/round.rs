@@ -32,9 +32,9 @@ impl Round {
             partitions: positions.collect(),
             wait_ms_max: FETCH_WAIT_MS_MAX,
             bytes_max,
-            // Limit each partition to a share of the response, so that the others get records too.
-            // A partition that is only comparing its last record with the source may need just one
-            // batch anyway.
+            // Limit each partition to a share of the response, so that one partition with a backlog
+            // cannot fill it. The limit also saves bytes for a partition that is only comparing its
+            // last record with the source, which may need just one batch.
             partition_bytes_max: bytes_max / self.copies.len().clamp(1, 4),
         };
         // The response is matched with the copies by position.

@@ -47,8 +47,9 @@ impl<'a> Checks<'a> {
         })
     }
 
-    /// Adds a blocker for each selected topic that this promotion would silently leave behind: one
-    /// that has no link, or was linked after the promotion began.
+    /// Adds a blocker for each topic that matches `patterns`, but that this promotion would
+    /// silently leave out. Such a topic is either not mirrored yet, or has been mirrored only since
+    /// the promotion began.
     pub(super) fn check_all_linked(&mut self, patterns: &[String]) {
         let image = self.context.host.image();
         let mut ids = links::ids(self.topics);
