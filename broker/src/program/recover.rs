@@ -42,7 +42,8 @@ pub struct Plan {
     pub brokers_given_up: Vec<u32>,
     /// Term of the last metadata entry on this disk.
     pub term: u64,
-    /// The index of that metadata entry. Later changes are lost unless the tier has them.
+    /// Index of the last metadata entry on this disk. Later changes are lost unless the tier has
+    /// them.
     pub index: u64,
     /// False if this broker is already the only one.
     pub is_needed: bool,

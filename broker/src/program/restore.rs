@@ -87,9 +87,9 @@ pub struct RestoreOptions {
 /// The locked, empty data directory of a running broker, which the operator has asked to restore.
 pub struct ManagedTarget {
     pub(super) disk: Arc<dyn Disk>,
-    /// The criteria for choosing the cluster to restore. The operator keeps the new cluster's id
-    /// between attempts, so a retry recognises the fence or the holds that an earlier attempt
-    /// wrote.
+    /// The criteria for choosing the cluster to restore. The Kubernetes operator uses the same id
+    /// for the new cluster in every attempt. A retry can thus recognise a fence or a hold (the
+    /// objects that protect the old cluster's data) as written by an earlier attempt.
     pub(super) search: Search,
 }
 

@@ -76,9 +76,9 @@ impl Broker {
     ) -> Result<Topic, BrokerError> {
         let name = self.topic_name("topic.name", &plan.name)?;
         self.authorize(principal, Action::Create, Resource::Topic(&name))?;
-        // Kafka clients write a namespace as a prefix, as in `shop.orders`. If this topic's Kafka
-        // name looks like one of a tenant's, the caller must also be allowed to create that
-        // tenant's topic.
+        // Kafka clients write topic `orders` of namespace `shop` as `shop.orders`. A topic that is
+        // named `shop.orders` in the default namespace would take that Kafka name. So if `shop` is
+        // a tenant, the caller must also be allowed to create `shop/orders`.
         let owned = name.colliding_name(self.default_namespace());
         if let Some(owned) = owned.filter(|it| {
             self.tenants().contains(it.namespace()) && self.image().topic(&name).is_none()

@@ -151,9 +151,9 @@ impl Broker {
         else {
             return Err(TransactionError::Unavailable);
         };
-        // If the replica skipped the marker, nothing was replicated, so nothing proves that this
-        // broker still leads. Even a valid lease does not (ADR 37). Confirm the leader epoch with
-        // the quorum.
+        // A read-only partition's leader may skip the marker instead of writing it. Then nothing
+        // was replicated, so no follower has confirmed that this broker still leads. A valid lease
+        // is no proof of that either (ADR 37). So confirm the leader epoch with the quorum.
         let is_confirmed = skipped_in.is_none()
             || (Box::pin(self.metadata.confirm_image_shared()).await
                 && self.image().partition(key).map(|it| it.leader_epoch) == skipped_in);

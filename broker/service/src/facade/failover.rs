@@ -35,7 +35,7 @@ impl FailoverWait<'_> {
 }
 
 impl Broker {
-    /// Waits until the image has all changes that any broker has acknowledged.
+    /// Waits until this broker's metadata image has every change that any broker has acknowledged.
     pub(super) async fn confirm_image(&self) -> Result<(), BrokerError> {
         let is_confirmed = self.metadata.confirm_image_shared().await;
         is_confirmed.then_some(()).ok_or(BrokerError::NoQuorum)

@@ -187,8 +187,8 @@ impl Broker {
         }
         let (mut visible, mut after) = (Vec::new(), after.cloned());
         loop {
-            // Request large pages even for a small `max`. Otherwise it would take many rounds to
-            // get past the groups of other tenants.
+            // The groups that the caller may not see are filtered out afterwards, and other tenants
+            // may have many. So request large pages even if `max` is small, to need few rounds.
             let wanted = max.max(LIST_PAGE_SIZE_MAX);
             let groups = self
                 .all_groups(principal, namespace, after.as_ref(), wanted)

@@ -155,8 +155,8 @@ impl Search {
         Offset::new(self.end.get().saturating_sub(offsets)).max(self.log_start)
     }
 
-    /// Counts the records of the batches read at `from`. If the search ends inside a filtered
-    /// batch, returns that batch for [`Search::finish_in`].
+    /// Counts the records of the batches read at `from`. If the search ends inside a batch from
+    /// which compaction has removed records, returns that batch for [`Search::finish_in`].
     fn count(&mut self, from: Offset, slice: &ReadSlice) -> Option<Bytes> {
         if slice.next_offset < self.end {
             let unread = self.end.since(slice.next_offset);

@@ -242,16 +242,17 @@ impl Broker {
         .await
     }
 
-    /// Authorises the caller, and catches up with the quorum. The caller may have sent its previous
-    /// change to another broker.
+    /// Authorises the caller, and brings this broker's metadata up to date. The caller may have
+    /// made its previous change through another broker, and this change must see it.
     async fn authorize_mirror_change(&self, principal: &Principal) -> Result<(), BrokerError> {
         self.authorize(principal, Action::Alter, Resource::Cluster)?;
         self.catch_up().await;
         Ok(())
     }
 
-    /// Rules that a mirror has copied stay in force once logins are required. So an anonymous
-    /// caller must not configure a mirror that copies ACLs.
+    /// Authorises a change of a mirror's configuration. An anonymous caller may not make a mirror
+    /// copy ACLs, because the copied rules would stay in force after the cluster starts to require
+    /// logins.
     async fn authorize_mirror_config(
         &self,
         principal: &Principal,

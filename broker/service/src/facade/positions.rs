@@ -83,9 +83,9 @@ impl Broker {
         Ok(())
     }
 
-    /// Runs a lookup on a blocking thread, and passes it the memory that it may use for
-    /// decompression. That is enough for any batch that has passed validation. Because it is so
-    /// much, only one lookup runs at a time.
+    /// Runs a timestamp lookup on a blocking thread, and passes it the number of bytes that it may
+    /// use for decompression. That number must cover any batch that has passed validation, so it is
+    /// large. Therefore only one lookup runs at a time.
     pub(super) fn run_time_lookup<T, F>(
         &self,
         lookup: F,

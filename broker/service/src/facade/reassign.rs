@@ -131,9 +131,9 @@ impl Broker {
         Ok(partitions.iter().map(outcome).collect())
     }
 
-    /// For an unclean election, asks the live brokers for their copies of each partition's log.
-    /// Elects the broker with the best copy, if that is not the one that the metadata alone would
-    /// choose.
+    /// Prepares an unclean election. The metadata alone would choose a candidate without looking at
+    /// its log. So this asks the live brokers to describe their copies of each partition's log. If
+    /// another broker has a better copy than the candidate, this elects that broker.
     async fn elect_better_copies(
         &self,
         image: &Image,

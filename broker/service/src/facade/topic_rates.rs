@@ -85,8 +85,9 @@ impl Broker {
             let is_new = image
                 .topic_by_id(id)
                 .is_some_and(|it| it.create_time_ms >= before.wall_ms - SAMPLE_INTERVAL_MS);
-            // Skip a partition without an earlier sample: this broker has just become its leader,
-            // and its existing records are not growth. A new topic is the exception.
+            // If a partition has no earlier sample, this broker has just become its leader. Its
+            // existing records are not growth, so skip it. But if the topic is new, all its records
+            // are growth, so count from offset 0.
             let start = before
                 .offsets
                 .get(key)

@@ -205,9 +205,9 @@ impl Broker {
         Ok(description)
     }
 
-    /// Returns the id's open transaction if it is waiting to commit offsets: it has added a group,
-    /// but that group's current coordinator has received none from it. The caller has authorised
-    /// the id.
+    /// Returns the open transaction of a transactional id, if it is still waiting to commit
+    /// offsets. That is so if the transaction has added a group, but has sent no offsets to the
+    /// group's current coordinator. The caller must already have authorised access to the id.
     #[boxed]
     pub async fn transaction_awaiting_offsets(
         &self,

@@ -31,8 +31,9 @@ impl Default for ValidationPermits {
 }
 
 impl Broker {
-    /// Checks the records of a client's batch and corrects its header. If `produce.validate_batches`
-    /// is off, they are checked only where the topic requires keys or limits their size.
+    /// Checks the records of a client's batch and corrects its header. If
+    /// `produce.validate_batches` is off, the records are checked only if the topic requires keys
+    /// or limits the size of a record.
     pub async fn validate(&self, partition: &Route, batch: Batch) -> Result<Batch, BrokerError> {
         // The topic decides the timestamp type, not the producer.
         let batch = batch.with_create_time();
@@ -86,7 +87,7 @@ impl Broker {
         topic.is_some_and(|topic| image.compaction_config(topic, &defaults).is_some())
     }
 
-    /// Returns the limit of a zstd window or a snappy block.
+    /// Returns the largest zstd window or snappy block that validation accepts, in bytes.
     pub(super) fn window_bytes_max(&self) -> usize {
         let bytes = self.settings.memory.limit.bytes / VALIDATE_WINDOW_DIVISOR;
         usize::try_from(bytes).unwrap_or(usize::MAX)

@@ -17,9 +17,9 @@ use crate::runtime::limits::GROUP_BACKUP_TIMEOUT;
 pub fn run_backups(coordinators: Arc<Groups>, parts: Arc<MonitorParts>) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let Some(tier) = &parts.tier else { return };
-        // Back up at least four times per recovery point, the time within which data must reach the
-        // tier. A backup of offsets is usable only once the records written before it are uploaded,
-        // and that already takes half of this time.
+        // The recovery point is the time within which data must reach the tier. A backup of offsets
+        // is usable only once the records written before it are uploaded, which takes half of that
+        // time. So back up at least four times per recovery point.
         let period = tier.settings.snapshot_interval;
         let mut rounds = interval(
             tier.settings

@@ -228,7 +228,8 @@ fn sample_groups(
         if group.queue.is_some() {
             continue;
         }
-        // A group that has no partitions assigned can neither be stuck nor fall behind.
+        // Check a group's progress only if it has partitions assigned. Without any, nothing is
+        // consuming, so the group is not reported as stuck or as falling behind.
         let watched = group.offsets.iter().filter(|_| !assigned.is_empty());
         let partitions = watched.filter_map(|&(partition, offset)| {
             let topic = image.topic_by_id(TopicId(partition.topic))?;

@@ -50,7 +50,8 @@ pub struct MonitorParts {
 /// A log can end in fillers, markers or aborted records, and most clients commit only up to the last record.
 #[tonic::async_trait]
 pub trait RecordEnds: Send + Sync {
-    /// Returns the offset after the partition's last record, or the high watermark if it has none.
-    /// Returns `None` if every offset has a record, a transaction is open, or the leader does not respond.
+    /// Returns the offset after the partition's last record, or the high watermark if the partition
+    /// has no records. Returns `None` if every offset has a record, if a transaction is open, or if
+    /// the leader does not respond.
     async fn record_end(&self, key: PartitionKey) -> Option<Offset>;
 }

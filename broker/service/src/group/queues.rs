@@ -36,9 +36,11 @@ where
     })
 }
 
-/// For each partition without a start offset, returns the status that it would have after a first
-/// fetch. With the reset policy `by_duration`, it assumes the log start. The resulting backlog
-/// makes an autoscaler start a worker, whose fetch then resolves the real offset.
+/// For each of a queue's partitions that has no start offset, returns the status that it would have
+/// after a first fetch.
+///
+/// For the reset policy `by_duration`, this assumes the log start, which may overstate the backlog.
+/// An autoscaler then starts a worker, and the worker's first fetch sets the real start offset.
 pub(crate) async fn unstarted_partitions<E, F>(
     image: &Image,
     key: &GroupKey,

@@ -5,7 +5,8 @@ use tokio::time::Instant;
 
 use crate::runtime::limits::{SHARED_BARRIER_BURST, SHARED_BARRIER_INTERVAL};
 
-/// Tracks this broker's committed barriers, each of which concurrent readers share.
+/// Tracks the barriers that this broker has committed. Readers that wait at the same time share one
+/// barrier.
 #[derive(Default)]
 pub(super) struct SharedBarriers {
     last_started_at: Option<Instant>,

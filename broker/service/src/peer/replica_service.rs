@@ -60,8 +60,9 @@ pub trait LocalReplicas: Send + Sync {
     /// Returns the append time of the first record at or after each position, where it is known.
     async fn append_times(&self, positions: Vec<LogPosition>) -> BTreeMap<LogPosition, i64>;
 
-    /// Describes this broker's copy of the partition's log. Returns `None` if it has no open log,
-    /// not even one left from a former replica.
+    /// Describes this broker's copy of the partition's log. The log may be left over from a time
+    /// when this broker was a replica. Returns `None` if the broker has no open log of the
+    /// partition.
     fn log_copy(&self, key: PartitionKey) -> Option<LogCopy>;
 
     /// `None` if this broker has no open replica of the partition.

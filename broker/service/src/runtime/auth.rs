@@ -154,7 +154,7 @@ impl Principal {
         &self.session.usage
     }
 
-    /// Returns the names and the namespace whose quotas apply.
+    /// Returns the principals and the namespace whose quotas apply to this caller.
     pub(crate) fn subjects(&self) -> impl Iterator<Item = &PrincipalName> {
         self.usage().iter().map(|(subject, _)| subject)
     }

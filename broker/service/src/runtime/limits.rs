@@ -373,8 +373,9 @@ pub const JSON_CONVERSIONS_MAX: usize = 2;
 pub const JSON_INLINE_BYTES_MAX: usize = 8 << 10;
 /// An idle HTTP/1 connection is closed after this time, because it has no keepalive pings.
 pub const HTTP1_IDLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// An HTTP/1 connection of this age ends after its next response, or is closed a little later. This
-/// is the only way to get rid of a client that has stopped reading.
+/// An HTTP/1 connection of this age ends after its next response. If no response completes, it is
+/// closed a little later. Without this limit, a client that has stopped reading would keep its
+/// connection forever.
 pub const HTTP1_LIFETIME: Duration = Duration::from_secs(3_600);
 /// Buffer of an HTTP/1 connection, which must hold a request's headers with the largest token.
 pub const HTTP1_BUFFER_BYTES: usize = 32 << 10;
@@ -456,8 +457,8 @@ pub const MIRROR_LOCAL_TIMEOUT: Duration = Duration::from_secs(60);
 /// partitions.
 pub const TIER_SMALL_REQUESTS_MAX: usize = 32;
 
-/// Duration of object store failures after which a finding is raised. An idle broker sends a request
-/// every 10 s, so it reports a hanging store within 30 s.
+/// A health finding is raised once requests to the object store have been failing for this long.
+/// Even an idle broker sends a request every 10 s, so it reports a hanging store within 30 s.
 pub const TIER_FAILING_TOLERATED: Duration = Duration::from_secs(15);
 
 /// A request to the object store counts as failing once it has had no response for this long.
@@ -580,11 +581,12 @@ pub const RETIREMENT_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 /// milliseconds.
 pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Minimum average time between two barriers: the metadata entries with which a broker confirms,
-/// for readers, that it still leads.
+/// Minimum average time between two barriers. A barrier is a metadata entry that a broker commits
+/// before it answers a reader, to confirm that it still leads.
 pub const SHARED_BARRIER_INTERVAL: Duration = Duration::from_millis(100);
 /// The number of barriers that may be committed in a row before [`SHARED_BARRIER_INTERVAL`]
-/// applies. A client that fetches its offsets one partition at a time needs many.
+/// applies. It is high because a client may fetch its offsets one partition at a time, and each of
+/// those requests can need a barrier.
 pub const SHARED_BARRIER_BURST: u32 = 200;
 /// Timeout for retrying a change that keeps conflicting with other changes of the same topic. Below
 /// the 30 s that Kafka clients wait.

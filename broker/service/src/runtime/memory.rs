@@ -37,7 +37,8 @@ pub use transfers::TransferBudget;
 pub struct Memory {
     /// Client requests, until they are completed.
     pub ingest: IngestBudget,
-    /// The part of `ingest` that responses of the mirrors' sources may use.
+    /// The part of `ingest` for the fetch responses that mirrors receive from their source
+    /// clusters.
     pub mirrors: MirrorBudget,
     /// Responses to clients, until they are sent.
     pub responses: ResponseBudget,
@@ -51,11 +52,12 @@ pub struct Memory {
     pub followers: FollowerMemory,
     /// State of the consumer groups coordinated here.
     pub groups: GroupMemory,
-    /// Memory for a gRPC message that does not fit into `ingest` while another one on its
-    /// connection is incomplete. Waiting for `ingest` would pause the connection, so the incomplete
-    /// message could not finish.
+    /// Memory for a gRPC message that does not fit into `ingest`, while an earlier message on the
+    /// same connection has only partly arrived. Waiting for `ingest` would pause the connection, so
+    /// the earlier message could never finish arriving.
     pub interleaved: Pool,
-    /// The part of `ingest` and `interleaved` whose messages have not fully arrived.
+    /// Counts the bytes of `ingest` and `interleaved` that are reserved for messages which have not
+    /// fully arrived.
     pub incomplete: Pool,
     /// Memory for open gRPC calls, including the partitions of their subscriptions.
     pub calls: Pool,

@@ -1,5 +1,6 @@
 //! Hedged reads: repeats a request that takes much longer than usual, and uses the first response.
-//! A reader takes its chunks in order, so one late response would stall its whole window.
+//! A reader consumes an object's chunks in order, so one late chunk would hold up all the chunks
+//! that were read ahead after it.
 
 use std::pin::pin;
 use std::sync::{Mutex, MutexGuard, PoisonError};

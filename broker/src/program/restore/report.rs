@@ -65,8 +65,8 @@ pub struct RestoreReport {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct GroupsReport {
     pub repeated_records: Vec<RepeatedRecords>,
-    /// Groups that may skip input records, although the output that they produced from them was
-    /// lost.
+    /// Groups whose restored offsets may be ahead of their restored output. Such a group would not
+    /// read an input record again, even though the output from that record was lost.
     pub unchecked_groups: Vec<String>,
 }
 

@@ -43,9 +43,9 @@ pub(super) fn run(
         network_runtime: network_runtime.clone(),
         clock: data.clock.clone(),
         connect: Arc::new(move |image, broker| {
-            // A connection runs on the runtime that creates it, and a fetcher's runtime can block
-            // on the disk. That must not delay the quorum's messages. So if the quorum shares this
-            // connection, create it on the network runtime.
+            // A connection runs on the runtime that creates it. This code runs on a replication
+            // fetcher's runtime, which can block on the disk. The quorum's messages must not wait
+            // for the disk, so if they share this connection, create it on the network runtime.
             let is_shared = TrafficClass::Replication.connection(image) == TrafficClass::Quorum;
             let _entered = is_shared.then(|| network_runtime.enter());
             peers.channel_for(image, broker, TrafficClass::Replication)

@@ -74,8 +74,9 @@ impl Broker {
         queue.extend(upcoming.iter().cloned().map(Some));
         let deadline = Instant::now() + COLD_FETCH_TIME_MAX;
         let mut largest_bytes = 0;
-        // Advance the read-ahead window only when a read has to wait. Advancing it after every read
-        // would delay a response whose chunks are all cached.
+        // The read size for a read-ahead that is due. It is put off until a read has to wait for
+        // the tier, or until the loop ends. Starting it after every read would delay a response
+        // whose data is all cached.
         let mut window_read_bytes = None;
         for read in cold {
             let read_bytes = read

@@ -32,8 +32,8 @@ impl Default for DecodePermits {
 }
 
 impl Broker {
-    /// Returns the decoded reads and their size, which exceeds `reserved_bytes` only if the first
-    /// batch does.
+    /// Returns the decoded reads and their size. The size exceeds `reserved_bytes` only if the
+    /// first batch alone is larger than that.
     pub(super) async fn decode_reads(
         &self,
         mut reads: Vec<PartitionRead>,

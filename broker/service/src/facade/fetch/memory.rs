@@ -15,7 +15,8 @@ use crate::runtime::limits::{
 use crate::runtime::memory::ResponseMemory;
 use crate::runtime::task::spawn_if_pending;
 
-/// Reserves memory for one read, and returns the allowed size with it.
+/// A function that reserves memory for one read. It returns the number of bytes that may be read,
+/// and the reservation.
 pub(super) type Reserve<'a> = &'a (dyn Fn() -> (usize, ResponseMemory) + Sync);
 
 /// Limits the number of threads that read from the disk, because the allocator keeps up to 4 MiB of

@@ -25,8 +25,10 @@ type LeaderEntries = Vec<(usize, FetchEntry)>;
 
 impl Broker {
     /// Fetches from all leaders without waiting. If that yields too few bytes, long-polls the
-    /// leaders until the first of them responds, then fetches from all of them again. If one broker
-    /// leads all partitions, sends it a single long poll instead, while memory is plentiful.
+    /// leaders until the first of them responds, and then fetches from all of them again.
+    ///
+    /// If one broker leads all partitions and memory is plentiful, a single long poll to that
+    /// broker replaces these steps.
     #[boxed]
     pub(super) async fn fetch_from_leaders(
         &self,

@@ -63,8 +63,9 @@ impl Broker {
     ) -> Result<(), BrokerError> {
         self.group_request(principal, group, Request::Delete)
             .await?;
-        // Delete the stored progress of the queue's redrives too. That needs a dead-letter topic,
-        // which is a setting, so a group with default settings has none.
+        // If the group was a queue, also delete the stored progress of its redrives. A redrive
+        // needs a dead-letter topic, which is a group setting. So a group with default settings
+        // cannot have such progress.
         if self.image().group_settings(group) != GroupSettings::default() {
             Box::pin(self.delete_redrive_progress(group)).await?;
         }

@@ -176,9 +176,9 @@ impl Poller<'_> {
         }
     }
 
-    /// Leaves the group if a member's first call fails for a reason other than unavailability. The
-    /// client gets no cursor then, so it might never use or remove the member, which would keep its
-    /// partitions.
+    /// Makes a new member leave the group if its first call fails, unless the error is a temporary
+    /// unavailability. A failed call returns no cursor, so the client might never use that member
+    /// again. The member would then keep its partitions without reading them.
     async fn leave_after(&self, error: &BrokerError) {
         if self.request.cursor.is_empty()
             && error.reason().class() != ErrorClass::Unavailable
@@ -345,8 +345,9 @@ impl Poller<'_> {
         self.broker
             .charge(self.principal, QuotaKind::ConsumeBytes, bytes);
         self.broker.observe_sent(self.principal, bytes);
-        // Add only decoded records to the metrics. Stored batches are never discarded after a read,
-        // so their leaders have already counted them.
+        // Decoded records may be discarded after a read, so they are counted in the metrics here,
+        // on delivery. Stored batches are always delivered, so their leaders have counted them
+        // already.
         if decoded_count > 0 {
             let metrics = &self.broker.metrics;
             metrics.observe_fetch(decoded_count as u64, partitions.len() as u64, bytes);

@@ -43,7 +43,8 @@ impl Broker {
         let description = format!("AlterGroupSettings {}", alter.group);
         let command = Command::AlterGroupSettings(alter);
         let level = command.feature_level();
-        // A command without effect must not raise the feature level.
+        // This command would raise the cluster's feature level, which rules out a downgrade. Skip
+        // the command if it changes no setting.
         if !has_effect && image.feature_level() < level {
             return Ok(());
         }

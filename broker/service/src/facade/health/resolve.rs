@@ -40,8 +40,8 @@ impl Broker {
         }
     }
 
-    /// Whether a partition of the groups topic is no longer damaged. One replica is enough to tell,
-    /// because a coordinator's rewrite removes the damage from all of them.
+    /// Whether a partition of the groups topic is no longer damaged. Checking the local replica is
+    /// enough: the coordinator repairs the partition by rewriting it, which repairs all replicas.
     fn is_intact_groups_partition(&self, image: &Image, subject: &str) -> bool {
         let Some((TopicName::GROUPS, index)) = subject.rsplit_once('/') else {
             return false;

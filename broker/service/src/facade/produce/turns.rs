@@ -15,8 +15,8 @@ pub(in crate::facade) struct KeylessTurns(Mutex<Rotations>);
 
 struct Rotations {
     last_turns: Cache<(TopicId, Option<String>), u64>,
-    /// The number of rotations started so far. It varies each one's first partition, so that
-    /// evicted rotations do not all restart at the same partition.
+    /// The number of counters created so far. A new counter starts at this value and not at 0, so
+    /// that counters which were evicted from the cache do not all restart at the same partition.
     started_count: u64,
 }
 

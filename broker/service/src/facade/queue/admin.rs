@@ -105,8 +105,8 @@ impl Broker {
             self.delete_group(&Principal::local(), key).await?;
             self.audit_change(principal, &format!("DeleteQueue {key}"));
         } else {
-            // An earlier call may have deleted the queue, and then failed before it deleted the
-            // rest.
+            // The queue does not exist. But an earlier call may have deleted it, and then failed
+            // before it deleted the queue's redrive progress and settings.
             self.delete_redrive_progress(key).await?;
         }
         let settings = self.image().group_settings(key);

@@ -32,7 +32,7 @@ const FRAMING_BYTES_MAX: usize = 40;
 /// The assumed size of a record before the first read.
 const RECORD_BYTES_DEFAULT: usize = 256;
 
-/// The partition that takes a call's dead letters.
+/// The partition of the dead-letter topic to which the letters are appended.
 struct Target {
     route: Route,
     tenant: Tenant,
@@ -73,7 +73,8 @@ impl Broker {
             .map_err(|source| BrokerError::InvalidName { field, source })
     }
 
-    /// Returns the topic if it can take the dead letters of a queue with these topics.
+    /// Returns the topic `name` if it can be the dead-letter topic of a queue that reads
+    /// `queue_topics`.
     pub(in crate::facade) fn check_dead_letter_topic<'a>(
         &self,
         image: &'a Image,

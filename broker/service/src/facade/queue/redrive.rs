@@ -197,7 +197,8 @@ impl RedriveCall<'_> {
         Ok(())
     }
 
-    /// Handles the first letter and those that can share its batch, and returns their number.
+    /// Redrives the first dead letter, and the following letters that fit into the same batch.
+    /// Returns the number of letters that it has handled.
     async fn handle_first(&mut self, letters: &[DeadLetter]) -> Result<usize, BrokerError> {
         let image = self.broker.image();
         let first = &letters[0];

@@ -66,8 +66,9 @@ impl Logs {
             .collect();
         self.offsets = bounds(parts, &topics).await;
         let ends = self.offsets.iter().map(|(&key, offsets)| {
-            // Also accept offsets up to the local log's end. A consumer may commit a high watermark
-            // before this follower has learned it.
+            // The local replica may be a follower, whose high watermark lags behind the leader's. A
+            // consumer may already have committed the leader's value. So count offsets up to the
+            // local log's end as valid too.
             let local = parts.registry.get(key).and_then(|it| it.published());
             (
                 key,
@@ -142,8 +143,8 @@ async fn bounds(parts: &MonitorParts, topics: &[&Topic]) -> BTreeMap<PartitionKe
     offsets
 }
 
-/// Returns the bounds from the local replica. Returns `None` if that may be behind, because it
-/// would understate the lag.
+/// Returns the log start and high watermark of the local replica. Returns `None` if the replica may
+/// be out of date, because an old high watermark would understate the lag.
 fn local_bounds(
     parts: &MonitorParts,
     key: PartitionKey,

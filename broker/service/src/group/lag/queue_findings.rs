@@ -105,8 +105,9 @@ fn blocked(key: &GroupKey, settings: &QueueSettings, statuses: &Statuses) -> Opt
     Some(finding.with_arguments([key.as_str(), "--dead-letter-topic", topic]))
 }
 
-/// Whether the limit of unfinished records is reached, and delayed or failed records take at least
-/// half of it. Locked records alone are normal: busy workers always fill the limit.
+/// Whether the partition has reached its limit of unfinished records, and at least half of the
+/// limit is taken by delayed or failed records. Reaching the limit with locked records alone is
+/// normal, because busy workers always do so.
 fn is_full(status: &PartitionStatus, settings: &QueueSettings) -> bool {
     let limit = u64::from(settings.unfinished_max);
     status.unfinished() >= limit && 2 * (status.delayed + status.archiving) >= limit

@@ -48,9 +48,9 @@ pub struct Transfers {
     pub(super) needed: Notify,
     /// Signals a change in the packer, so that the replication sessions poll it again.
     pub(super) changed: watch::Sender<()>,
-    /// The error of the last sweep for old transfer objects, while a topic replicates through the
-    /// bucket. It is kept here because the tier's own state would forget it with the next
-    /// successful upload.
+    /// The error of the last attempt to delete old transfer objects. It is set only while a topic
+    /// replicates through the bucket. The tier's own error state cannot hold it, because the next
+    /// successful upload clears that state.
     pub(crate) sweep_error: Mutex<Option<StoreError>>,
 }
 

@@ -131,8 +131,8 @@ impl Audit {
         self.write(&event, 1);
     }
 
-    /// Counts a denial. Returns whether its principal has exceeded the number of audit lines that
-    /// every principal is guaranteed.
+    /// Counts a denial against its principal. Returns whether that principal now has more denials
+    /// than the [`AUDIT_EVENTS_PER_PRINCIPAL_MIN`] that the audit log guarantees to write.
     fn count_denial(&self, event: &AuditEvent) -> bool {
         let mut denials = self.denials.lock();
         let count = denials.entry(event.principal.clone()).or_default();

@@ -30,8 +30,8 @@ struct Shared {
 #[derive(Default)]
 struct State {
     used: usize,
-    /// The total memory that tenants use beyond their capacity, which [`Pool::charge`] allows. It
-    /// does not reduce what other tenants may take.
+    /// The total memory that tenants use beyond their capacity, as [`Pool::charge`] lets them. One
+    /// tenant's excess does not reduce what the other tenants may take.
     overdraft: usize,
     accounts: BTreeMap<Tenant, Account>,
     waiter_count: usize,

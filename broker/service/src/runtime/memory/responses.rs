@@ -15,7 +15,8 @@ use crate::runtime::net::CloseHandle;
 
 pub struct ResponseBudget {
     pub(super) hot: Pool,
-    /// For tier reads, so that `hot` stays available while they wait for the object store.
+    /// The pool for reads from the tier. They can wait long for the object store, and would
+    /// otherwise use up `hot`, the pool for local reads.
     cold: Pool,
     /// For responses of up to [`FETCH_STARVED_BYTES`] while `hot` is exhausted.
     small: Pool,
@@ -62,8 +63,9 @@ impl ResponseBudget {
         self.hot.used() + self.cold.used() + self.small.used()
     }
 
-    /// Reserves up to `bytes` for a response, but at least one batch, and returns the allowed size.
-    /// If the budget is exhausted, allows a small read without a reservation.
+    /// Reserves up to `bytes` for a response, but at least `batch_bytes_max`. Returns the number of
+    /// bytes that may be read, and the reservation. If the budget is exhausted, it reserves
+    /// nothing, and still allows a read of up to [`FETCH_STARVED_BYTES`].
     pub fn take(
         &self,
         tenant: &Tenant,
@@ -78,7 +80,9 @@ impl ResponseBudget {
         (bytes.min(memory.bytes().max(FETCH_STARVED_BYTES)), memory)
     }
 
-    /// Whether a long poll may keep its reservation. Idle consumers must leave memory for the others.
+    /// Whether a long poll may keep its reservation while it waits for records. It may do so only
+    /// while its tenant uses at most half of its limit, so that idle consumers leave memory for
+    /// active ones.
     pub fn may_hold_idle(&self, held: &ResponseMemory) -> bool {
         held.bytes() > 0 && self.hot.is_half_free(&held.tenant)
     }

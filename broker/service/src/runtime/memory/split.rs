@@ -301,8 +301,9 @@ impl MemorySplit {
     /// a request reserves the whole share, and its remaining bytes use memory that is otherwise
     /// left to the page cache.
     pub fn kafka_produce_bytes_max(&self) -> usize {
-        // Followers, groups, gRPC and compaction rarely fill their shares. So what they have above
-        // their minimums is usually page cache too.
+        // Followers, groups, gRPC and compaction rarely fill their shares. The part of each share
+        // above its minimum is therefore usually free for the page cache, and counts as available
+        // here.
         let spare = self.followers_bytes - FOLLOWERS_BYTES_MIN + self.groups_bytes
             - GROUPS_BYTES_MIN
             + self.compaction_bytes

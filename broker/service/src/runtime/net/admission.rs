@@ -42,8 +42,9 @@ pub struct ConnectionStatus {
     is_admitted: AtomicBool,
     pub(super) has_logged_in: AtomicBool,
     is_paused: AtomicBool,
-    /// Set by a large read or a blocked write, which make the buffers grow. The memory budget
-    /// covers only the small buffers of an idle connection.
+    /// Set once a large read or a blocked write has made the connection's buffers grow. The memory
+    /// budget covers only the small buffers of an idle connection, so the broker closes connections
+    /// with this flag first when memory runs short.
     pub(super) has_large_buffers: AtomicBool,
     pub(super) busy_readers: AtomicUsize,
     /// `None` once the connection has closed.

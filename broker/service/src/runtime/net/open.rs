@@ -68,10 +68,13 @@ impl OpenConnections {
 
     /// Counts a connection against the quotas of `subjects`.
     ///
-    /// A connection above the limit, in a spare slot, also needs a regular slot. If none is free,
-    /// it replaces the newest connection of the tenant that has the most. That is allowed if it
-    /// makes the two tenants' counts more even, or for an administrator. Otherwise the error holds
-    /// its own tenant's number of connections.
+    /// A connection that was accepted above the limit holds a spare slot, and now needs a regular
+    /// one. If none is free, it replaces the newest connection of the tenant with the most
+    /// connections. That tenant must have at least two more connections than the new connection's
+    /// tenant, or one more if the new connection is an administrator's.
+    ///
+    /// If the connection gets no slot, the error holds the number of connections that its tenant
+    /// has.
     pub(crate) fn assign(
         &self,
         status: &ConnectionStatus,

@@ -31,7 +31,8 @@ pub type RejectionHandler = Arc<dyn Fn(SocketAddr, String) + Send + Sync>;
 /// TLS as a listener offers it.
 #[derive(Clone)]
 pub struct TlsOffer {
-    /// Returns the acceptor with the current certificates, and its CAs for clients.
+    /// Returns a TLS acceptor with the current certificates, and the CAs that it trusts for client
+    /// certificates.
     pub(crate) acceptor: Arc<dyn Fn() -> CurrentAcceptor + Send + Sync>,
     pub(crate) on_rejection: RejectionHandler,
     pub(crate) allows_plain_text: bool,

@@ -30,8 +30,9 @@ pub enum ReadFormat {
     Dense,
     /// Decoded records.
     Records,
-    /// At most this many decoded records. Each leader applies the limit by itself, so the reader may
-    /// get more than it delivers, and must count the delivered ones in the metrics.
+    /// At most this many decoded records. Each leader applies the limit separately, so a fetch from
+    /// several leaders may return more records than the caller delivers. The caller must therefore
+    /// add the delivered records to the metrics itself.
     FirstRecords(u32),
 }
 

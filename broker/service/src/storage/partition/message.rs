@@ -64,7 +64,8 @@ pub enum Message {
     Health(oneshot::Sender<ShardHealth>),
     /// The syncer has completed a round.
     RoundDone(SyncRoundResult),
-    /// Another thread has stepped the shard, and left work for the shard's own thread.
+    /// Another thread has run a step of the shard, and left work that the shard's own thread must
+    /// do.
     Wake,
     /// Another shard reports that the data directory has failed.
     StorageFailed,
@@ -98,7 +99,8 @@ pub struct OpenRequest {
     pub done: oneshot::Sender<Result<RecoveryReport, LogError>>,
 }
 
-/// A shard that other threads can step.
+/// Lets another thread run a step of a shard (handle messages, then advance the replicas), instead
+/// of waking the shard's own thread.
 pub(super) trait StepInPlace: Send + Sync {
     /// Handles the messages and steps the shard, unless it is busy or has earlier messages. Returns
     /// the messages that the shard's own thread must handle.

@@ -184,7 +184,8 @@ impl PartitionRef {
         self.resolve_within(position, DECODED_BYTES_MAX)
     }
 
-    /// Like [`PartitionRef::resolve`], with a limit for the decompression of a timestamp lookup.
+    /// Like [`PartitionRef::resolve`], but a lookup by timestamp may decompress at most
+    /// `decoded_bytes_max` bytes of a batch.
     pub fn resolve_within(
         &self,
         position: Position,

@@ -1,5 +1,6 @@
-//! A storage thread. It runs one [`Shard`]: drains the mailbox, then steps the replicas.
-//! While it is idle, the syncer and the fetchers step the shard themselves.
+//! A storage thread. It runs one [`Shard`] in steps: each step handles the messages in the mailbox,
+//! and then advances the replicas. While this thread is idle, the syncer thread and the replication
+//! fetcher threads run such steps themselves, instead of waking it.
 
 #[cfg(test)]
 mod tests;

@@ -69,7 +69,8 @@ struct Check {
     report: CheckReport,
 }
 
-/// Runs all operations, or those before `stop` is set, and deletes their objects.
+/// Tries each operation on the store, and then deletes the objects that it has written. Once `stop`
+/// is set, it skips the remaining operations.
 ///
 /// # Errors
 /// If the URL is invalid. A failed operation is part of the report.

@@ -78,9 +78,9 @@ pub(super) async fn check_contents(
     ))
 }
 
-/// Checks that a missing object is reported as not found. Every commit to the tier relies on that:
-/// it first checks for a fence object, with which a restore stops this cluster, and usually there
-/// is none.
+/// Checks that a missing object is reported as not found. A restore stops the old cluster by
+/// writing a fence object, so every commit to the tier first looks for that object. The commit
+/// relies on "not found" in the usual case, where there is no fence.
 pub(super) async fn check_missing(store: &dyn Store, key: &str) -> Result<(), StoreError> {
     match store.read(key, 0..1).await {
         Err(error) if error.kind == StoreErrorKind::NotFound => Ok(()),

@@ -27,8 +27,9 @@ use crate::storage::partition::read::Position;
 
 const START_CONCURRENCY: usize = 64;
 
-/// The defaults of a declared queue that differ from Kafka's. The dead-letter topic differs too,
-/// but its default depends on the queue's name.
+/// The settings whose default for a queue created with `DeclareQueue` differs from Kafka's default.
+/// The dead-letter topic differs too, but is not listed, because its default depends on the queue's
+/// name.
 const DEFAULTS: [(&str, &str); 4] = [
     (QueueSettings::BACKOFF, "1000"),
     (QueueSettings::COPY_RECORD, "true"),
@@ -118,8 +119,8 @@ impl Broker {
     }
 
     /// Returns the change of settings that `plan` requires. A Kafka tool may have stored settings
-    /// for this group before the queue exists. A new queue keeps those, instead of taking the
-    /// defaults for declared queues.
+    /// for this group name before the queue was created. A new queue keeps such settings, and takes
+    /// [`DEFAULTS`] only for the others.
     fn declared_settings(
         &self,
         key: &GroupKey,

@@ -54,10 +54,12 @@ impl Acquired {
         }
     }
 
-    /// Whether this fetch may acquire more records from a partition, starting at `from`. It must
-    /// start after all offsets that it has already asked the coordinator for. That keeps its ranges
-    /// in order. It also stops the fetch from taking a repeatedly failed record, which the
-    /// coordinator has skipped in order to deliver it alone.
+    /// Whether this fetch may acquire more records from a partition, starting at `from`.
+    ///
+    /// `from` must lie after all offsets that this fetch has already asked the coordinator for, so
+    /// that the fetch's ranges stay in order. There is a second reason: the coordinator skips a
+    /// record that has failed repeatedly, in order to deliver it alone, and this fetch must not go
+    /// back for it.
     pub(super) fn may_continue(
         &self,
         partition: PartitionKey,

@@ -20,8 +20,8 @@ pub(super) struct Buffer {
     pub(super) format: ReadFormat,
     pub(super) leader_epoch: LeaderEpoch,
     pub(super) contents: Contents,
-    /// The payload's reservation. Responses share it, because their bytes are slices of the
-    /// payload.
+    /// The memory reservation for `contents`. A response's bytes are slices of the contents, so
+    /// each response holds a clone of this `Arc`.
     pub(super) memory: Arc<ResponseMemory>,
 }
 

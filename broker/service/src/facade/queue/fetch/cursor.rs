@@ -94,8 +94,8 @@ impl Cursor {
         matches!(self.state, State::AtEnd(..) | State::Blocked)
     }
 
-    /// Schedules a new check. A cursor that is busy or backing off is left alone, because it is
-    /// checked afterwards anyway.
+    /// Makes the dispatcher call [`Cursor::check`] again. A cursor that is busy or backing off
+    /// keeps its state, because it is checked anyway when its job or its backoff ends.
     pub(super) fn recheck(&mut self) {
         if !matches!(self.state, State::Busy(..) | State::Backoff(_)) {
             self.state = State::Unchecked;
@@ -107,8 +107,8 @@ impl Cursor {
         self.recheck();
     }
 
-    /// Compares the queue's position with the log's bounds, and updates the state. If a preparation
-    /// must run first, returns that instead.
+    /// Compares the queue's position with the log's bounds, and updates the cursor's state. If
+    /// another step must come first, such as looking up the bounds, returns that step instead.
     pub(super) fn check(
         &mut self,
         broker: &Broker,

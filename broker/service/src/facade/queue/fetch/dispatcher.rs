@@ -50,8 +50,8 @@ pub(super) struct Dispatcher {
     refresh_at: Instant,
     status: Status,
     cursors: Cursors,
-    /// Whether a fetch of the whole queue has marked every cursor as used since the last refresh.
-    /// Later fetches can then skip that step.
+    /// Whether a fetch that reads all of the queue's partitions has arrived since the last refresh.
+    /// That fetch has marked every cursor as used, so later fetches need not mark them again.
     uses_all_partitions: bool,
     /// The fetches that wait for records, oldest first. A fetch is taken out of this list while it
     /// acquires records.

@@ -66,9 +66,9 @@ impl Leader {
                 Position::Earliest
             }
             Preparation::Start { .. } => reset_position(broker, group).await?,
-            // The queue's state is about to be aligned with this leader's log, so the leader must
-            // be current. Request the latest offset, which a leader reports only while it is sure
-            // that it still leads.
+            // `Align` adjusts the queue's state to this leader's log, which is wrong if the leader
+            // was deposed. A leader reports its latest offset only while it is sure that it still
+            // leads, so request that offset as a check.
             Preparation::Align { .. } => Position::Latest,
         };
         let (offset, bounds) = self.resolve(broker, position).await?;

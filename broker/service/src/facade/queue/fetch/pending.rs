@@ -30,9 +30,9 @@ pub(super) struct PendingFetch {
     pub(super) deadline: Instant,
     /// After this time, the fetch responds with whatever it has.
     pub(super) final_deadline: Instant,
-    /// Whether idle partitions must be checked again before the fetch returns empty. It is set if
-    /// the wait is so short that the long polls on those partitions might not report existing
-    /// records in time.
+    /// Whether the idle partitions must be checked again before the fetch returns empty. The
+    /// dispatcher normally learns of records in idle partitions through long polls. This flag is
+    /// set if the fetch's wait is so short that those polls might respond too late.
     pub(super) needs_recheck: bool,
     /// Set once the fetch accepts no further records.
     is_complete: bool,

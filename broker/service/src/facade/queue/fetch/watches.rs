@@ -56,9 +56,9 @@ fn is_watched<K: PartialEq, O>(watches: &[Watch<K, O>], key: &PartitionKey, know
     watches.iter().any(|it| it.known.get(key) == Some(known))
 }
 
-/// Makes room for another watch. If `count_max` watches are running, cancels them all, but not
-/// before the newest has run for `interval`. If it is too early for that, returns the time at which
-/// to try again.
+/// Makes room for another watch. If `count_max` watches are running and the newest has run for
+/// `interval`, cancels them all. If the newest is younger than that, cancels nothing, and returns
+/// the time at which to try again.
 fn make_space<K, O>(
     watches: &mut Vec<Watch<K, O>>,
     count_max: usize,

@@ -14,8 +14,8 @@ struct HeaderTransport {
     storage_class: Option<HeaderValue>,
 }
 
-/// Adds the headers. `operator` must already sign its requests, so that the headers are added
-/// before the signature, which must cover them.
+/// Wraps `operator` so that it adds the headers. The request signature must cover them, so
+/// `operator` must already be set up to sign: this wrapper then runs before the signing.
 pub(super) fn with_headers(operator: Operator, options: &S3Options) -> anyhow::Result<Operator> {
     let value = |text: &Option<String>| text.as_deref().map(HeaderValue::from_str).transpose();
     let transport = HttpTransporter::new(HeaderTransport {

@@ -46,8 +46,8 @@ oneof!(Outcome => AppendSuccess in append_success {
     Appended { appended: batch, duplicate, has_append_time }
         => Appended(Appended { batch, duplicate, has_append_time }),
     StartMoved(offset) => LogStartOffset(offset),
-    // `skipped_in` is not sent. If the leader skips a marker, its own broker confirms the leader
-    // epoch with the quorum before it responds to `WriteMarker`.
+    // `skipped_in` marks a result whose leader epoch the quorum must still confirm. The leader's
+    // broker does that before it responds to `WriteMarker`, so the field is not sent.
     Marked { offset, receipt; skipped_in } => Marked(Marked { offset, receipt }),
 });
 

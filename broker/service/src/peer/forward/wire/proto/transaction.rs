@@ -63,7 +63,8 @@ message!(CommitRun => CommitRun { first_offset => first_offset, last => last });
 
 message!(Receipt => MarkerReceipt { marker => marker, serial => serial, commits => commits });
 
-// The receipt is outside the `oneof`, so that older brokers ignore it.
+// In the protobuf message, a marker's receipt is a separate field beside the `oneof` of response
+// kinds. An older broker that does not know the field thus ignores it, and still reads the kind.
 impl Proto<pb::TransactionResponse> for Response {
     fn to_proto(&self) -> pb::TransactionResponse {
         let (kind, receipt) = match self {
