@@ -12,8 +12,8 @@ use super::source::{INPUT, OUTPUT};
 use crate::cluster::simulation::Simulation;
 
 impl Simulation {
-    /// Checks whether the mirror has finished. If not, it also takes the operator's next step
-    /// towards that.
+    /// Checks whether the mirror has finished. If it has not, takes the operator's next step, such
+    /// as a promotion.
     pub(in crate::cluster) fn has_mirror_finished(&mut self) -> Result<(), String> {
         let Some(world) = &self.mirrors else {
             return Ok(());
