@@ -124,9 +124,10 @@ pub struct ClusterSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tier: Option<TierSpec>,
 
-    /// Requires a restore from `spec.tier`, and chooses its source. Without it, a new Cluster restores
-    /// the newest cluster of its namespace and name, and starts empty if the bucket has none. Adding
-    /// or changing it after the cluster is formed stalls the Cluster.
+    /// Makes a restore from `spec.tier` mandatory, and chooses the cluster to restore. Without this
+    /// field, a new Cluster restores the newest cluster that had the same namespace and name, or
+    /// starts empty if the bucket has none. Adding or changing this field after the cluster is
+    /// formed stalls the Cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore_from: Option<RestoreSpec>,
 
@@ -388,7 +389,8 @@ pub struct ClusterStatus {
     /// PEM certificates of the CAs that clients must trust.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca: Option<String>,
-    /// `ca.crt` of `spec.external.tlsSecret`. The Secrets of Users include it.
+    /// The CA certificates from `ca.crt` in `spec.external.tlsSecret`. The operator adds them to
+    /// each User's Secret.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external_ca: Option<String>,
     /// Fingerprint of the operator's CA that signs the brokers' certificate. To replace that CA, set
@@ -499,7 +501,8 @@ impl Finding {
     pub const MAJORITY_ON_ONE_NODE: &str = "MAJORITY_ON_ONE_NODE";
     /// Reason of the operator's finding that a majority of the brokers share one of several zones.
     pub const MAJORITY_IN_ONE_ZONE: &str = "MAJORITY_IN_ONE_ZONE";
-    /// Reason of the operator's finding that lists the unused claims that it does not delete.
+    /// The reason of the finding that lists unused volume claims. The operator keeps such a claim
+    /// because it cannot prove that deleting it is safe.
     pub const UNUSED_CLAIM: &str = "UNUSED_CLAIM";
 
     /// Returns whether the operator raised this finding, and not a broker.

@@ -91,7 +91,7 @@ pub enum Reason {
     CertificateUnusable,
     /// The operator lacks the key of the CA that clients trust.
     CaMissing,
-    /// The cluster's Secret was deleted or changed, and a broker still has the previous one.
+    /// The cluster's Secret was deleted or changed, and a broker still uses its previous contents.
     SecretChanged,
     /// The traffic between the brokers is moving to TLS, or the cluster's secret is being replaced.
     Securing,
@@ -124,7 +124,7 @@ pub enum Reason {
 
     /// A reset of offsets waits until the group has no members.
     GroupNotEmpty,
-    /// The deadline of a reset has passed, and the status does not record the reset.
+    /// `spec.reset` was not applied before its deadline.
     ResetExpired,
     /// A topic of a queue does not exist yet.
     TopicNotFound,
@@ -135,7 +135,8 @@ pub enum Reason {
     Copying,
     /// A mirror retries a part of its work.
     MirrorDegraded,
-    /// The source no longer continues the copy of a topic.
+    /// A mirror cannot continue to copy a topic, because the source's log no longer matches the
+    /// copy.
     MirrorFailed,
     /// A promotion is in progress.
     Promoting,

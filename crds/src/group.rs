@@ -84,8 +84,9 @@ pub struct ConsumerGroupSpec {
     pub cluster_ref: ClusterRef,
 
     /// Name of the group in this resource's namespace. Defaults to the resource's name. In the
-    /// Cluster's own namespace, this is also the `group.id` of Kafka clients. In another one, the
-    /// default is the `group.id` `NAMESPACE.NAME` if only that group exists.
+    /// Cluster's own namespace, this is also the `group.id` of Kafka clients. In any other
+    /// namespace, Kafka clients use the `group.id` `NAMESPACE.NAME`. If this field is unset and
+    /// only that Kafka group exists, the resource refers to the Kafka group.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(length(min = 1, max = 1024))]
     pub group_name: Option<String>,

@@ -96,8 +96,9 @@ pub struct MirrorSpec {
     #[serde(default)]
     pub paused: bool,
 
-    /// Ends the mirroring of topics and makes them writable, once. Changing any of its fields
-    /// requests another promotion. Removing it undoes nothing.
+    /// Requests a promotion, which ends the mirroring of topics and makes them writable. The
+    /// promotion runs once. Changing any field requests another one. Removing `promote` does not
+    /// undo a promotion.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub promote: Option<Promote>,
 }
@@ -220,7 +221,7 @@ pub struct MirrorStatus {
     /// The number of offsets that remain to be copied. Unset if it is unknown for any partition.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lag: Option<i64>,
-    /// The time at which the last copied group offsets were read.
+    /// The time at which the mirror read the group offsets that it last copied from the source.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checkpoint_time: Option<Time>,
     /// The first 16 conditions that need attention.
@@ -246,7 +247,8 @@ pub struct TopicCounts {
     pub mirroring: i32,
     /// Topics that are not copied until they are resumed.
     pub paused: i32,
-    /// Topics whose source no longer continues the copy.
+    /// Topics that cannot be copied any further, because the source's log no longer matches the
+    /// copy.
     pub failed: i32,
     /// Topics that are writable.
     pub promoted: i32,

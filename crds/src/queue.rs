@@ -58,8 +58,8 @@ pub struct QueueSpec {
     /// Also delivers the records of open and aborted transactions. Defaults to false.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub read_uncommitted: Option<bool>,
-    /// The start in a topic that is new to the queue: `earliest`, `latest`, or an ISO 8601 duration
-    /// as in `by_duration:PT1H`. Defaults to `earliest`.
+    /// The position at which the queue starts to read a newly added topic: `earliest`, `latest`, or
+    /// an age as an ISO 8601 duration, as in `by_duration:PT1H`. Defaults to `earliest`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(
         length(max = 64),
@@ -92,7 +92,7 @@ pub struct QueueStatus {
     pub locked: i64,
     /// Records that wait for their next delivery.
     pub delayed: i64,
-    /// Failed records that wait for their dead letters.
+    /// Failed records that have not been written to the dead-letter topic yet.
     pub pending_dead_letters: i64,
     /// The dead-letter topic, as `namespace/name`.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -11,7 +11,8 @@ use serde::{Deserialize, Serialize};
 
 const UUID: &str = r"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$";
 
-/// The cluster to restore. `{}` takes the newest one of this name, or else the only one in the bucket.
+/// The cluster to restore. `{}` selects the newest cluster that had this Cluster's namespace and
+/// name. If there is none, it selects the only cluster in the bucket.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, KubeSchema)]
 #[serde(rename_all = "camelCase")]
 #[x_kube(
@@ -19,13 +20,14 @@ const UUID: &str = r"^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$";
     validation = Rule::new("!has(self.drill) || !self.drill || !has(self.adopt) || !self.adopt").message("spec.restoreFrom cannot have both drill and adopt: the drill would fence the real cluster")
 )]
 pub struct RestoreSpec {
-    /// `status.clusterId` of the old Cluster. If this Cluster was restored from it before, the
-    /// newest successor is restored instead.
+    /// `status.clusterId` of the old Cluster. If this Cluster has been restored from that cluster
+    /// before, the newest cluster that descends from it is restored instead.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(regex(pattern = UUID))]
     pub cluster_id: Option<String>,
-    /// Leaves out the records appended after this time, such as `2026-01-01T12:00:00Z`. Topics,
-    /// settings and users are the newest in any case. A later restore does not apply the same time again.
+    /// Leaves out the records appended after this time, such as `2026-01-01T12:00:00Z`. The time
+    /// does not affect topics, settings and users, which get their newest state. It applies only
+    /// once: if the restored cluster is lost too, the next restore ignores the same time.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("format" = "date-time"))]
     pub time: Option<String>,

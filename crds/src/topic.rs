@@ -152,8 +152,9 @@ pub struct TopicSpec {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cleanup_policy: Option<CleanupPolicy>,
 
-    /// The settings of compaction. If unset, the topic keeps the settings that it has, such as
-    /// those from Kafka clients; `{}` resets those whose defaults delete no more records.
+    /// The settings of compaction. If unset, the topic keeps its current settings, such as those
+    /// that a Kafka client has set. `{}` resets them to their defaults, unless a default would
+    /// delete more records than the current value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub compaction: Option<Compaction>,
 
