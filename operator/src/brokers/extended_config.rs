@@ -1,4 +1,5 @@
-//! The calls for the topic settings that the API's `Topic` lacks.
+//! Calls that set a topic's `ExtendedTopicConfig`, which holds the settings that the API's `Topic`
+//! message lacks.
 
 use headwater_proto::v1;
 use headwater_settings::REPLICATION_TRANSPORT_PATH;
@@ -6,8 +7,9 @@ use tonic::Status;
 
 use super::{Connection, topic_client};
 
-/// Sets a topic's extended settings, and returns whether they changed. An older broker counts as
-/// having none, so the call fails on it only if the spec sets one.
+/// Sets a topic's extended settings, and returns whether they changed. An older broker does not
+/// know these settings and reports none. The call fails on such a broker only if the spec sets one
+/// of them.
 pub(super) async fn declare(
     connection: Connection,
     name: String,

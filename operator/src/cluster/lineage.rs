@@ -42,7 +42,8 @@ pub(super) async fn reconcile(
     let origin = match tokio::time::timeout(NAME_TIMEOUT, named).await {
         Ok(Ok(origin)) => origin,
         // The call has failed, so use the origin from the status. The failure needs no report here:
-        // either the brokers are too old, or the tier is down, which they report as a finding.
+        // either the brokers are too old for the call, or the tier is down, and the brokers report
+        // an outage of the tier themselves.
         _ => reported.map(|origin| Origin {
             request: Some(desired.clone()),
             ..origin

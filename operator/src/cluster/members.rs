@@ -132,9 +132,9 @@ pub(super) fn reclaimable_slots<'a>(
         return Vec::new();
     };
     let (remaining, surplus) = observed.split_slots_at(required_pod_count(cluster, observed));
-    // Delete the claim of a broker that has left only after the StatefulSet has shrunk, or the
-    // StatefulSet would recreate it. An empty volume's claim cannot wait that long: only the
-    // running broker can confirm that the volume is empty.
+    // If a broker has left, delete its claim only after the StatefulSet has shrunk, because the
+    // StatefulSet would recreate the claim. If a volume is empty, delete its claim at once, because
+    // only a running broker can confirm that its volume is empty.
     let surplus = surplus.iter().filter(|slot| {
         has_left(slot, quorum) && !is_in_stateful_set(slot, observed) || is_empty(slot)
     });
@@ -150,9 +150,9 @@ pub(super) fn reclaimable_slots<'a>(
         .collect()
 }
 
-/// Whether the slot's broker has left the cluster. The status must also show that it was a member
-/// while it used this claim. Otherwise the volume may have been restored manually, and may hold
-/// records that the cluster has declared lost.
+/// Whether the slot's broker has left the cluster, and the status shows that it had joined while it
+/// used this claim. The second condition protects a volume that someone has restored manually,
+/// which may hold records that the cluster has declared lost.
 fn has_left(slot: &Slot, quorum: &GetMembersResponse) -> bool {
     slot.last_status.joined && slot.is_retired(quorum)
 }
@@ -172,7 +172,8 @@ fn is_in_stateful_set(slot: &Slot, observed: &ObservedState) -> bool {
     })
 }
 
-/// Reports the claims that have neither a pod nor a member, but are not known to be safe to delete.
+/// Reports the volume claims that no pod and no member uses. The operator keeps them, because it
+/// cannot prove that deleting them is safe.
 pub(super) fn unused_claim_finding(observed: &ObservedState) -> Option<Finding> {
     let quorum = observed.quorum.as_ref()?;
     let pod_count = observed.stateful_set.as_ref()?.spec.as_ref()?.replicas?;

@@ -15,9 +15,9 @@ use crate::context::{ALL_NAMESPACES, Context};
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 const WATCH_RETRY_AFTER: Duration = Duration::from_secs(2);
 
-/// A backoff policy that retries a failed watch after a constant delay. The default policy grows to
-/// a minute per error, and all watches of a namespace share it. That would delay a restore long
-/// after the Role has returned.
+/// A backoff policy that retries a failed watch after a constant delay. With the default policy,
+/// each error would delay all watches of a namespace by up to a minute. A restore would then start
+/// long after the operator's Role has been recreated.
 pub(super) struct WatchBackoff;
 
 impl Iterator for WatchBackoff {

@@ -20,8 +20,8 @@ use crate::{apply, events};
 /// The result of executing the membership steps.
 #[derive(Default)]
 pub(super) struct ScaleOutcome {
-    /// The readiness that describes the last step that has succeeded, or that must wait until the
-    /// Cluster's status is updated.
+    /// The readiness that describes the last step that was not rejected. That step has either
+    /// succeeded, or is waiting for an update of the Cluster's status.
     pub(super) applied: Option<Readiness>,
     /// The readiness that describes the last step that was rejected.
     pub(super) rejected: Option<Readiness>,

@@ -171,8 +171,9 @@ fn check_conflict(
         other.spec.queue.is_some()
             && other.cluster() == group.cluster()
             && other.status.as_ref().is_some_and(|it| it.group_name == name)
-            // Only a resource in the same namespace as this one, or as the queue, can conflict.
-            // Otherwise a status in an unrelated namespace could claim the queue.
+            // Count only a resource in this resource's namespace or in the queue's namespace.
+            // Without this condition, a resource in an unrelated namespace could block the queue by
+            // naming it in its status.
             && [group.namespace(), Some(target.namespace.clone())].contains(&other.namespace())
             && rank(other) < rank(group)
     });

@@ -20,8 +20,9 @@ pub(super) fn kafka_counterpart(group: &ConsumerGroup, native: &Target) -> Optio
     })
 }
 
-/// Chooses between `native` and its Kafka counterpart, whichever exists, and fails if both do.
-/// Returns `native` if neither exists, or if the spec names the group.
+/// A tenant's group can exist under two names: `native`, such as `shop/billing`, and the Kafka
+/// clients' `shop.billing`. Returns the group that exists, and fails if both exist. Returns
+/// `native` if neither exists, or if the spec names the group.
 pub(super) async fn resolve(
     context: &Context,
     group: &ConsumerGroup,
@@ -44,8 +45,9 @@ pub(super) async fn resolve(
     )))
 }
 
-/// If the group has no members, the user may have meant its Kafka counterpart. Returns a hint that
-/// says how to select that one.
+/// If the group has no members, the user may have meant the group of Kafka clients, such as
+/// `shop.billing` instead of `shop/billing`. Returns a hint that says how to select the Kafka
+/// group.
 pub(super) fn hint(
     group: &ConsumerGroup,
     target: &Target,

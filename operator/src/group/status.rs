@@ -161,8 +161,8 @@ fn objective(
 }
 
 fn state(observed: &v1::GetGroupResponse) -> &'static str {
-    // `GroupKind` has no value for queues, so recognise one by its protocol. Its gRPC workers are
-    // not members, so the group's state does not show whether it is in use.
+    // A queue's gRPC workers are not group members, so a busy queue could appear as `Empty`. Report
+    // `Queue` instead. `GroupKind` has no value for queues, so recognise a queue by its protocol.
     let is_queue =
         |it: &v1::Group| it.kind() == v1::GroupKind::Unspecified && it.protocol == "share";
     match observed.group.as_ref().map(v1::Group::state) {

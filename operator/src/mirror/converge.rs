@@ -90,8 +90,8 @@ impl Target<'_> {
 
     async fn create(&self, mirror: &Mirror) -> Result<v1::Mirror, Readiness> {
         if mirror.spec.promote.is_some() {
-            // Do not create the mirror. The manifest may be left over from a failover, and would
-            // then promote empty topics.
+            // `spec.promote` may be left over from an earlier failover. A new mirror would then
+            // promote its topics while they are still empty. So do not create the mirror.
             return Err(invalid(
                 "spec.promote is set, but the cluster has no such mirror; remove the field to start one",
             ));
@@ -191,8 +191,8 @@ impl Target<'_> {
     }
 }
 
-/// Whether a Mirror resource has created this mirror. The operator gives a mirror the same name as
-/// its source, so one with another name was created through the API.
+/// Whether a Mirror resource has created this mirror. The operator always gives a mirror and its
+/// source the same name. If the names differ, someone has created the mirror through the API.
 fn has_own_source(actual: &v1::Mirror) -> bool {
     actual
         .config

@@ -48,7 +48,8 @@ pub(crate) async fn run(context: &Context) {
 
 /// Reconciles Clusters concurrently, so that a lost cluster cannot delay the failover to another.
 async fn schedule(context: &Context, store: Store<Mirror>) {
-    // Wait for the first list. Before it, every Mirror would count as deleted.
+    // Wait until the cache has loaded all Mirrors. With an empty cache, every Mirror would seem to
+    // have been deleted.
     if store.wait_until_ready().await.is_err() {
         return;
     }

@@ -157,8 +157,8 @@ fn versions(mirrors: &[Arc<Mirror>]) -> Versions {
         .collect()
 }
 
-/// Writes the files of each Mirror's source to the Secret. A source whose files cannot be rendered
-/// keeps its previous files. Returns these problems by Mirror name.
+/// Writes the files of each Mirror's source to the Secret. If a source's files cannot be rendered,
+/// the Secret keeps its previous files. Returns the rendering errors by Mirror name.
 async fn publish_sources(
     target: &Target<'_>,
     cluster: &Cluster,

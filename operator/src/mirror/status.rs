@@ -122,7 +122,8 @@ fn progress(mut actual: v1::Mirror, counts: TopicCounts) -> MirrorStatus {
         .topics
         .iter()
         .try_fold(0_i64, |sum, it| Some(sum.saturating_add(it.lag?)));
-    // Failed topics come first, because only they need a decision.
+    // The status lists only the first few problems. Sort failed topics first, because only they
+    // need a decision from the user.
     actual
         .topics
         .sort_by_key(|it| it.state() != MirrorState::Failed);

@@ -7,8 +7,8 @@ use super::dereference::ObservedState;
 use crate::context::{ClusterLookup, cluster_not_ready};
 use crate::tiering::field_needing_tier;
 
-/// If the Topic has an ignored field, reports that instead of `Ready`. Any other state is kept,
-/// because the state determines when to retry.
+/// If `applied` is `Ready` but the Topic has an ignored field, returns a state that reports the
+/// field. Any other `applied` is returned unchanged, because it determines when to retry.
 pub(super) fn check(topic: &Topic, observed: &ObservedState, applied: Readiness) -> Readiness {
     match (&applied, first_cause(topic, observed)) {
         (Readiness::Ready { message }, Some(cause)) => {

@@ -128,8 +128,8 @@ pub(in crate::cluster) async fn ensure_certificates(
     }
 }
 
-/// Returns the bundle to publish now, and the confirmation that is needed before the next bundle,
-/// if any.
+/// Returns the certificate bundle to publish now. If the user must confirm a step before the next
+/// bundle, also returns a `Readiness` that asks for that confirmation.
 async fn next_bundle(
     context: &Context,
     api: &Api<Secret>,

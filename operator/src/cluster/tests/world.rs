@@ -60,7 +60,7 @@ pub(super) struct World {
     pub(super) is_login_required: bool,
     /// The security changes, by owner.
     pub(super) declared: BTreeMap<String, Vec<SecurityChange>>,
-    /// Whether running pods see no changes of Secrets.
+    /// If set, running pods keep the old contents of a Secret that has changed.
     pub(super) has_slow_kubelets: bool,
     /// If set, replaces each status that the operator writes, as if the update were lost.
     pub(super) frozen_status: Option<Value>,
