@@ -46,7 +46,8 @@ impl Commit {
 }
 
 fn git(root: &Path, arguments: &[&str]) -> Option<String> {
-    // Without `--git-dir`, a source archive inside another repository would get that one's commit.
+    // The sources may be an unpacked archive inside an unrelated repository. `--git-dir` keeps git
+    // from searching the parent directories and reporting that repository's commit.
     let output = Command::new("git")
         .current_dir(root)
         .arg("--git-dir=.git")

@@ -102,7 +102,8 @@ async fn reader_closed(pipe: &pipe::Sender) -> std::io::Result<()> {
         if ready.is_write_closed() || ready.is_error() {
             return Ok(());
         }
-        // Clears the readiness until the next event.
+        // The pipe is only writable, and not closed. Report `WouldBlock` to Tokio, so that the next
+        // `ready` waits for a new event instead of returning at once.
         let _ = pipe.try_io(|| Err::<(), _>(ErrorKind::WouldBlock.into()));
     }
 }

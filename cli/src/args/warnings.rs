@@ -26,8 +26,8 @@ const CLUSTER_WIDE: &[&str] = &[
     "user delete", "user password", "user quota", "user whoami", "mirror",
 ];
 
-/// Each entry has a command, some of its arguments, and another argument that causes those to be
-/// ignored.
+/// Arguments that are ignored if another argument is given. Each entry has the command, the ignored
+/// arguments, and the argument that overrides them.
 #[rustfmt::skip]
 const OVERRIDDEN: &[(&str, &[&str], &str)] = &[
     ("", &["context"], "endpoint"),

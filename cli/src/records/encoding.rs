@@ -132,9 +132,9 @@ impl Read for DecodingReader {
     }
 }
 
-/// Detects a signature, reading only as many bytes as needed because the input may be interactive.
-/// To detect UTF-16, it reads at least two bytes. Returns the bytes read, minus any byte
-/// order mark, and the signature.
+/// Detects a signature, which is a known sequence of first bytes such as a byte order mark. The
+/// input may be interactive, so this reads only as many bytes as needed, but at least two if
+/// `detects_utf16` is set. Returns the bytes read, minus any byte order mark, and the signature.
 fn read_signature(
     reader: &mut impl Read,
     detects_utf16: bool,

@@ -31,8 +31,8 @@ pub(crate) async fn read_table(
         }
         error => read_failure(plan, &error),
     };
-    // Open the table under the topic's full name. Its records carry the name that is passed here,
-    // and should show the full name as in other reads.
+    // A table labels its records with the topic name that it was opened with. Other reads print the
+    // full `namespace/name`, so look that up and open the table with it.
     let full_name = client.admin().get_topic(topic).await.map_err(failed)?.name;
     let table = client
         .table(full_name)

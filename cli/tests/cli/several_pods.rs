@@ -83,7 +83,8 @@ fn imported_context_skips_a_dead_pod_and_fails_over() {
     assert!(api.requests().concat().contains("demo-2/portforward"));
 }
 
-/// The Kafka port cannot be changed, so the test listens on a unique loopback IP address instead.
+/// The forward always listens on Kafka's fixed port number. To avoid conflicts with other tests,
+/// this test gives it a unique loopback IP address.
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux for 127.0.0.0/8")]
 fn kafka_port_fails_over_to_a_responsive_pod() {

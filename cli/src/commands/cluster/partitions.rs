@@ -35,9 +35,9 @@ struct PartitionArgs {
 }
 
 impl PartitionArgs {
-    /// Returns the topic and the partition, which may be given as one argument:
-    /// `namespace/name/partition`. That form needs all three parts, because `shop/0` would name a
-    /// topic.
+    /// Returns the topic and the partition. Both may be given in one argument, as
+    /// `namespace/name/partition`. The namespace is then required, because `shop/0` means the topic
+    /// `0` in the namespace `shop`.
     fn split(&self) -> Outcome<(&str, u32)> {
         let joined = || {
             let (topic, partition) = self.topic.rsplit_once('/')?;

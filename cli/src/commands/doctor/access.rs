@@ -38,8 +38,9 @@ pub(super) async fn check_login(config: &ClientConfig, report: &mut Report) -> O
         Err(error @ Error::Connection { .. }) if config.client_certificate.is_some() => {
             Err(failed(&error).fix("check that the certificate is valid, and that its CA is in the brokers' tls.client_ca_file"))
         }
-        // Record no login step. Either no login is in use, or the broker is too old to have logins,
-        // or there is another error, which the next step reports.
+        // Leave the login step out of the report in the remaining cases: the client uses no login,
+        // the broker is too old to have logins, or another error has occurred. The next step
+        // reports such an error.
         Ok(_) | Err(_) => return Some(client),
     };
     report

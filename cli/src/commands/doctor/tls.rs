@@ -10,8 +10,8 @@ use tokio::net::TcpStream;
 use super::Report;
 use crate::failure::Failure;
 
-/// Runs both steps, and returns `None` if one fails. A TLS handshake checks the certificate chain
-/// before the host name.
+/// Reports two steps from one TLS handshake: the certificate chain, and then the host name. A
+/// handshake checks them in that order. Returns `None` if either fails.
 pub(super) async fn check(
     config: &ClientConfig,
     server: SocketAddr,

@@ -62,7 +62,8 @@ impl GroupEnd {
         }
     }
 
-    /// Handles newly assigned partitions, which resume at their committed offsets.
+    /// Forgets the withheld offsets of newly assigned partitions, because those partitions are read
+    /// again from their committed offsets.
     pub(super) fn on_assigned(
         &mut self,
         partitions: &[GroupPartition],

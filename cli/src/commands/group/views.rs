@@ -296,7 +296,8 @@ fn total_lag(partitions: &[PartitionView]) -> LagTotal {
     LagTotal::sum(partitions.iter().map(|it| it.lag.map(i64::unsigned_abs)))
 }
 
-/// Explains the unknown lag of partitions without a committed offset, and gives its upper bound.
+/// A partition without a committed offset has an unknown lag. Returns a note that counts such
+/// partitions, and the records that may be unread in them.
 fn uncommitted_note(partitions: &[PartitionView]) -> String {
     let uncommitted = partitions
         .iter()

@@ -77,7 +77,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         groups: filter(args.groups, args.exclude_groups),
         bytes_per_second: args.assume_rate,
     };
-    // The few concurrent fetches need no memory budget.
+    // This command runs only a few fetches at once, so grant every memory reservation.
     let reserve: Reserve = Arc::new(|_| Box::pin(async { Arc::new(()) as Memory }));
     let source = KafkaSource::new(args.source_config, None, reserve);
     session

@@ -110,8 +110,8 @@ async fn poll(admin: &Admin, name: &str, timeout: Duration) -> Outcome<Mirror> {
     }
 }
 
-/// Whether a topic has caught up. A busy topic rarely has lag 0, so it is enough to have reached
-/// the ends that the source had at the previous poll.
+/// Whether a topic has caught up. A busy topic rarely has lag 0. So it also counts as caught up
+/// once the copy has reached the end offsets that the source had at the previous poll.
 fn is_caught_up(topic: &MirroredTopic, previous: Option<&MirroredTopic>) -> bool {
     let has_reached = |previous: &MirroredTopic| {
         let mut partitions = topic.partitions.iter().zip(&previous.partitions);

@@ -108,8 +108,9 @@ fn prompt(mirror: &Mirror, topics: &[&MirroredTopic], accept_loss: bool) -> Stri
     )
 }
 
-/// Explains how to deny writes at the source. The promotion's checks cannot see an idle producer,
-/// so the source must reject its next write.
+/// Returns instructions for denying writes at the source. The promotion's checks cannot detect an
+/// idle producer. If such a producer wrote to the source after the promotion, its records would
+/// never be copied.
 fn deny_instructions(mirror: &Mirror, topics: &[&MirroredTopic], session: &Session) -> String {
     let flags = topics
         .iter()

@@ -275,7 +275,7 @@ pub(super) fn total_lag(mirror: &Mirror) -> Option<u64> {
     sum(copied.map(|it| it.lag)).filter(|_| !mirror.topics.is_empty())
 }
 
-/// The lag at the last contact with the source, which may have grown since.
+/// The topic's lag at the mirror's last contact with the source. The real lag may have grown since.
 pub(super) fn last_known_lag(topic: &MirroredTopic) -> Option<u64> {
     let partitions = topic.partitions.iter();
     sum(partitions.map(|it| Some(it.source_end_offset?.saturating_sub(it.end_offset?))))

@@ -302,8 +302,8 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         Some(path) => Source::open(path)?,
         None => Source::stdin(),
     };
-    // Only warn, and do not switch the format: scripts may rely on such a file being read line by
-    // line.
+    // A `.csv` or `.tsv` file is read as plain lines unless a flag selects CSV. Scripts may rely on
+    // that, so only warn, and do not switch the format.
     if options.is_inferred
         && matches!(options.layout, InputLayout::Text(_))
         && matches!(args.extension().as_deref(), Some("csv" | "tsv"))

@@ -120,8 +120,8 @@ impl JobPrinter {
         let shows_topic = args.output == RecordFormat::Pretty
             && get(&admin, "read", &name).await?.topics.len() > 1;
         if args.exit {
-            // Listing the brokers tells the client their addresses. The requests for the backlog
-            // can then fall back to another broker.
+            // List the brokers, so that the client learns their addresses. If the first broker
+            // fails later, the requests for the backlog can then go to another broker.
             drop(admin.brokers().await);
         }
         let max = args.max.and_then(|max| max.try_into().ok());

@@ -17,7 +17,7 @@ use crate::units::pluralize;
 /// The name of the mirror and of its source.
 const NAME: &str = "kafka";
 
-/// Bounds the wait for a first topic, because the source may have none.
+/// Maximum wait for the mirror to find its first topic. The source may have no topics at all.
 const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) const SUGGESTIONS: Suggestions = Suggestions {

@@ -102,7 +102,8 @@ async fn check_not_mirrored(admin: &Admin, name: &str) -> Outcome {
     let state = admin.topic_read_only(name).await;
     let state = state.map_err(|error| topic_failure("change", name, &error))?;
     match state.mirror {
-        // After a restore, a topic can name a mirror that does not exist.
+        // Check that the mirror exists, because a restored topic can still name a mirror that is
+        // gone.
         Some(mirror) if admin.get_mirror(&mirror).await.is_ok() => {
             Err(Failure::new(format!("cannot allow writes to topic {name}"))
                 .why(format!("mirror {mirror} writes it"))

@@ -260,8 +260,9 @@ async fn default_namespace(admin: &Admin) -> Outcome<String> {
         .default_namespace)
 }
 
-/// Returns the cluster's security options. They are requested only if `principals` includes a
-/// namespace, because the call needs a permission on the cluster.
+/// Returns the cluster's security options, which hold the storage quotas of namespaces. Reading
+/// them needs a permission on the cluster. So they are requested only if `principals` includes a
+/// namespace.
 async fn options_of(admin: &Admin, principals: &[Principal]) -> Outcome<SecurityOptions> {
     if !principals
         .iter()

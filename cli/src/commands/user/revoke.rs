@@ -101,7 +101,8 @@ fn select<'a>(stored: &'a [Rule], revoked: &Rule, default_namespace: &str) -> Ve
     rules
 }
 
-/// Returns the rule's action, or the one that distinguishes its role.
+/// Returns the rule's action. If the rule names a role instead, returns that role's characteristic
+/// action, such as `Write` for `Produce`.
 fn main_action(rule: &Rule) -> Action {
     match rule.role() {
         Role::Unspecified => rule.action(),

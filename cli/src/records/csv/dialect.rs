@@ -155,8 +155,8 @@ fn reject_title(rows: &[(u64, ByteRecord)]) -> Result<(), InputError> {
     let Some((line, first)) = rows.first() else {
         return Ok(());
     };
-    // A single filled cell suggests a title, unless the first cell is blank: pandas and R leave the
-    // first column unnamed.
+    // A row with a single filled cell is probably a title. The exception is a row whose first cell
+    // is blank, because pandas and R write headers with an unnamed first column.
     let is_lone_cell = filled(first) == 1 && !is_blank(&first[0]);
     let filled_max = if is_lone_cell { 1 } else { 2 * filled(first) };
     match rows.iter().rev().max_by_key(|(_, row)| filled(row)) {

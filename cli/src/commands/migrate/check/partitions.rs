@@ -9,8 +9,8 @@ use headwater_mirror::source::{
 use super::findings::{Check, Findings};
 use super::rules;
 
-/// Bytes that are fetched from each partition as a sample, enough for a usual batch. Kafka still
-/// returns a larger batch once its partition is the first in a request.
+/// Bytes that are fetched from each partition as a sample, enough for a usual batch. A larger batch
+/// is still sampled, because Kafka ignores the limit for the first batch of a response.
 const SAMPLE_BYTES: usize = 128 << 10;
 /// Consecutive empty fetches that are tolerated. A source returns those while it enforces a quota.
 const EMPTY_FETCHES_MAX: usize = 5;

@@ -86,8 +86,8 @@ impl fmt::Display for Manifest {
     }
 }
 
-/// Whether a character is a control character, or one of Unicode's line separators. Those would end
-/// a YAML comment too.
+/// Whether a character is a control character or one of Unicode's line separators. Like a newline,
+/// a line separator would end a YAML comment.
 pub(super) fn is_unprintable(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{2028}' | '\u{2029}')
 }

@@ -122,7 +122,8 @@ fn add_settings(
     mut values: BTreeMap<&str, String>,
 ) -> Result<Vec<String>, String> {
     if values["cleanup.policy"].trim().is_empty() {
-        // In Kafka, an empty cleanup policy removes no records.
+        // In Kafka, an empty cleanup policy removes no records. Express that as the policy `delete`
+        // with unlimited retention.
         let unlimited = [
             ("cleanup.policy", "delete"),
             ("retention.ms", "-1"),
@@ -190,7 +191,8 @@ fn text(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
         Value::Array(items) => Vec::from_iter(items.iter().map(text)).join(","),
-        // Helm writes a large whole number with an exponent.
+        // Helm writes a large whole number with an exponent, such as `6.048e+08`. Formatting it as
+        // an `f64` gives the plain digits.
         Value::Number(number) if number.is_f64() => number.as_f64().unwrap_or_default().to_string(),
         other => other.to_string(),
     }

@@ -64,8 +64,8 @@ pub(super) fn convert(resource: &Resource, manifest: &mut Manifest) -> Result<()
     Ok(())
 }
 
-/// Adds a `User`, which needs two Secrets: a copy of the password, and one that the operator
-/// generates. Neither can have the user's name, because Strimzi's Secret has that name, and is
+/// Adds a `User`, which needs two Secrets: a copy of the password, and the Secret that the operator
+/// generates. Both need new names, because Strimzi's own Secret is named after the user, and is
 /// deleted with the KafkaUser.
 fn add_user(
     resource: &Resource,
