@@ -7,9 +7,9 @@ use serde_json::Value;
 
 /// Maximum size of a JSON Web Key Set.
 pub const KEY_SET_BYTES_MAX: usize = 256 << 10;
-/// An RSA key without `alg` is stored once for each RSA algorithm. If a key set has more keys than
-/// this, such a key is stored only for RS256, so that the set stays within an issuer's limit on
-/// keys.
+/// An RSA key without `alg` is normally stored once for each RSA algorithm. For a large key set,
+/// those copies would exceed the limit on keys per issuer. So if a set has more keys than this
+/// number, each RSA key without `alg` is stored only for RS256.
 const EXPANDED_KEYS_MAX: usize = 25;
 const KEY_ID_BYTES_MAX: usize = 256;
 /// The modulus of RSA with 8,192 bits.

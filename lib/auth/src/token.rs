@@ -64,7 +64,8 @@ impl<'a> Token<'a> {
         self.payload.get("sub")?.as_str()
     }
 
-    /// Checks the signature, the audience, `exp` and `nbf`. Headers that point to keys are ignored.
+    /// Checks the signature, the audience, `exp` and `nbf`. Only `keys` are trusted: token headers
+    /// that supply a key or its URL, such as `jwk` and `jku`, are ignored.
     pub fn verify(
         &'a self,
         keys: &'a [PublicKey],

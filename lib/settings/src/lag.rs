@@ -1,11 +1,12 @@
 //! Totals of a group's lag. The lag of some partitions may be unknown.
 
-/// The sum of the partitions' lags in records, or the largest of their ages.
+/// A group's lag over all its partitions: either the sum of the lags in records, or the largest lag
+/// in time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LagTotal {
     /// The total of the partitions whose lag is known.
     pub known: u64,
-    /// Number of the other partitions.
+    /// Number of partitions whose lag is unknown.
     pub unknown_count: u32,
 }
 

@@ -16,8 +16,9 @@ const KEYWORDS: [(&str, &str); 9] = [
     ("0.9.2342.19200300.100.1.25", "DC"),
 ];
 
-/// Returns the names that Kafka's ACLs may use: the whole subject, and also `CN=name` if it has
-/// exactly one common name and that differs from the subject.
+/// Returns the names by which Kafka's ACLs may refer to the client. The first is the whole subject,
+/// such as `CN=shop,O=corp`. If the subject has exactly one common name among other attributes, the
+/// second is that name alone: `CN=shop`.
 pub(crate) fn kafka_names(subject: &X509Name<'_>) -> Vec<String> {
     let parts = subject
         .iter_rdn()
