@@ -34,9 +34,9 @@ struct Job {
 struct Worker {
     started_at: u64,
     last_line: u64,
-    /// With a bounded prefetch, a job cannot be requested before a certain earlier event. This
-    /// holds that event's line number for each of the worker's next jobs. Empty if the prefetch is
-    /// unbounded.
+    /// With a prefetch of N, a worker requests a job only after it has begun to take the Nth job
+    /// before it. For each of the worker's next jobs, this holds the line number of that earlier
+    /// event. Empty if the prefetch is unbounded.
     requested_after: VecDeque<u64>,
     confirmed: usize,
 }
@@ -54,8 +54,8 @@ pub struct History {
     pub concurrent_deliveries: usize,
 }
 
-/// The number of jobs with each result. A job that is counted in none of the first four fields is a
-/// violation.
+/// The number of jobs with each result. Every job must be `confirmed`, `in_doubt`, `failed` or
+/// `exhausted`. Any other result is a violation.
 #[derive(Debug, Default, PartialEq)]
 pub struct Totals {
     pub confirmed: usize,

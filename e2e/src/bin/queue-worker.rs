@@ -29,7 +29,7 @@ async fn main() -> Result<()> {
             .build()
             .await
     };
-    // A worker may start during a failover.
+    // Retry the connection, because the worker may start during a failover.
     let mut worker = Wait::seconds(120)
         .until("the worker connects", connect)
         .await;

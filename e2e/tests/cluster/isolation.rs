@@ -35,8 +35,9 @@ pub(crate) struct Network {
     pub(crate) peers: Proxy,
     /// The third broker's Kafka port.
     pub(crate) kafka: u16,
-    /// The third broker advertises the same host to clients as to its peers, which is the proxies'
-    /// host. So its client port needs a proxy too.
+    /// The proxy for the third broker's client port. That broker advertises the proxies' host to
+    /// its peers, and a broker advertises the same host to clients. So clients need a proxy there
+    /// too.
     _clients: Proxy,
     _secret: tempfile::TempDir,
 }

@@ -46,8 +46,8 @@ fn records_without_a_committed_offset_are_an_unknown_lag() {
     });
 }
 
-/// Checks that the reported age of each partition's first unread record puts its append between
-/// `started` and `produced`.
+/// Each partition reports the age of its first unread record. Checks that this age corresponds to
+/// an append between `started` and `produced`.
 fn check_ages(broker: &Broker, (started, produced): (Instant, Instant)) {
     let age_ms_min = produced.elapsed().as_millis() as u64;
     let ages = WAIT.until_blocking("each partition has an age", || {

@@ -153,7 +153,8 @@ async fn kcat_reads_from_the_follower_until_it_is_cut_off() {
     assert!(brokers[2].metric(FOLLOWER_BYTES) <= follower_bytes);
 }
 
-/// librdkafka up to 2.0 does not return to the leader after `NOT_LEADER_OR_FOLLOWER`.
+/// Whether kcat uses librdkafka 2.0 or older. Those versions keep fetching from a follower that has
+/// responded with `NOT_LEADER_OR_FOLLOWER`, instead of returning to the leader.
 fn kcat_stays_on_a_failed_follower() -> bool {
     let version = Command::new("kcat").arg("-V").output().unwrap().stdout;
     let version = String::from_utf8(version).unwrap();

@@ -40,8 +40,8 @@ async fn a_lower_replication_factor_keeps_a_live_replica() {
     assert_eq!(consume(&brokers[0]).len(), RECORDS);
 }
 
-/// Returns five brokers. The only replica is on broker 5, which is lost. Broker 4 was down when its
-/// replica was removed, and is still down.
+/// Returns five brokers. The partition's only replica is on broker 5, which is lost. Broker 4 still
+/// has a copy on its disk: it was down when its replica was removed, and is still down.
 async fn with_former_replica() -> (Vec<Broker>, TempDir) {
     let (mut brokers, secret) = start(5, &[]);
     await_voters(&brokers[0], &[1, 2, 3, 4, 5]).await;

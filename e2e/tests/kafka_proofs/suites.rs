@@ -228,7 +228,8 @@ fn run_librdkafka_completely(tests: &[&str], group_protocol: &str) {
 /// Whether a line of a test's log reports a skip. A test that skips some of its cases still passes,
 /// so only the log shows the skip.
 fn reports_skip(line: &str) -> bool {
-    // `-L` filters out a test's variant for a mock broker, which has the same number.
+    // Some tests have a variant for a mock broker under the same number. The runner's flag `-L`
+    // skips that variant on purpose, so its message does not count as a skip.
     let is_filtered = line.contains("Filtered due to negative test flags");
     line.contains(": SKIP:") || (line.contains("SKIPPING TEST") && !is_filtered)
 }
@@ -301,8 +302,9 @@ fn with_cluster(settings: &[&str], work: impl FnOnce(&str)) {
     work(&cluster.bootstrap);
 }
 
-/// Runs the tests concurrently, and asserts that all pass. `has_run` gets both outputs of a successful
-/// test, and returns `false` if the test skipped itself. Tests listed as `variant:test` are skipped too.
+/// Runs the tests concurrently, and asserts that all pass. `has_run` gets the stdout and stderr of
+/// a successful test, and returns `false` if the test skipped itself. A test that `suites.md` lists
+/// as `variant:test` is skipped only for that `variant`.
 fn run(
     mut tests: BTreeSet<String>,
     variant: &str,

@@ -162,8 +162,8 @@ fn observe_dead_letter(fixture: &mut Fixture, client: &mut Client, state: State)
         client.create_topic(&target, &[]);
         client.set_configs((2, &target), &[OPT_IN]);
     }
-    // The fetch returns as soon as the dead letter arrives. It waits in full only if the record was
-    // dropped.
+    // The fetch returns as soon as the dead letter arrives. It waits the full 20 seconds only if
+    // the server never writes a dead letter.
     let partition = json!({"FetchOffset": FIRST_BATCH_END, "PartitionMaxBytes": 1 << 20});
     let fetch = json!({"MaxWaitMs": 20_000, "MinBytes": 1, "Topics": [{"Topic": target, "Partitions": [partition]}]});
     let response = client.call_until_success(LEADER, "Fetch", 12, &fetch);

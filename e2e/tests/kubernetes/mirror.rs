@@ -92,7 +92,8 @@ async fn fail_over(kube: &Kubernetes, standby: &Client) {
     let has_run = async || (acked.borrow().len() >= 5_000).then_some(());
     kube.eventually("the load has run", has_run).await;
     kube.delete::<Cluster>(NAMESPACE, "primary").await;
-    // Kills the broker while it still serves, before its shutdown delay ends.
+    // A grace period of one second is shorter than the broker's shutdown delay, so the broker is
+    // killed while it still serves clients.
     kube.delete_with::<Pod>(
         NAMESPACE,
         "primary-0",

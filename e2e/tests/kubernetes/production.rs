@@ -133,7 +133,7 @@ fn write_files(directory: &Path, storage: &ObjectStorage) {
     spec["resources"]["limits"] = json!({"memory": "512Mi"});
     spec["tier"]["endpoint"] = json!(storage.endpoint);
     spec["tier"]["bucket"] = json!(storage.bucket);
-    // The default region of versitygw.
+    // The test's S3 server, versitygw, uses this region by default.
     spec["tier"]["region"] = json!("us-east-1");
     write("production.yaml", &to_yaml(&manifest));
 }

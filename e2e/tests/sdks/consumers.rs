@@ -80,8 +80,8 @@ async fn a_batch_that_outlasts_the_processing_timeout_still_advances_the_group()
     let site = Site::start();
     site.create_topics("--partitions 1");
     produce(&site, 0, &numbers(COUNT)).await;
-    // The first batch holds all records. At 50 ms each, it takes twice the processing timeout of 3
-    // s.
+    // The handler takes 50 ms per record, and the processing timeout is 3,000 ms. All records
+    // arrive in one batch, so processing that batch takes twice the timeout.
     let members = Member::start_all(&site, "slow", "50 3000");
     for member in &members {
         member.wait_for("record", COUNT).await;

@@ -31,7 +31,8 @@ const PROGRESS_RECORDS: usize = 100;
 
 struct Site {
     cluster: AuthenticatedCluster,
-    /// The clients' rack. Only the last broker is in it, and their endpoint omits that broker.
+    /// The clients' rack. Only the last broker is in this rack. The clients are not given that
+    /// broker's address, so they must discover it.
     rack: Option<&'static str>,
     /// Programs to run instead of an SDK's usual `driver`, by the SDK's directory.
     drivers: BTreeMap<&'static str, PathBuf>,

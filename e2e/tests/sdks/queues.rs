@@ -9,7 +9,7 @@ use headwater_wait::observe;
 use crate::driver::{Driver, Events, Sdk};
 use crate::{Site, WAIT};
 
-/// A loaded machine must be able to renew a lock in two thirds of this.
+/// The lock duration. Two thirds of it must be enough for a busy machine to renew a lock.
 const LOCK_MS: u64 = 4000;
 const HOUR_MS: u64 = 3_600_000;
 const JOBS_PER_KILL: usize = 100;
@@ -178,7 +178,8 @@ async fn a_job_outlasts_its_lock_and_only_a_late_acknowledgement_fails() {
     let mut renewed = start_all(&site, "renewed", HOUR_MS).await;
     let mut late = start_all(&site, "late", LOCK_MS).await;
     hold_all(&renewed).await;
-    // The control case: these jobs start later, and lose their locks twice.
+    // The jobs in `late` start after those in `renewed`, and lose their locks twice. So once they
+    // have failed, the jobs in `renewed` have outlasted their first locks.
     hold_all(&late).await;
     join_all(late.iter().map(|it| it.wait_for_backlog(0))).await;
 
@@ -202,9 +203,10 @@ async fn a_job_that_crashes_its_worker_is_the_only_dead_letter() {
     stop_all(&mut queues);
     let mut jobs = ["wait"; 8];
     jobs[3] = "crash";
-    // One pull then takes them all. From two partitions, the others could finish before the crash.
+    // Put all jobs into one partition, so that a single pull takes them all. With two partitions,
+    // the harmless jobs could finish before the crash.
     join_all(queues.iter().map(|it| it.produce_to(Some(0), &jobs))).await;
-    // One crash for each of the two deliveries.
+    // The job `crash` is delivered twice, and crashes its worker each time.
     for _ in 0..2 {
         queues.iter_mut().for_each(|it| it.restart(&site));
         for queue in &mut queues {
@@ -277,7 +279,8 @@ async fn workers_finish_every_job_while_brokers_are_killed() {
     let mut site = Site::start();
     let mut queues = start_all(&site, "jobs", HOUR_MS).await;
     for queue in &queues {
-        // A delivery that is lost with its broker counts as failed.
+        // Raise the delivery limit, because each delivery that is lost with a killed broker counts
+        // towards it.
         let mut settings = QueueSettings::default();
         settings.delivery_limit = Some(100);
         queue
@@ -291,7 +294,7 @@ async fn workers_finish_every_job_while_brokers_are_killed() {
     let jobs: Vec<_> = (0..3 * JOBS_PER_KILL)
         .map(|it| format!("job-{it}"))
         .collect();
-    // Each broker in turn, so that every worker loses its connection and its coordinator.
+    // Kill each broker in turn, so that every worker loses its connection and its coordinator.
     for (broker, jobs) in jobs.chunks(JOBS_PER_KILL).enumerate() {
         site.wait_until_in_sync().await;
         let (before, after) = jobs.split_at(JOBS_PER_KILL / 2);

@@ -95,8 +95,8 @@ async fn a_killed_broker_rereads_only_the_active_segments_of_a_synced_gibibyte()
     assert!(read_bytes < bytes_max, "it has read {read_bytes} bytes");
 }
 
-/// None of the gibibyte is known to be synced. So recovery verifies it, syncs it and rereads it
-/// from the device before anything is served.
+/// After the kill, the broker cannot know whether any of its 1 GiB of records has reached the disk.
+/// So recovery must verify the records, sync them and reread them from the device before it serves.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs 1 GiB of disk space"]
 async fn a_killed_broker_with_an_unsynced_gibibyte_comes_back() {

@@ -28,7 +28,7 @@ pub async fn exchange(
         .iter()
         .map(|(name, value)| format!("{name}: {value}\r\n"))
         .collect();
-    // With version 1.0 the response has no chunks, and ends with the connection.
+    // Use HTTP/1.0, so that the response is not chunked and simply ends when the connection closes.
     let head = format!("POST /headwater.v1.{method} HTTP/1.0\r\n{headers}\r\n");
     let mut stream = TcpStream::connect(address).await.unwrap();
     let mut response = Vec::new();
@@ -36,7 +36,8 @@ pub async fn exchange(
         .write_all(&[head.as_bytes(), body].concat())
         .await
         .unwrap();
-    // The broker may reset a connection whose request it has not read completely.
+    // Ignore a read error. The broker may reset a connection whose request it has not read
+    // completely.
     drop(stream.read_to_end(&mut response).await);
     let start = response
         .windows(4)

@@ -120,7 +120,8 @@ async fn a_connection_without_a_login_is_closed_at_the_deadline() {
         }
         cases.extend(openings.into_iter().map(|it| (address, is_tls, it)));
     }
-    // One at a time, so that each TLS handshake ends before its own deadline.
+    // Open the connections one at a time. Concurrent TLS handshakes could be so slow that the
+    // broker times them out.
     let mut streams = Vec::new();
     for (address, is_tls, (_, bytes)) in &cases {
         streams.push(open(&cluster.files, *address, *is_tls, bytes).await);

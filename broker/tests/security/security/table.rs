@@ -57,7 +57,7 @@ enum Form {
     Named,
     /// Creates a topic on first use.
     FirstUse,
-    /// Concerns a group's settings.
+    /// Reads or changes the settings of a group, and not those of a topic.
     OfGroup,
 }
 
@@ -107,7 +107,8 @@ fn grpc_needs(method: &str) -> Forms {
         "ListQueues" => &[(Listing, &[(Describe, Group)])],
         "DeleteQueue" => &[(Plain, &[(Delete, Group)])],
         "Pull" | "Receive" | "Redrive" => &[(Plain, &[(Read, Group), (Read, Topic)])],
-        // `security::queues` covers the topics of receipts and of dead letters.
+        // `Acknowledge` can also need permissions on topics: those that its receipts name, and the
+        // dead-letter topic. `security::queues` tests them.
         "Acknowledge" => &[(Plain, &[(Read, Group)])],
         "CreateTopic" => &[(Plain, &[(Create, Topic)])],
         "UpdateTopic" => &[
@@ -574,7 +575,8 @@ async fn each_call_but_api_versions_needs_a_login() {
         group: "g".into(),
         leader: 1,
     };
-    // Only a few at once, so that each call arrives before its connection's deadline for a login.
+    // The broker closes a connection that does not log in soon enough. Run only a few calls at
+    // once, so that each arrives before that deadline.
     futures::stream::iter(&rows())
         .for_each_concurrent(8, async |row| {
             let expected = match row.call {

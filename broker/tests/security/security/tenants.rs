@@ -164,8 +164,8 @@ impl Site {
         std::fs::read_to_string(self.files.path("audit.log")).unwrap()
     }
 
-    /// Connects with TLS. `bank` uses its own source address, as a pod would, because only that
-    /// tells tenants apart before a login.
+    /// Connects with TLS. Before a login, the broker can tell tenants apart only by their IP
+    /// addresses. So `bank` connects from its own address, as a pod would.
     async fn tls(&self, address: SocketAddr, login: &Login) -> Option<Box<dyn Stream>> {
         let socket = tokio::net::TcpSocket::new_v4().unwrap();
         if cfg!(target_os = "linux") && matches!(login, Login::Plain("bank/app", _)) {

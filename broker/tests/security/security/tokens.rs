@@ -168,8 +168,8 @@ async fn discovered_keys_follow_a_rotation_and_outlast_the_issuer() {
     });
     cluster
         .change([SecurityChange::SetIssuer(Issuer {
-            // Name a CA. Otherwise each fetch spends part of its timeout on parsing the system's
-            // CAs.
+            // Without a CA, each fetch of the keys would parse all of the system's CAs, which uses
+            // up part of its timeout.
             ca: std::fs::read_to_string(cluster.files.path("ca.crt")).unwrap(),
             ..issuer("id", IssuerKind::Oidc, &url)
         })])

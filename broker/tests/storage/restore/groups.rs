@@ -23,8 +23,8 @@ async fn a_group_resumes_at_its_offsets_clamped_to_the_restored_records() {
 
     let dir = tempfile::tempdir().unwrap();
     let options = || RestoreOptions::new(&bucket.url(), dir.path().to_owned());
-    // The lost records may be this group's output, and there is no earlier backup of its offsets.
-    // So the group must read its input again.
+    // A restore must assume that the lost records were this group's output. It has no backup of the
+    // group's offsets from before those records, so it moves the group to the log start.
     let preview = RestoreOptions {
         dry_run: true,
         ..options()

@@ -46,7 +46,8 @@ fn end_of(report: &RestoreReport, topic: usize) -> usize {
 
 const WAIT: Wait = Wait::seconds(60).every_ms(100);
 
-/// Serves as a timer: waits until a separate cluster, whose objects no restore holds, has deleted
+/// Waits long enough for a deletion to happen if nothing prevents it. To measure that time, it
+/// starts a separate cluster that no restore refers to, and waits until that cluster has deleted
 /// records and a topic from its bucket.
 async fn await_deletions_without_a_hold() {
     let bucket = Bucket::new();

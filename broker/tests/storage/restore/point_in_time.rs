@@ -45,8 +45,8 @@ async fn a_restore_ends_inside_a_segment_and_the_new_cluster_continues_there() {
     };
     let error = restore(adopting).await.unwrap_err().to_string();
     assert!(error.contains("cannot adopt"), "{error}");
-    // The group had no offset at that time, and the omitted records may be its output. So it must
-    // read its input again.
+    // A restore must assume that the omitted records were the group's output. The group had no
+    // offset yet at `until_ms`, so the restore moves it to the log start.
     let preview = RestoreOptions {
         until_ms: Some(until_ms),
         dry_run: true,

@@ -97,8 +97,8 @@ async fn a_broker_stops_in_time_while_its_store_hangs() {
     bucket.server.inject(Fault::every(FaultKind::Hang));
     let Harness { dir, broker, .. } = harness;
     broker.stop().await.unwrap();
-    // If the broker had waited for an upload, that would have timed out and been retried, and its
-    // key would appear twice.
+    // The stop must not wait for a hanging upload. If it had waited, the upload would have timed
+    // out and been retried, and its key would appear twice.
     let mut uploads = bucket.server.hung_keys();
     uploads.retain(|key| is_segment(key));
     assert_no_duplicates(&uploads);

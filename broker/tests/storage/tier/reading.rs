@@ -299,8 +299,8 @@ async fn read_ahead_prefetches_the_next_records() {
     let first = harness.consumer.fetch(request(0)).await.unwrap();
     let next = first.into_inner().partitions[0].next_offset;
     assert!(next > 0);
-    // Wait until the metric shows the bytes as received. Each chunk enters the cache right after it
-    // is counted.
+    // The read-ahead must be in the cache before the test continues. Each chunk enters the cache
+    // right after this metric has counted it, so wait for the metric.
     WAIT.until("the second segment is read ahead", async || {
         let received = harness.metric("headwater_tier_received_bytes_total").await;
         observe(received, |bytes| *bytes > 120_000.0)

@@ -60,8 +60,8 @@ async fn assert_superseded(bucket: &Bucket, harness: &mut Harness) {
     let segments = bucket.segments();
     let before = harness.tier_status("t").await[0].tier_end_offset;
     harness.fill("t", 0, 300..500).await;
-    // Give the broker time to upload, which it must not do: wait until a second broker, which owns
-    // its tier, has started, uploaded and committed.
+    // The broker must not upload. To give it enough time to do so wrongly, wait until a second
+    // broker with a tier of its own has started, uploaded and committed.
     let mut control = Harness::start_with(&FS).await;
     control.tier_control_topic().await;
     control.broker.stop().await.unwrap();

@@ -16,8 +16,9 @@ from aiokafka import AIOKafkaProducer
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 from faust.transport.drivers.aiokafka import AIOKafkaConsumerThread
 
-# With `exactly_once`, Faust takes the end offsets from a fetch that may not have happened, and then
-# recovers nothing, also from Kafka. This requests them, as Faust does otherwise.
+# Works around a bug in Faust that also occurs against Kafka. With `exactly_once`, Faust takes the
+# end offsets from its last fetch, and recovers nothing if there was no fetch yet. This patch
+# requests the end offsets, as Faust does without `exactly_once`.
 AIOKafkaConsumerThread._highwaters = lambda self, tps: self._ensure_consumer().end_offsets(tps)
 
 
@@ -64,7 +65,8 @@ async def recover(bootstrap: str, topic: str, count: int, directory: str) -> Non
     changelog = app.topic(topic, key_serializer="raw", value_serializer="raw")
     app.Table("table", changelog_topic=changelog, on_changelog_event=on_event)
 
-    # A worker recovers the partitions that it is assigned in a source topic.
+    # A Faust worker recovers a table's partition only if it is assigned that partition of a source
+    # topic. This agent does nothing but subscribe to such a topic.
     @app.agent(app.topic(name), name="idle")
     async def idle(stream: faust.StreamT) -> None:
         async for _ in stream:

@@ -48,7 +48,8 @@ for partition, line in enumerate(partitions):
         elif words in ("commit", "abort"):
             marker_offset = end_offset(partition)
             (producer.commit_transaction if words == "commit" else producer.abort_transaction)()
-            # Kafka responds before it writes the marker, which another producer could overtake.
+            # Kafka responds before it writes the marker. Wait for the marker, so that another
+            # producer's batch cannot get ahead of it.
             while end_offset(partition) == marker_offset:
                 time.sleep(0.01)
             producer.begin_transaction()

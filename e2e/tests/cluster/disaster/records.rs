@@ -60,7 +60,8 @@ pub(super) async fn copy(client: &Client, input_count: u64) {
         let batch = tokio::time::timeout(std::time::Duration::from_secs(90), consumer.next_batch());
         let batch = batch.await.expect("the rest of the input arrives").unwrap();
         let mut transaction = producer.begin().await.unwrap();
-        // Each record fills a batch of `out`, so at least the first is stored before the abort.
+        // The aborted transaction must leave records in the log. Each of these records fills a
+        // whole batch, so at least the first is sent and stored before the abort.
         for _ in 0..3 {
             let record = ProducerRecord::new("out", ABORTED.to_be_bytes().repeat(2_500));
             transaction.send(record).await.unwrap();

@@ -138,7 +138,8 @@ fn a_partition_moves_back_to_the_broker_that_has_kept_its_records() {
     brokers[2].stop();
     brokers[0].run("topic edit t --replication-factor 1");
     brokers[0].run("cluster move t 0 --to 2 --yes --wait");
-    // The only replica silently loses its newest records.
+    // Replace the only replica's files with an older copy, so that it loses its newest records
+    // without noticing.
     brokers[1].stop();
     for (live, old) in &saved {
         std::fs::remove_dir_all(live).unwrap();

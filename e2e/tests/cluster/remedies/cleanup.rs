@@ -73,8 +73,9 @@ fn retention_and_compaction_wait_after_a_restore_until_they_are_resumed() {
             "produce {topic} --key-separator = --batch-size 8KiB --file {file}"
         ));
     }
-    // Local copies are still dropped during the pause. Waiting for that takes longer than the
-    // topics' retention, so retention would have deleted records by then.
+    // While cleanup is paused, the broker still drops local copies of tiered segments. Waiting for
+    // such a drop takes longer than the topics' retention time. So if retention were running, it
+    // would have deleted records by then.
     let assert_all_kept = |broker: &Broker, local_start| {
         fill(broker);
         wait_for_offset(broker, "local_start_offset", local_start);

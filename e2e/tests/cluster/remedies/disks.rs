@@ -16,7 +16,7 @@ fn assert_restart_clears(broker: &mut Broker, reason: &str) {
     });
 }
 
-/// Deletes the first four of ten records, and damages the file that records this.
+/// Deletes the first four of ten records, and damages the file that stores the new log start.
 fn lose_log_start() -> Broker {
     let mut broker = Broker::start();
     broker.run("topic create t --partitions 1");

@@ -45,7 +45,8 @@ fn a_group_a_streams_store_and_a_flink_savepoint_skip_and_repeat_nothing() {
     // transaction from Kafka, which Headwater does not know.
     run_flink(new, directory, "new-sink", savepoint.trim(), 300);
 
-    // The next instance restores its store from the changelog.
+    // Delete the application's local state, so that its next instance must restore the state from
+    // the mirrored changelog topic.
     std::fs::remove_dir_all(directory.join("state")).unwrap();
     write(new, 300..400);
     count_words(new, directory, 400);

@@ -104,7 +104,8 @@ fn a_user_with_the_least_permissions_copies_records_offsets_and_acls() {
     assert!(!cluster.brokers[0].log().contains(PASSWORD));
 }
 
-/// Users log in at `address`. The test administers Kafka through its plain listener.
+/// Starts a Kafka with two listeners. Users log in at `address`, and the test administers Kafka
+/// through a plaintext listener.
 fn start_source(cluster: &AuthenticatedCluster, address: &str) -> ApacheKafka {
     let pem =
         ["tls/tls.key", "tls/tls.crt"].map(|it| std::fs::read_to_string(cluster.path(it)).unwrap());

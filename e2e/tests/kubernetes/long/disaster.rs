@@ -246,7 +246,8 @@ async fn a_cluster_in_a_recreated_namespace_asks_for_the_operators_role() {
         manage(&kube, namespace);
         kube.delete_namespace(namespace).await;
         kube.create_namespace(namespace).await;
-        // Restart the operator, so that it has no watch left from the time when it had the Role.
+        // The namespace's deletion has removed the operator's Role, but watches that were already
+        // open may still work. Restart the operator to close them.
         kube.kill_operator().await;
         kube.apply(namespace, &cluster("shop", "{storage: {size: 1Gi}}"))
             .await

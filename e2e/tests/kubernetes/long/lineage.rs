@@ -28,7 +28,8 @@ impl Shop {
         Shop { kube, cluster }
     }
 
-    /// Replaces the cluster, expects `count` records, and adds 100.
+    /// Destroys and restores the cluster. Checks that it has `count` records, and then produces 100
+    /// more.
     async fn replace(&self, restore_from: Option<&Value>, count: usize) -> ClusterStatus {
         let kube = &self.kube;
         let guide = Guide::new(NAMESPACE);

@@ -9,7 +9,8 @@ use serde_json::json;
 
 const SECURED: &str = "{storage: {size: 1Gi}, security: {}}";
 
-/// Deletes a Secret, and triggers the reconciliation that would follow within a minute.
+/// Deletes a Secret, and triggers a reconciliation. The operator would notice the deletion by
+/// itself, but only after up to a minute.
 async fn lose_secret(kube: &Kubernetes, cluster: &str, suffix: &str) {
     kube.delete::<Secret>(NAMESPACE, &format!("{cluster}-{suffix}"))
         .await;

@@ -38,7 +38,8 @@ fn a_source_passes_until_it_is_unreachable() {
         let passed = report["passed"].as_array().unwrap();
         assert!(passed.contains(&json!(name)), "{report:#}");
     }
-    // The source's sizes do not include its tier, so the copy time cannot be checked.
+    // The partition sizes that this source reports leave out its tier, so the command cannot
+    // estimate the copy time.
     let last = report["findings"].as_array().unwrap().last().unwrap();
     assert_eq!(last["check"], "copy_time");
     assert_eq!(last["severity"], "not_checked");

@@ -23,8 +23,8 @@ async fn a_held_job_outlasts_its_first_lock_and_its_worker() {
     let held = worker.next().await.unwrap();
     worker.close().await.unwrap();
 
-    // As a control, lock the second record and never renew it. Once that later lock has expired,
-    // the first would have too without its renewals.
+    // Lock the second record, never renew that lock, and wait until it expires. The lock on `held`
+    // is older, so by then it would have expired too if the SDK had not renewed it.
     let service = QueueServiceClient::connect(format!("http://{}", broker.endpoint));
     let request = PullRequest {
         queue: "jobs".to_owned(),

@@ -342,7 +342,8 @@ impl Site {
     ) -> usize {
         self.repeat(protocol, count, async |it| {
             let Ok((id, epoch)) = it.init(None).await else {
-                // The broker closes a Kafka connection that has too many rejected producers.
+                // Reconnect, because the broker closes a Kafka connection after it has rejected too
+                // many producers on it.
                 *it = self.client(protocol, &SHOP).await;
                 return false;
             };

@@ -242,7 +242,7 @@ async fn a_worker_that_never_acknowledges_stops_only_its_tenants_queues() {
     produce(&bank, &BANK, "bank/jobs", 100).await;
     let mut shop = QueueServiceClient::new(shop);
     let mut bank = QueueServiceClient::new(bank);
-    // Use Kafka's spelling, so that these are names that Kafka clients could use too.
+    // Name the queues as the tenant's Kafka clients would: `shop.N` instead of `shop/N`.
     let names = Vec::from_iter((0..30).map(|index| format!("shop.{index}")));
     for name in &names {
         let settings = message!(QueueSettings {

@@ -56,7 +56,8 @@ pub(super) async fn write(target: &Path) {
     assert_eq!(code, 0, "{error}");
     groups::write(&mut harness).await;
 
-    // Restart, because a new coordinator checks at once for topics that a group no longer reads.
+    // The fixture needs a group that has noticed that it no longer reads a topic. A coordinator
+    // checks for such topics as soon as it starts, so restart instead of waiting.
     let harness = harness.restart(&SETTINGS).await;
     groups::await_abandonment(&harness).await;
     harness.broker.stop().await.unwrap();

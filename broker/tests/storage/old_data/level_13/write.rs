@@ -73,7 +73,8 @@ async fn write_lost_cluster(root: &Path) -> i64 {
     harness.produce("kept", 0, &["too late"]).await;
     harness.broker.stop().await.unwrap();
 
-    // The segments roll only now, so that the last record shares its object with earlier ones.
+    // Restart with a short recovery point, which makes the segments roll and upload. They have not
+    // rolled before, so the last record shares its object with earlier records.
     let roll = |settings: &mut Settings| {
         settings.tier.as_mut().unwrap().recovery_point = Some(Duration::from_secs(2));
     };
@@ -176,7 +177,8 @@ async fn continue_queue(harness: &Harness) {
     harness.await_backlog("q", 1).await;
 }
 
-/// Copies a record and a group's offset. The tier gets only the metadata.
+/// Mirrors a record and a group's offset. Only the mirror's metadata reaches the tier, and the
+/// record does not.
 async fn write_mirror(source: &mut Harness, harness: &Harness, root: &Path) {
     source.create("copied", 1).await;
     source.produce("copied", 0, &["mirrored"]).await;

@@ -44,7 +44,7 @@ async fn every_started_epoch_has_an_end_even_without_records() {
     );
 }
 
-/// Moves the only replica to a broker, and returns the epoch in which it serves.
+/// Moves the only replica of `t` to `broker`, and returns the partition's new leader epoch.
 async fn move_to(broker: &mut Harness) -> usize {
     let id = broker_id(broker);
     wait_for_partitions(broker, "t", |it| it.leader.is_some()).await;

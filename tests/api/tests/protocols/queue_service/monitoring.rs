@@ -57,7 +57,7 @@ async fn metrics_and_findings_need_no_connected_worker() {
         harness.process(queue, count, outcome).await;
     }
     harness.delete_jobs_before(2).await;
-    // Add a partition. No queue fetches from it, so none has a start offset there.
+    // Add a partition. No worker fetches from it, so no queue gets a start offset in it.
     let topic = message!(Topic {
         name: "jobs",
         partitions: 2

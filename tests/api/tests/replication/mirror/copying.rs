@@ -213,8 +213,8 @@ async fn a_copy_is_tiered_and_is_verified_and_continued_from_its_tier() {
     ]
     .concat();
     let mut copy = Harness::start_with(&settings).await;
-    // The mirror adopts an existing empty topic, and keeps its local settings. With those, even the
-    // last segment is moved from the disk to the tier.
+    // Create the topic first, with settings that move even its last segment from the disk to the
+    // tier. The mirror takes over an existing empty topic, and keeps these settings.
     let config = tier::small_segments();
     copy.create_with("t", 1, config).await.unwrap();
     copy.create_mirror(everything()).await.unwrap();

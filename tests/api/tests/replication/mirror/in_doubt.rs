@@ -96,8 +96,9 @@ async fn a_divergence_that_compaction_hides_blocks_a_planned_promotion() {
     copy.await_state(MirrorState::Mirroring).await;
     source.broker.stop().await.unwrap();
 
-    // While the mirror cannot reach it, the restored source writes other records at two offsets
-    // that were already copied. Compaction then removes its record at the copy's last offset.
+    // Start the source from its backup, out of the mirror's reach. It writes different records at
+    // two offsets that the mirror has already copied. Compaction then removes the source's record
+    // at the copy's last offset.
     let mut source = Harness::start_on(backup, &COMPACTS).await;
     write_keys(&mut source, &["other", "plum", "plum"]).await;
     await_offsets(&mut source, &[0, 1, 3]).await;

@@ -165,8 +165,8 @@ async fn use_briefly(site: &Site, round: usize) {
             .await
             .unwrap();
     }
-    // The groups' logs are deleted in whole segments. These commits fill one segment of each log in
-    // about three minutes.
+    // The logs of the groups topic free disk space only in whole segments. Commit enough data to
+    // fill one segment of each log in about three minutes.
     site.commit_large_offsets(&format!("shop.{}", round % 32), 100)
         .await;
     for _ in 0..8 {

@@ -7,8 +7,8 @@ use headwater_proto::v1::DeliveryOutcome::{Reject, Release};
 use crate::Harness;
 
 const REASON: &str = "unknown airport";
-/// The longest allowed redelivery delay, one day. It has already passed if the fixture is older
-/// than that.
+/// The longest allowed redelivery delay, one day. In a fixture that is older than a day, the
+/// delayed record is therefore already due.
 const DELAY_MS: i32 = 86_400_000;
 
 pub(super) async fn write(harness: &mut Harness) {
