@@ -137,7 +137,7 @@ func produceHeadwater(ctx context.Context, load *workload, measured *meter) (err
 	for n := 1; n < load.count; n++ {
 		producer.Send(ctx, headwater.Record{Key: load.key(n), Value: load.value(n)})
 	}
-	// Flush fails if any of the records has.
+	// The results of Send need no check, because Flush fails if any record has failed.
 	return producer.Flush(ctx)
 }
 

@@ -18,7 +18,8 @@ import confluent_kafka
 import headwater
 
 KEYS = [f"k{number}".encode() for number in range(1024)]
-# The SDK's default batch. confluent-kafka's `consume` has no useful default.
+# Records per call of confluent-kafka's `consume`, which has no useful default. The value equals the
+# default batch size of Headwater's SDK.
 BATCH_RECORDS = 500
 # Both producers check the results that have arrived after this many records.
 CHECK_INTERVAL = 1000
@@ -108,7 +109,8 @@ def confluent_consume(address: str, topic: str, count: int, value_bytes: int) ->
     def sizes() -> Iterable[list[int]]:
         remaining = count
         while True:
-            # `consume` waits for a full batch. The value of an error has another size.
+            # `consume` waits for a full batch, so ask for no more than the remaining records.
+            # Errors arrive as messages too, and fail the check of the value's size.
             batch = consumer.consume(min(BATCH_RECORDS, remaining), timeout=1)
             remaining -= len(batch)
             yield [len(message.value() or b"") for message in batch]

@@ -9,7 +9,8 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// The default limit of Kafka and Headwater, for three partitions.
+// Kafka and Headwater allow 2,000 unacknowledged jobs per partition by default. NATS gets the same
+// limit as their three partitions together.
 const unacknowledgedMax = 6000
 
 // createQueue creates a stream and a durable consumer with its name. Like a topic, the stream keeps acknowledged jobs.
@@ -23,7 +24,7 @@ func (l *load) createQueue() {
 		}
 		return err
 	}
-	// A new cluster has no leader yet.
+	// Retry, because a new cluster rejects requests until it has elected a leader.
 	err := create()
 	for start := time.Now(); err != nil && time.Since(start) < time.Minute; err = create() {
 		time.Sleep(200 * time.Millisecond)

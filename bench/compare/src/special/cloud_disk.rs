@@ -145,7 +145,8 @@ fn run_on_disks(bench: &mut Bench, rounds: &mut Rounds) -> Result<()> {
             if !bench.has(kind) || interrupt::check().is_err() {
                 continue;
             }
-            // After a failure the cluster's state is unknown, so it is stopped.
+            // Take the deployment out of `running` for the measurement. If the measurement fails,
+            // the cluster's state is unknown, so the deployment is dropped, which stops it.
             rounds.measure(
                 setting.map_or(kind.subject(class), |_| WITH_INTERVAL),
                 || {

@@ -203,7 +203,8 @@ impl Copier {
         Ok((sample, "end offset of each partition"))
     }
 
-    /// Polls one partition at a time, which costs the broker little.
+    /// Waits until every partition of the copy has reached `end_offset`. It polls one partition at
+    /// a time, so that the polling hardly slows the measured broker.
     async fn wait_until_copied(&self, admin: &Admin, partitions: u32) -> Result<()> {
         let expected = i64::try_from(self.end_offset)?;
         let mut pending: Vec<_> = (0..partitions).map(|it| (it, Position::Latest)).collect();

@@ -59,8 +59,8 @@ fn an_outage_loses_no_record_and_shrinks_no_isr() -> Result<()> {
         load.join().expect("the load does not panic")
     })?;
     log_progress(format_args!("with an outage: {report:?}"));
-    // An ISR could have shrunk and grown again between two polls. But it shrinks only after commits
-    // have stalled for 10 s, so this latency rules that out.
+    // The polls could have missed an ISR that shrank and grew again. But an ISR shrinks only after
+    // commits have stalled for 10 s, so a latency below 5 s rules that out.
     assert!(report.p999_us.is_some_and(|us| us < 5e6));
 
     // After a broker is lost, its followers must serve its partitions, and another broker must

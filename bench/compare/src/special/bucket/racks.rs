@@ -117,8 +117,9 @@ impl Racks {
             |(connection, bytes): (&String, &u64)| bytes - before.get(connection).unwrap_or(&0);
         let peer_bytes: u64 = after.iter().map(growth).sum();
         let bytes = (count * RECORD_BYTES) as f64;
-        // The kernel drops a connection's counters when it closes, which would make the traffic
-        // look too low. Check that both followers' copies are accounted for.
+        // The kernel drops a connection's byte counters when the connection closes, which would
+        // make the traffic look too low. Each record goes to two followers, so check that at least
+        // twice the produced bytes were counted.
         let explained = peer_bytes as f64 + transferred() - transferred_before;
         ensure!(
             explained >= 2.0 * bytes,

@@ -44,7 +44,7 @@ pub(super) const PACED: &[Paced] = &[
     },
     Paced {
         per_second: 5_000,
-        // Long enough for a periodic checkpoint of Headwater's journal.
+        // The load must last long enough to include a periodic checkpoint of Headwater's journal.
         seconds: 11,
         writes: Metric::PacedWritesPerSecond,
         bytes_per_byte: Metric::PacedBytesPerByte,
