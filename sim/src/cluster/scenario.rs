@@ -3,6 +3,7 @@
 
 mod compaction;
 mod disasters;
+mod losses;
 mod mirrors;
 mod profile;
 mod queues;
@@ -79,6 +80,8 @@ pub(super) struct Scenario {
     pub(super) has_refused_connections: bool,
     /// Whether only clients have faults.
     pub(super) is_healthy: bool,
+    /// Whether all topics have the durability `replicated`.
+    pub(super) has_only_unsynced_topics: bool,
     pub(super) has_disasters: bool,
     pub(super) has_queues: bool,
     /// If set, a small limit for the coordinators' memory. The run then has one queue, and no
@@ -104,6 +107,9 @@ impl Scenario {
         scenario.has_queues = is_mixed || profile == Profile::Queues;
         if profile == Profile::Queues {
             return scenario.with_queues(seed, &mut extra);
+        }
+        if profile == Profile::Losses {
+            return scenario.with_repeated_losses(seed, &mut extra);
         }
         if profile == Profile::Transfers {
             return scenario.with_transfers(seed, &mut extra);
@@ -225,6 +231,7 @@ impl Scenario {
             transactions: None,
             has_refused_connections: false,
             is_healthy: false,
+            has_only_unsynced_topics: false,
             has_disasters: false,
             has_queues: false,
             queue_memory_bytes: None,

@@ -65,6 +65,9 @@ impl Simulation {
     }
 
     fn random_durability(&mut self) -> Option<Durability> {
+        if self.scenario.has_only_unsynced_topics {
+            return Some(Durability::Replicated);
+        }
         *self
             .rng
             .choose(&[None, Some(Durability::Fsync), Some(Durability::Replicated)])

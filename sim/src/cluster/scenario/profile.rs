@@ -25,6 +25,8 @@ pub enum Profile {
     Queues,
     /// Replication through a faulty bucket. Some seeds have compaction, transactions or no other fault.
     Transfers,
+    /// Several losses of committed records. Some seeds have a tier, compaction, transactions or queues.
+    Losses,
     /// A tier, compaction, transactions, queues and racks at once. Some seeds also have disasters or a mirror.
     Mixed,
 }
@@ -46,6 +48,7 @@ impl Profile {
         match self {
             Profile::Replication => false,
             Profile::Compaction
+            | Profile::Losses
             | Profile::Mirrors
             | Profile::Queues
             | Profile::Transactions
