@@ -1459,9 +1459,10 @@ spec:
                 type: object
               restoreFrom:
                 description: |-
-                  Requires a restore from `spec.tier`, and chooses its source. Without it, a new Cluster restores
-                  the newest cluster of its namespace and name, and starts empty if the bucket has none. Adding
-                  or changing it after the cluster is formed stalls the Cluster.
+                  Makes a restore from `spec.tier` mandatory, and chooses the cluster to restore. Without this
+                  field, a new Cluster restores the newest cluster that had the same namespace and name, or
+                  starts empty if the bucket has none. Adding or changing this field after the cluster is
+                  formed stalls the Cluster.
                 nullable: true
                 properties:
                   adopt:
@@ -1473,8 +1474,8 @@ spec:
                     type: boolean
                   clusterId:
                     description: |-
-                      `status.clusterId` of the old Cluster. If this Cluster was restored from it before, the
-                      newest successor is restored instead.
+                      `status.clusterId` of the old Cluster. If this Cluster has been restored from that cluster
+                      before, the newest cluster that descends from it is restored instead.
                     nullable: true
                     pattern: ^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$
                     type: string
@@ -1492,8 +1493,9 @@ spec:
                     type: array
                   time:
                     description: |-
-                      Leaves out the records appended after this time, such as `2026-01-01T12:00:00Z`. Topics,
-                      settings and users are the newest in any case. A later restore does not apply the same time again.
+                      Leaves out the records appended after this time, such as `2026-01-01T12:00:00Z`. The time
+                      does not affect topics, settings and users, which get their newest state. It applies only
+                      once: if the restored cluster is lost too, the next restore ignores the same time.
                     format: date-time
                     nullable: true
                     type: string
@@ -2273,7 +2275,9 @@ spec:
                 nullable: true
                 type: integer
               externalCa:
-                description: '`ca.crt` of `spec.external.tlsSecret`. The Secrets of Users include it.'
+                description: |-
+                  The CA certificates from `ca.crt` in `spec.external.tlsSecret`. The operator adds them to
+                  each User's Secret.
                 nullable: true
                 type: string
               featureLevel:

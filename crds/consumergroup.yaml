@@ -80,8 +80,9 @@ spec:
               groupName:
                 description: |-
                   Name of the group in this resource's namespace. Defaults to the resource's name. In the
-                  Cluster's own namespace, this is also the `group.id` of Kafka clients. In another one, the
-                  default is the `group.id` `NAMESPACE.NAME` if only that group exists.
+                  Cluster's own namespace, this is also the `group.id` of Kafka clients. In any other
+                  namespace, Kafka clients use the `group.id` `NAMESPACE.NAME`. If this field is unset and
+                  only that Kafka group exists, the resource refers to the Kafka group.
                 maxLength: 1024
                 minLength: 1
                 nullable: true
@@ -176,8 +177,8 @@ spec:
                     type: boolean
                   start:
                     description: |-
-                      The start in a topic that is new to the queue: `earliest`, `latest`, or an ISO 8601 duration
-                      as in `by_duration:PT1H`. Defaults to `earliest`.
+                      The position at which the queue starts to read a newly added topic: `earliest`, `latest`, or
+                      an age as an ISO 8601 duration, as in `by_duration:PT1H`. Defaults to `earliest`.
                     maxLength: 64
                     nullable: true
                     pattern: ^(earliest|latest|by_duration:P[0-9DTHMS.]+)$
@@ -371,7 +372,7 @@ spec:
                     format: int64
                     type: integer
                   pendingDeadLetters:
-                    description: Failed records that wait for their dead letters.
+                    description: Failed records that have not been written to the dead-letter topic yet.
                     format: int64
                     type: integer
                 required:

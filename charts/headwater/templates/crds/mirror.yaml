@@ -125,8 +125,9 @@ spec:
                 type: boolean
               promote:
                 description: |-
-                  Ends the mirroring of topics and makes them writable, once. Changing any of its fields
-                  requests another promotion. Removing it undoes nothing.
+                  Requests a promotion, which ends the mirroring of topics and makes them writable. The
+                  promotion runs once. Changing any field requests another one. Removing `promote` does not
+                  undo a promotion.
                 nullable: true
                 properties:
                   acceptLoss:
@@ -253,7 +254,7 @@ spec:
             nullable: true
             properties:
               checkpointTime:
-                description: The time at which the last copied group offsets were read.
+                description: The time at which the mirror read the group offsets that it last copied from the source.
                 format: date-time
                 nullable: true
                 type: string
@@ -362,7 +363,9 @@ spec:
                 nullable: true
                 properties:
                   failed:
-                    description: Topics whose source no longer continues the copy.
+                    description: |-
+                      Topics that cannot be copied any further, because the source's log no longer matches the
+                      copy.
                     format: int32
                     type: integer
                   firstCopy:

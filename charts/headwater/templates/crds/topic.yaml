@@ -121,8 +121,9 @@ spec:
                 type: object
               compaction:
                 description: |-
-                  The settings of compaction. If unset, the topic keeps the settings that it has, such as
-                  those from Kafka clients; `{}` resets those whose defaults delete no more records.
+                  The settings of compaction. If unset, the topic keeps its current settings, such as those
+                  that a Kafka client has set. `{}` resets them to their defaults, unless a default would
+                  delete more records than the current value.
                 nullable: true
                 properties:
                   deleteRetention:
