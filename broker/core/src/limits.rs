@@ -88,6 +88,21 @@ pub const VERSION_BYTES_MAX: usize = 64;
 pub const TIER_HEADS_PER_COMMAND_MAX: usize = 10_000;
 /// Maximum ISR changes per command. They are about as large as tier heads. Larger sets are split.
 pub const IN_SYNC_CHANGES_PER_COMMAND_MAX: usize = 10_000;
+/// Maximum reservations of offsets per command, about 200 bytes each. Larger sets are split.
+pub const RESERVATIONS_PER_COMMAND_MAX: usize = 10_000;
+/// A leader reserves at least this many offsets at a time.
+pub const RESERVED_OFFSETS_MIN: u64 = 1 << 20;
+/// A leader reserves at most this many offsets ahead of its traffic. A mirror can skip billions of
+/// offsets with one batch, which would otherwise count as traffic.
+pub const RESERVED_OFFSETS_MAX: u64 = 1 << 30;
+/// A leader reserves the offsets that its traffic needs in this time, and renews after half of them.
+pub const RESERVED_TRAFFIC_MS: u64 = 60_000;
+/// An append fails if the quorum has not granted its offsets within this time.
+pub const RESERVATION_WAIT_MS_MAX: u64 = 5_000;
+/// The metadata keeps this many leader epochs of each partition's log.
+pub const RECORDED_EPOCHS_MAX: usize = 8;
+/// The metadata keeps this many gaps of each partition. Older ones count as lag again.
+pub const RECORDED_GAPS_MAX: usize = 16;
 /// Maximum partition reassignments per command. Each is smaller than a tier head. Larger sets are
 /// split.
 pub const MOVES_PER_COMMAND_MAX: usize = 10_000;

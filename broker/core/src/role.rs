@@ -3,8 +3,8 @@
 use headwater_record::LeaderEpoch;
 
 use crate::ids::{BrokerId, Peer};
-use crate::metadata::{Broker, Image, Partition, SAFETY_LEVEL};
-use crate::replica::{Input, UncleanElection};
+use crate::metadata::{Broker, GAPS_LEVEL, Image, Partition, SAFETY_LEVEL};
+use crate::replica::{Input, OffsetRules, UncleanElection};
 
 /// The role that the metadata assigns to a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,6 +26,8 @@ pub enum Role {
         unclean: Option<UncleanElection>,
         /// See [`Input::Lead`].
         has_intact_peer: bool,
+        /// See [`Input::Lead`].
+        offsets: OffsetRules,
     },
     /// Replicate from the leader.
     Follow {
@@ -94,6 +96,11 @@ impl Role {
         });
         Role::Lead {
             epoch,
+            offsets: OffsetRules {
+                loss_epoch: partition.loss_epoch,
+                must_reserve: image.feature_level() >= GAPS_LEVEL,
+                bounds: partition.bounds.clone(),
+            },
             successors,
             unclean: unclean.filter(|it| is_only_complete && it.tier_epoch < it.loss_epoch),
             has_intact_peer: image.intact_peers(partition, broker_id).next().is_some(),
@@ -159,7 +166,9 @@ impl From<Role> for Input {
                 successors,
                 unclean,
                 has_intact_peer,
+                offsets,
             } => Input::Lead {
+                offsets,
                 has_intact_peer,
                 unclean,
                 successors,

@@ -25,7 +25,7 @@ impl Epochs {
 
     /// Records that `epoch` starts at `start`. Removes any epoch that started at or after `start`,
     /// since it has no records.
-    pub(crate) fn begin(&mut self, epoch: LeaderEpoch, start: Offset) {
+    pub fn begin(&mut self, epoch: LeaderEpoch, start: Offset) {
         assert!(
             self.last() < Some(epoch),
             "leader epochs must increase: {:?} then {epoch:?}",
@@ -136,6 +136,14 @@ impl Epochs {
             if self.last() < Some(epoch) {
                 self.entries.push((epoch, start));
             }
+        }
+    }
+
+    /// Returns the last `count` epochs.
+    pub fn newest(&self, count: usize) -> Epochs {
+        let skipped = self.entries.len().saturating_sub(count);
+        Epochs {
+            entries: self.entries.iter().skip(skipped).copied().collect(),
         }
     }
 

@@ -167,6 +167,10 @@ impl Log {
         self.epochs.last()
     }
 
+    pub fn epochs(&self) -> &Epochs {
+        &self.epochs
+    }
+
     /// Returns the start offset of the first epoch in the epochs file.
     pub fn epochs_start(&self) -> Option<Offset> {
         self.epochs.start()
@@ -241,6 +245,11 @@ impl Log {
             .check(header, self.config.producers_max, now.wall_ms, || {
                 self.has_producer_memory()
             })
+    }
+
+    /// Returns the base offset of the producer's last batch, if the log knows the producer.
+    pub fn last_batch_of(&self, producer_id: i64) -> Option<Offset> {
+        self.producers.last_batch_of(producer_id)
     }
 
     pub fn producer_count(&self) -> usize {

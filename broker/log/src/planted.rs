@@ -276,6 +276,16 @@ pub enum Bug {
     TransferOfEarlierEpoch,
     /// The transfer objects of a broker's earlier processes are never deleted.
     TransferOrphansKept,
+    /// A leader appends beyond the offsets that the quorum has granted.
+    OffsetLimitIgnored,
+    /// After a loss, a leader keeps records at offsets where another leader has committed others.
+    ConflictingLogLeads,
+    /// After a loss, new records take the offsets of the lost ones.
+    LossLeavesNoGap,
+    /// After a loss, a follower keeps a log that compaction has derived from lost records.
+    FollowerIgnoresLoss,
+    /// Deleting records succeeds without a record of it in the metadata.
+    DeletionUnrecorded,
 }
 
 #[cfg(feature = "planted")]

@@ -190,6 +190,10 @@ impl Producers {
         self.by_id.len()
     }
 
+    pub(crate) fn last_batch_of(&self, id: i64) -> Option<Offset> {
+        Some(self.by_id.get(&id)?.newest().base_offset)
+    }
+
     pub(crate) fn may_have_forgotten(&self, id: i64) -> bool {
         Some(id) <= self.expired_id_max && !self.by_id.contains_key(&id)
     }

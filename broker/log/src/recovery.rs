@@ -58,8 +58,6 @@ impl Log {
             };
             return Ok((log, report));
         }
-        let (log, report) = tail::recover(opener)?;
-        log.clamp_commit_mark()?;
-        Ok((log, report))
+        tail::recover(opener)
     }
 }

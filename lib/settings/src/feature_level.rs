@@ -3,7 +3,7 @@
 /// The highest feature level that this build supports. Raise it with each new command and each
 /// change of a persisted format. Below [`OUTCOMES_LEVEL`] every broker runs every command, so the
 /// behaviour of commands at those levels must never change.
-pub const FEATURE_LEVEL: u32 = 13;
+pub const FEATURE_LEVEL: u32 = 14;
 /// The feature level of tiered storage.
 pub const TIER_LEVEL: u32 = 2;
 /// The feature level that adds consumer groups, and the broker details that a multi-broker cluster
@@ -35,3 +35,6 @@ pub const TRANSACTIONS_LEVEL: u32 = 12;
 /// The feature level of version 0.2.0. It adds mirrors, and lets the metadata record which data
 /// must be protected after a restore or a quorum recovery.
 pub const RECOVERY_LEVEL: u32 = 13;
+/// The feature level of version 0.3.0. Leaders reserve their offsets in the metadata, so that a loss
+/// of records leaves a gap and no offset is used twice.
+pub const GAPS_LEVEL: u32 = 14;

@@ -4,7 +4,8 @@
 use headwater_log::planted::Bug;
 
 use super::Profile::{
-    self, Compaction, Disasters, Mirrors, Queues, Replication, Tier, Transactions, Transfers,
+    self, Compaction, Disasters, Losses, Mirrors, Queues, Replication, Tier, Transactions,
+    Transfers,
 };
 
 /// The bugs that the simulator must find, each with a profile and a seed that has found it. The
@@ -107,6 +108,11 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::TransferNeverTimesOut, Transfers, 15),
     (Bug::TransferReferencedEarly, Transfers, 1),
     (Bug::TransferOrphansKept, Transfers, 1),
+    (Bug::OffsetLimitIgnored, Losses, 1),
+    (Bug::ConflictingLogLeads, Losses, 1),
+    (Bug::LossLeavesNoGap, Losses, 1),
+    (Bug::FollowerIgnoresLoss, Losses, 1),
+    (Bug::DeletionUnrecorded, Losses, 1),
 ];
 
 /// The bugs that few or no seeds reach, so that a test or the model checker must find them. They

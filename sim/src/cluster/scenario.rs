@@ -11,6 +11,7 @@ mod transactions;
 mod transfers;
 
 use clap::ValueEnum as _;
+use headwater_core::limits::RESERVED_OFFSETS_MIN;
 
 pub(super) use self::compaction::CompactionScenario;
 pub(super) use self::disasters::RECOVERY_POINT_MS;
@@ -32,6 +33,7 @@ pub(super) struct Scenario {
     pub(super) broker_count: u64,
     pub(super) shard_count: usize,
     pub(super) sync_interval_min_ms: u64,
+    pub(super) reserved_offsets_min: u64,
     pub(super) topic_count: u64,
     pub(super) replication_factor_max: u64,
     /// Chance per mille that a producer alternates between busy and idle phases.
@@ -102,6 +104,8 @@ impl Scenario {
     pub(super) fn for_seed(profile: Profile, seed: u64, rng: &mut Rng) -> Scenario {
         let (mut scenario, mut extra) = (Scenario::generate(rng), Rng::new(seed.reverse_bits()));
         scenario.sync_interval_min_ms = *Rng::new(seed.swap_bytes()).choose(&[0, 0, 0, 0, 5]);
+        scenario.reserved_offsets_min =
+            *Rng::new(seed.rotate_left(8)).choose(&[4, 64, RESERVED_OFFSETS_MIN]);
         let is_mixed = profile == Profile::Mixed;
         scenario.has_racks = is_mixed;
         scenario.has_queues = is_mixed || profile == Profile::Queues;
@@ -198,6 +202,7 @@ impl Scenario {
             broker_count: *rng.choose(&[1, 2, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7]),
             shard_count: rng.within(1, 2) as usize,
             sync_interval_min_ms: 0,
+            reserved_offsets_min: RESERVED_OFFSETS_MIN,
             topic_count: rng.within(1, 3),
             replication_factor_max: *rng.choose(&[2, 2, 3, 3, 3, 5]),
             idle_per_mille: *rng.choose(&[0, 300, 1_000]),

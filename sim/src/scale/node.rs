@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use headwater_core::ids::{BrokerId, IncarnationId, StorageId};
+use headwater_core::limits::RESERVED_OFFSETS_MIN;
 use headwater_core::metadata::{
     Command, EffectiveConfig, EncodedCommand, FEATURE_LEVEL, LostWrites, RegisterBroker,
 };
@@ -56,6 +57,7 @@ impl Node {
             tier: None,
             index_interval_bytes: 4_096,
             segment_bytes_divisor: 1,
+            reserved_offsets_min: RESERVED_OFFSETS_MIN,
         };
         Node {
             id,
@@ -114,10 +116,7 @@ impl Node {
         if !std::mem::replace(&mut self.has_requested_unfencing, true) {
             return Some(Command::UnfenceBroker(broker.peer()));
         }
-        self.replicas
-            .isr_proposals
-            .take_command(self.id)
-            .map(Command::AlterIsr)
+        self.replicas.leader_proposals.take_command(self.id)
     }
 }
 

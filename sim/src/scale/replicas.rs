@@ -6,7 +6,7 @@ use std::sync::Arc;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Image, LogEnd};
 use headwater_core::node::{
-    IsrProposals, OpenReplica, PublishedState, ReconcileEvent, ReplicaHost,
+    LeaderProposal, LeaderProposals, OpenReplica, PublishedState, ReconcileEvent, ReplicaHost,
 };
 use headwater_core::replica::{Input, IsrProposal};
 use headwater_core::role::Role;
@@ -16,7 +16,7 @@ use headwater_log::{LogError, PartitionKey, RecoveryReport};
 #[derive(Default)]
 pub(super) struct Replicas {
     roles: BTreeMap<PartitionKey, Role>,
-    pub(super) isr_proposals: IsrProposals,
+    pub(super) leader_proposals: LeaderProposals,
 }
 
 impl Replicas {
@@ -73,7 +73,8 @@ impl ReplicaHost for Replicas {
                 in_sync: in_sync.iter().chain(followers).copied().collect(),
                 resign_in_favor_of: None,
             };
-            self.isr_proposals.push(key, proposal);
+            self.leader_proposals
+                .push(key, LeaderProposal::Isr(proposal));
         }
         self.roles.insert(key, role);
     }

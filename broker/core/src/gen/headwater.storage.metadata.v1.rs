@@ -432,6 +432,14 @@ pub struct DisruptionToken {
     #[prost(int64, tag = "2")]
     pub time_ms: i64,
 }
+/// A leader epoch with its first offset.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EpochStart {
+    #[prost(uint32, tag = "1")]
+    pub leader_epoch: u32,
+    #[prost(uint64, tag = "2")]
+    pub start: u64,
+}
 /// A broker's role as set by an administrator. It survives restarts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -511,7 +519,7 @@ pub struct Command {
     pub feature_level: u32,
     #[prost(
         oneof = "command::Body",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40"
     )]
     pub body: ::core::option::Option<command::Body>,
 }
@@ -620,6 +628,9 @@ pub mod command {
         ChangeMirror(super::ChangeMirror),
         #[prost(message, tag = "39")]
         SetReadOnly(super::SetReadOnly),
+        /// Level 14.
+        #[prost(message, tag = "40")]
+        ReserveOffsets(super::ReserveOffsets),
     }
 }
 /// A broker, regardless of its registration.
@@ -859,6 +870,41 @@ pub struct PartitionLogEnd {
     pub partition: u32,
     #[prost(message, optional, tag = "3")]
     pub end: ::core::option::Option<LogEnd>,
+}
+/// Reserves offsets for partitions that a broker leads. An item with an outdated leader epoch is ignored.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReserveOffsets {
+    #[prost(uint32, tag = "1")]
+    pub broker: u32,
+    #[prost(message, repeated, tag = "2")]
+    pub reservations: ::prost::alloc::vec::Vec<Reservation>,
+}
+/// A leader's report on its log, with the number of further offsets that it needs.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Reservation {
+    #[prost(bytes = "vec", tag = "1")]
+    pub topic: ::prost::alloc::vec::Vec<u8>,
+    #[prost(uint32, tag = "2")]
+    pub partition: u32,
+    #[prost(uint32, tag = "3")]
+    pub leader_epoch: u32,
+    /// The last epochs of the log, oldest first. The last one is `leader_epoch`.
+    #[prost(message, repeated, tag = "4")]
+    pub epochs: ::prost::alloc::vec::Vec<EpochStart>,
+    /// The log end.
+    #[prost(uint64, tag = "5")]
+    pub end: u64,
+    #[prost(uint64, tag = "6")]
+    pub count: u64,
+    /// The records below this offset were deleted on request.
+    #[prost(uint64, tag = "7")]
+    pub deleted_end: u64,
+    /// The log has lost committed records, so the leader reserves nothing and asks for an election.
+    #[prost(bool, tag = "8")]
+    pub lacks_committed: bool,
+    /// The leader's wall clock, in Unix milliseconds.
+    #[prost(int64, tag = "9")]
+    pub time_ms: i64,
 }
 /// Drains or decommissions a broker, or makes it active again.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1358,6 +1404,46 @@ pub struct Partition {
     /// Replicas that have reported damage. Level 9.
     #[prost(uint32, repeated, tag = "13")]
     pub damaged: ::prost::alloc::vec::Vec<u32>,
+    /// Absent if the partition was created below level 14, until its first reservation or loss. Level 14.
+    #[prost(message, optional, tag = "14")]
+    pub bounds: ::core::option::Option<OffsetBounds>,
+}
+/// The offsets that a partition's leaders may have used. Level 14.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct OffsetBounds {
+    /// No leader has appended at or above this offset.
+    #[prost(uint64, tag = "1")]
+    pub limit: u64,
+    /// The last epochs of the log from which records are committed, oldest first.
+    #[prost(message, repeated, tag = "2")]
+    pub epochs: ::prost::alloc::vec::Vec<EpochStart>,
+    /// Set from a loss until a leader has reported where its log ends.
+    #[prost(message, optional, tag = "3")]
+    pub pending_loss: ::core::option::Option<PendingLoss>,
+    /// The last ranges of offsets that losses have left without records, in ascending order.
+    #[prost(message, repeated, tag = "4")]
+    pub gaps: ::prost::alloc::vec::Vec<Gap>,
+    /// The records below this offset were deleted on request.
+    #[prost(uint64, tag = "5")]
+    pub deleted_end: u64,
+}
+/// A loss whose gap is not recorded yet.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct PendingLoss {
+    /// Added to the limit, if that may be outdated.
+    #[prost(uint64, tag = "1")]
+    pub margin: u64,
+}
+/// A range of offsets that holds only fillers.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Gap {
+    /// The leader epoch in which the gap was recorded.
+    #[prost(uint32, tag = "1")]
+    pub leader_epoch: u32,
+    #[prost(uint64, tag = "2")]
+    pub start: u64,
+    #[prost(uint64, tag = "3")]
+    pub end: u64,
 }
 /// A replica that had all committed records until its disk may have lost writes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1603,6 +1689,7 @@ pub enum Effect {
     CleanupPauseChanged = 19,
     GroupSettingsChanged = 20,
     MirrorChanged = 21,
+    OffsetsReserved = 22,
 }
 impl Effect {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -1633,6 +1720,7 @@ impl Effect {
             Self::CleanupPauseChanged => "EFFECT_CLEANUP_PAUSE_CHANGED",
             Self::GroupSettingsChanged => "EFFECT_GROUP_SETTINGS_CHANGED",
             Self::MirrorChanged => "EFFECT_MIRROR_CHANGED",
+            Self::OffsetsReserved => "EFFECT_OFFSETS_RESERVED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -1660,6 +1748,7 @@ impl Effect {
             "EFFECT_CLEANUP_PAUSE_CHANGED" => Some(Self::CleanupPauseChanged),
             "EFFECT_GROUP_SETTINGS_CHANGED" => Some(Self::GroupSettingsChanged),
             "EFFECT_MIRROR_CHANGED" => Some(Self::MirrorChanged),
+            "EFFECT_OFFSETS_RESERVED" => Some(Self::OffsetsReserved),
             _ => None,
         }
     }

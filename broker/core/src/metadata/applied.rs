@@ -89,6 +89,8 @@ pub enum Applied {
     GroupSettingsChanged,
     /// A mirror, a topic's link to its source, or a topic's read-only flag has changed.
     MirrorChanged,
+    /// The offset bounds of partitions have changed, or leaders that lack records were replaced.
+    OffsetsReserved,
 }
 
 /// The result of a broker's registration.

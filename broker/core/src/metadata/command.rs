@@ -11,11 +11,12 @@ use crate::ids::{
 use crate::names::{ProducerName, TopicName};
 use crate::security::{ChangeSecurity, ClaimMapping, PrincipalChange, QuotaKind, SecurityChange};
 
+use super::bounds::ReserveOffsets;
 use super::election::ElectLeaders;
 use super::entities::{AdminState, TopicDefaults};
 use super::feature_level::{
-    GROUPS_LEVEL, KAFKA_LEVEL, OPERATOR_LEVEL, RECOVERY_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL,
-    SAFETY_LEVEL, SECURITY_LEVEL, TIER_LEVEL,
+    GAPS_LEVEL, GROUPS_LEVEL, KAFKA_LEVEL, OPERATOR_LEVEL, RECOVERY_LEVEL, REPAIR_LEVEL,
+    REPLICAS_LEVEL, SAFETY_LEVEL, SECURITY_LEVEL, TIER_LEVEL,
 };
 use super::impairment::Impairment;
 use super::in_sync::AlterIsr;
@@ -179,6 +180,10 @@ pub enum Command {
         id: TopicId,
         is_read_only: bool,
     },
+    /// Raises the offset limits of partitions that the broker leads, and records their logs' epochs,
+    /// their deletions and the gaps of pending losses. An item with an outdated leader epoch is
+    /// ignored. Idempotent.
+    ReserveOffsets(ReserveOffsets),
 }
 
 impl Command {
@@ -243,6 +248,7 @@ impl Command {
             | Command::CreateMirror { .. }
             | Command::ChangeMirror(_)
             | Command::SetReadOnly { .. } => RECOVERY_LEVEL,
+            Command::ReserveOffsets(_) => GAPS_LEVEL,
             Command::SetImpairment { .. } | Command::ReclaimLeadership(_) => SAFETY_LEVEL,
             Command::FormCluster(_)
             | Command::RegisterBroker(_)

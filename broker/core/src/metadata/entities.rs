@@ -1,11 +1,13 @@
 //! The entities in a metadata image: cluster, brokers, topics, partitions and producers.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 
-use headwater_log::{Log, PartitionKey};
+use headwater_log::{Log, LogView, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 
+use super::bounds::OffsetBounds;
 use super::impairment::Impairment;
 use super::mirror::MirrorLink;
 use super::tier::TierHead;
@@ -240,9 +242,35 @@ pub struct Partition {
     pub epoch: u32,
     /// The committed tier head, or `None` if nothing was ever tiered.
     pub tier: Option<TierHead>,
+    /// `None` if the partition was created below feature level 14, until its first reservation or
+    /// its first loss at that level.
+    pub bounds: Option<Arc<OffsetBounds>>,
 }
 
 impl Partition {
+    /// Returns how far a replica's log counts in an election with a loss: up to the offset to which
+    /// it would truncate as the leader. `None` if the metadata has no epochs to compare it with.
+    pub fn agreed_end(&self, view: &LogView, commit_mark: Offset) -> Option<LogEnd> {
+        let bounds = self
+            .bounds
+            .as_deref()
+            .filter(|it| it.epochs.last().is_some())?;
+        let committed = commit_mark.max(view.local_start());
+        Some(LogEnd {
+            leader_epoch: None,
+            offset: bounds.agreed_end(view.epochs(), view.end(), committed),
+        })
+    }
+
+    /// Returns the number of `offsets` that a reader has to pass, without the gaps that losses have
+    /// left.
+    pub fn count_outside_gaps(&self, offsets: Range<Offset>) -> u64 {
+        match &self.bounds {
+            Some(bounds) => bounds.count_outside_gaps(offsets),
+            None => offsets.end.get().saturating_sub(offsets.start.get()),
+        }
+    }
+
     /// Returns the replicas that the partition has once any move is complete.
     pub fn final_replicas(&self) -> &[BrokerId] {
         if self.moving_to.is_empty() {

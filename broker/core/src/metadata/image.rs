@@ -2,6 +2,7 @@
 
 mod admin_state;
 mod assignments;
+mod bounds;
 mod brokers;
 mod cleanup;
 mod compaction;
@@ -190,7 +191,9 @@ impl Image {
             Command::CreateMirror { name, config } => self.create_mirror(name, config)?,
             Command::ChangeMirror(change) => self.change_mirror(change)?,
             Command::SetReadOnly { id, is_read_only } => self.set_read_only(*id, *is_read_only)?,
+            Command::ReserveOffsets(reserve) => self.reserve_offsets(reserve)?,
         };
+        self.note_new_losses(&before);
         if applied.changes_image() {
             self.revision = self.next_revision();
         }

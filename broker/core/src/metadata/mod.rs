@@ -6,6 +6,7 @@
 //! Formats: `docs/internals/format/metadata.md`, `docs/internals/format/identity.md`.
 
 mod applied;
+mod bounds;
 mod command;
 mod decision;
 mod defaults;
@@ -34,6 +35,7 @@ mod typed_command;
 mod wire;
 
 pub use applied::{Applied, BrokerRegistration};
+pub use bounds::{Gap, OffsetBounds, PendingLoss, Reservation, ReserveOffsets};
 pub use command::{
     AllocateProducerIds, Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic,
     FormCluster, InitNamedProducer, LostWrites, RegisterBroker, UpdateTopic,
@@ -48,9 +50,9 @@ pub use entities::{
 };
 pub use error::MetadataError;
 pub use feature_level::{
-    COMPACTION_LEVEL, FEATURE_LEVEL, GROUPS_LEVEL, KAFKA_LEVEL, OPERATOR_LEVEL, OUTCOMES_LEVEL,
-    RECOVERY_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL, SAFETY_LEVEL, SECURITY_LEVEL, TIER_LEVEL,
-    TRANSACTIONS_LEVEL,
+    COMPACTION_LEVEL, FEATURE_LEVEL, GAPS_LEVEL, GROUPS_LEVEL, KAFKA_LEVEL, OPERATOR_LEVEL,
+    OUTCOMES_LEVEL, RECOVERY_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL, SAFETY_LEVEL, SECURITY_LEVEL,
+    TIER_LEVEL, TRANSACTIONS_LEVEL,
 };
 use headwater_settings::feature_level;
 pub use identity::{Identity, StartupState};

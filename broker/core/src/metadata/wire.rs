@@ -4,6 +4,7 @@
 //! Decoding revalidates all ids, names, numbers and references.
 
 mod applied;
+mod bounds;
 mod command;
 mod delta;
 mod digest;

@@ -4,7 +4,7 @@
 //! ```text
 //! MetadataDriver ── image ──▶ Reconciler ── open, role, close ──▶ Shard ◀── rounds ──▶ Syncer
 //!       ▲                         │                                │  ▲
-//!       └── commands ─────────────┴────────────── IsrProposals ◀───┤  └── FetchSession (leader)
+//!       └── commands ─────────────┴────────────── LeaderProposal, LeaderProposals ◀───┤  └── FetchSession (leader)
 //!                                                                  └────▶ FetchQueue (follower)
 //! ```
 //!
@@ -39,8 +39,8 @@ pub use reconciler::{
     Conflict, ReconcileEvent, Reconciler, ReconcilerConfig, ReplicaHost, TierPlacement,
 };
 pub use replication::{
-    FetchQueue, FetchResponse, FetchSession, FetchUpdate, IsrProposals, LeaderPartition,
-    MoveThrottle, Payload, PlannedResponse,
+    FetchQueue, FetchResponse, FetchSession, FetchUpdate, LeaderPartition, LeaderProposal,
+    LeaderProposals, MoveThrottle, Payload, PlannedResponse,
 };
 pub use round::{SyncRound, SyncRoundResult};
 pub use session::Session;

@@ -41,6 +41,8 @@ pub struct PublishedState {
     /// Set while the replica leads but no other replica has confirmed its log, which may be a stale
     /// copy.
     pub unverified: Option<UnverifiedLeader>,
+    /// See [`Replica::is_recovering`].
+    pub is_recovering: bool,
     /// Bytes on disk.
     pub size_bytes: u64,
     /// Segments on disk.
@@ -89,6 +91,7 @@ impl PublishedState {
             uncommitted_since_ms: None,
             unstable_since_ms: None,
             unverified: replica.unverified_leader(),
+            is_recovering: replica.is_recovering(),
             size_bytes: log.size_bytes(),
             segment_count: log.segment_count(),
             sealed_end: log.sealed_end(),

@@ -11,7 +11,7 @@ use headwater_log::{LogView, PartitionKey};
 use headwater_record::Offset;
 
 use crate::ids::BrokerId;
-use crate::metadata::{Image, LogEnd, RECOVERY_LEVEL};
+use crate::metadata::{Image, LogEnd, Partition, RECOVERY_LEVEL};
 
 /// The log of a replica or a former replica.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -27,7 +27,21 @@ pub struct LogCopy {
 }
 
 impl LogCopy {
-    pub fn of(view: &LogView, commit_mark: Offset) -> LogCopy {
+    pub fn of(view: &LogView, commit_mark: Offset, partition: &Partition) -> LogCopy {
+        let Some(end) = partition.agreed_end(view, commit_mark) else {
+            return LogCopy::without_recorded_epochs(view, commit_mark);
+        };
+        // All agreed ends lie on one log, so the offset alone orders them.
+        LogCopy {
+            end,
+            epoch_start: Offset::ZERO,
+            committed: None,
+            is_intact: !view.is_damaged(),
+        }
+    }
+
+    /// Below feature level 14, the commit marks are the only evidence of which log was committed.
+    pub(crate) fn without_recorded_epochs(view: &LogView, commit_mark: Offset) -> LogCopy {
         let epoch_before =
             |end: Offset| view.epoch_entry_at(Offset::new(end.get().checked_sub(1)?));
         let last = epoch_before(view.end());

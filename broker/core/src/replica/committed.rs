@@ -7,87 +7,119 @@ use crate::limits::COMMIT_MARK_INTERVAL_MS;
 
 /// Tracks the commit mark: the highest high watermark that this replica has seen, across restarts.
 ///
-/// The mark is used only to prevent the truncation or deletion of committed records. A restarted
-/// leader does not serve reads based on it, because the leader's disk may have been restored from
-/// an old copy.
+/// The mark is used only to prevent the truncation or deletion of committed records, and to notice
+/// that the disk has lost some. A restarted leader does not serve reads based on it, because the
+/// leader's disk may have been restored from an old copy.
+///
+/// The mark's epoch shows whether the log has applied the partition's last loss: it is written
+/// again once a leader of that loss or of a later epoch has confirmed the log.
 #[derive(Debug)]
 pub(super) struct CommitTracker {
     mark: CommitMark,
+    /// The mark as last written, or as it was found.
     persisted: CommitMark,
     last_persisted_at_ms: Option<u64>,
-    /// The offset that the mark had before a recorded data loss reset it. Cleared when the mark is
-    /// next raised.
-    reset_from: Option<Offset>,
+    /// Whether the partition has lost records since the mark was last raised. The mark then protects
+    /// no record.
+    is_outdated: bool,
+    /// Whether the persisted mark is invalid, and must be replaced even by a lower or equal one.
+    must_persist: bool,
 }
 
 impl CommitTracker {
     pub(super) fn from_log(log: &Log) -> CommitTracker {
-        let persisted = log.commit_mark();
-        let mark = CommitMark {
-            end: persisted.end.max(log.local_start()),
-            epoch: if persisted == CommitMark::default() {
+        let stored = log.commit_mark();
+        let persisted = CommitMark {
+            end: stored.end.max(log.local_start()),
+            epoch: if stored == CommitMark::default() {
                 log.last_epoch().unwrap_or_default()
             } else {
-                persisted.epoch
+                stored.epoch
             },
         };
         CommitTracker {
-            mark,
-            persisted: mark,
+            mark: CommitMark {
+                end: persisted.end.min(log.end()),
+                ..persisted
+            },
+            persisted,
             last_persisted_at_ms: None,
-            reset_from: None,
+            is_outdated: false,
+            must_persist: false,
         }
     }
 
+    /// Returns the offset below which the log must not be truncated.
     pub(super) fn end(&self) -> Offset {
+        if self.is_outdated {
+            Offset::ZERO
+        } else {
+            self.mark.end
+        }
+    }
+
+    /// Returns the mark's offset, even if the partition has lost records since.
+    pub(super) fn last_known_end(&self) -> Offset {
         self.mark.end
     }
 
-    /// Moves the mark to a new leader epoch. If the quorum has recorded a data loss since the
-    /// mark's previous epoch, the mark is no longer valid and is reset. Returns whether that
-    /// happened.
-    pub(super) fn enter_epoch(&mut self, epoch: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
-        let is_lost = self.mark.epoch < loss_epoch;
-        if is_lost {
-            self.reset_from = self.reset_from.or(Some(self.mark.end));
-            self.mark.end = Offset::ZERO;
-        }
+    /// Whether the disk has lost committed records, although no loss is recorded since their commit.
+    /// That happens if a volume drops unsynced writes while its host keeps running.
+    pub(super) fn exceeds(&self, log_end: Offset) -> bool {
+        !self.must_persist && !self.is_outdated && self.persisted.end > log_end
+    }
+
+    /// Moves a follower's mark to a new leader epoch. Returns `true` instead if the partition has lost
+    /// records since the mark's epoch, which outdates the mark until it is next raised.
+    pub(super) fn follow(&mut self, epoch: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
+        self.is_outdated |= self.mark.epoch < loss_epoch;
         self.mark.epoch = epoch;
-        is_lost
+        self.is_outdated
+    }
+
+    /// Moves a leader's mark to its epoch. The leader's log is the source for all replicas, so it
+    /// needs no confirmation after a loss.
+    pub(super) fn lead(&mut self, epoch: LeaderEpoch, loss_epoch: LeaderEpoch) {
+        self.must_persist |= self.is_outdated || self.mark.epoch < loss_epoch;
+        self.is_outdated = false;
+        self.mark.epoch = epoch;
     }
 
     /// Returns the offset that the mark had before the data loss at `loss_epoch`. Returns `None` if
     /// there was no such loss, or if this replica has since been the leader or had its log
     /// confirmed by a leader.
     pub(super) fn before_loss(&self, loss_epoch: LeaderEpoch) -> Option<Offset> {
-        let unchanged = (self.mark.epoch < loss_epoch).then_some(self.mark.end);
-        self.reset_from.or(unchanged)
+        (self.is_outdated || self.mark.epoch < loss_epoch).then_some(self.mark.end)
     }
 
-    /// Whether a recorded loss of committed records has reset the commit mark, and no leader has
-    /// confirmed this log since.
-    pub(super) fn is_reset(&self) -> bool {
-        self.reset_from.is_some()
+    /// Whether the partition has lost committed records, and no leader has confirmed this log since.
+    pub(super) fn is_outdated(&self) -> bool {
+        self.is_outdated
     }
 
     pub(super) fn raise(&mut self, high_watermark: Offset) {
-        self.reset_from = None;
-        self.mark.end = self.mark.end.max(high_watermark);
+        self.must_persist |= self.is_outdated;
+        self.mark.end = self.end().max(high_watermark);
+        self.is_outdated = false;
     }
 
-    /// Whether the mark's offset differs from the persisted one. A change of epoch alone needs no
-    /// write. With an outdated epoch on disk, the mark can only be reset more readily, and never
-    /// protects records that it should not.
-    ///
-    /// A reset is not written until the mark is raised again. A restart would take the local start
-    /// for a mark of the new epoch, although the records below it may be lost.
+    /// Lowers the mark, and the persisted one, to the end of a log whose later records are given up.
+    pub(super) fn lower(&mut self, log_end: Offset) {
+        self.mark.end = self.mark.end.min(log_end);
+        self.must_persist |= self.persisted.end > log_end;
+    }
+
+    /// Whether the mark must be written. A new epoch alone needs no write, unless it follows a loss.
+    /// With an old epoch on disk, the mark can only be outdated more readily, and never protects
+    /// records that it should not.
     pub(super) fn is_dirty(&self) -> bool {
-        self.reset_from.is_none() && self.mark.end != self.persisted.end
+        !self.is_outdated && (self.must_persist || self.mark.end > self.persisted.end)
     }
 
     pub(super) fn persist_if_due(&mut self, log: &Log, now_ms: u64) -> Result<(), LogError> {
         let is_due = |last_ms: u64| now_ms.saturating_sub(last_ms) >= COMMIT_MARK_INTERVAL_MS;
-        if !self.is_dirty() || !self.last_persisted_at_ms.is_none_or(is_due) {
+        if !self.is_dirty() || !(self.must_persist || self.last_persisted_at_ms.is_none_or(is_due))
+        {
             return Ok(());
         }
         self.last_persisted_at_ms = Some(now_ms);
@@ -97,14 +129,21 @@ impl CommitTracker {
     /// Writes the mark to disk if it has changed. If the disk is full, the mark stays dirty and no
     /// error is returned.
     pub(super) fn persist(&mut self, log: &Log) -> Result<(), LogError> {
-        // Do not write a mark for a log that has never been synced. If that first write were torn,
+        if !self.is_dirty() {
+            return Ok(());
+        }
+        // Do not write the first mark for a log that has never been synced. If that write were torn,
         // recovery would treat the mark as lost, and would then report the log's unsynced tail as
         // damage.
-        if !self.is_dirty() || log.synced_end() == Offset::ZERO {
+        if log.synced_end() == Offset::ZERO && log.commit_mark() == CommitMark::default() {
+            self.must_persist &= log.end() > Offset::ZERO;
             return Ok(());
         }
         match log.write_commit_mark(self.mark) {
-            Ok(()) => self.persisted = self.mark,
+            Ok(()) => {
+                self.persisted = self.mark;
+                self.must_persist = false;
+            }
             Err(error) if error.is_full() => {}
             Err(error) => return Err(error),
         }

@@ -110,7 +110,7 @@ impl LocalLog {
     /// Also drops the copies of tiered records whose transaction marker is lost. The marker that
     /// replaces it may be an abort, which must not hide records that the tier has as committed.
     pub(super) fn drop_superseded_copies(&mut self, outputs: &mut Vec<Output>) {
-        let to = self.tier_first_dirty_offset.max(self.tier_outcomes.end);
+        let to = self.tier_first_dirty_offset.max(self.superseded_end);
         if self.failed
             || self.conflicts_with_tier
             || to <= self.log.local_start()

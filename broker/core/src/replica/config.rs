@@ -31,6 +31,8 @@ pub struct ReplicaConfig {
     /// start advances only after a newer snapshot in the log has made the earlier records
     /// unnecessary.
     pub starts_at_snapshot: bool,
+    /// The least number of offsets that a leader reserves at a time.
+    pub reserved_offsets_min: u64,
     /// Whether a recovery point is configured: records must reach the tier within a set time.
     pub has_recovery_point: bool,
     /// Whether sealed segments are uploaded to the tier, whose planner then enforces total

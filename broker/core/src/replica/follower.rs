@@ -5,6 +5,7 @@
 //! unless the quorum has recorded an unclean election. If the records that it needs next are no
 //! longer on the leader's disk, it resets its log to the first offset that the leader still has.
 
+mod loss;
 mod truncation;
 
 use headwater_log::planted::{self, Bug};
@@ -22,15 +23,11 @@ use crate::step::StepContext;
 #[derive(Debug)]
 pub(super) struct Follower {
     pub(super) epoch: LeaderEpoch,
-    loss_epoch: LeaderEpoch,
     /// The broker was removed from the partition's replicas and appends nothing more.
     is_leaving: bool,
-    /// Whether this log's start offset and open transactions are known to be valid after the
-    /// partition's last loss of committed records.
-    is_checked_since_loss: bool,
-    /// Whether the log was reset with this leader's producer state, which includes the open
-    /// transactions.
-    has_leader_producers: bool,
+    /// Whether the log is from before the partition's last loss, and no leader has confirmed it
+    /// since. See [`loss`].
+    must_apply_loss: bool,
     pub(super) log_match: LogMatch,
     /// A truncation that has yet to run. Until it has, the follower neither fetches nor appends.
     pending_truncation: Option<Truncation>,
@@ -40,19 +37,15 @@ pub(super) struct Follower {
 
 impl Follower {
     pub(super) fn new(
-        (epoch, loss_epoch): (LeaderEpoch, LeaderEpoch),
+        local: &LocalLog,
+        epoch: LeaderEpoch,
         is_leaving: bool,
         is_electable: bool,
     ) -> Follower {
         Follower {
             epoch,
-            loss_epoch,
             is_leaving,
-            // After a loss of committed records, a follower must check its log against the
-            // leader's. An electable replica can skip that, because it has already led or followed
-            // since the loss.
-            is_checked_since_loss: is_electable,
-            has_leader_producers: false,
+            must_apply_loss: loss::is_unapplied(local, is_electable),
             log_match: LogMatch::Unknown,
             pending_truncation: None,
             records_awaiting_epoch: None,
@@ -75,10 +68,6 @@ impl Follower {
             && self.records_awaiting_epoch.is_none()
             && !local.failed
             && planted::substitute(Bug::StaleFetchAfterMove, true, !self.is_leaving);
-        let is_in_doubt = local.references_lost_records
-            || self.first_in_doubt(local).is_some()
-            || self.is_start_in_doubt(local)
-            || self.is_reset_in_doubt(local);
         let rejected_truncation = match self.log_match {
             LogMatch::LeaderMissingRecords { from, .. } => Some(from),
             _ => None,
@@ -87,65 +76,20 @@ impl Follower {
             leader_epoch: self.epoch,
             fetch_offset: local.log.end(),
             last_epoch: local.log.last_epoch(),
-            // Report nothing as stored if the replica is leaving, or if its log is in doubt after a
-            // loss of committed records. Its records are about to be deleted or truncated, so the
-            // leader must not count them towards a commit.
-            stored_end: if self.is_leaving || is_in_doubt {
+            // Report nothing as stored if the replica is leaving, or has yet to apply a loss. Its
+            // records may be about to be deleted, so the leader must not count them towards a commit.
+            stored_end: if self.is_leaving || self.must_apply_loss {
                 Offset::ZERO
             } else {
                 local.stored_end()
             },
             log_start: Some(local.durable_log_start),
             rejected_truncation,
-            // A follower whose log is in doubt also sets `is_leaving`. A leader of any version then
-            // responds to the fetch, but does not resign in favour of this follower.
-            is_leaving: self.is_leaving || (is_in_doubt && rejected_truncation.is_none()),
+            // A follower that has yet to apply a loss also sets `is_leaving`. A leader of any version
+            // then responds to the fetch, but does not resign in favour of this follower.
+            is_leaving: self.is_leaving || self.must_apply_loss,
             local_tombstone_removal_offset: local.local_tombstone_removal_offset,
         })
-    }
-
-    /// Whether the log has been neither checked nor appended to since the partition last lost
-    /// committed records.
-    fn predates_loss(&self, local: &LocalLog) -> bool {
-        !self.is_checked_since_loss && local.log.last_epoch().unwrap_or_default() < self.loss_epoch
-    }
-
-    /// Returns the first offset of the transactions that were open in this log when the partition
-    /// lost committed records.
-    ///
-    /// The leader may have compacted those transactions, using markers that are now lost. It would
-    /// then write no new marker for them, and their aborted records would count as committed on
-    /// this follower. Even an empty log can have such transactions, in its producer snapshot.
-    fn first_in_doubt(&self, local: &LocalLog) -> Option<Offset> {
-        let log = &local.log;
-        if !self.predates_loss(local) || self.has_leader_producers {
-            return None;
-        }
-        // Even a log that a leader has confirmed can be in doubt, because that leader may since
-        // have resigned in favour of a longer log.
-        let may_be_compacted =
-            local.config.log.compaction.is_some() || log.referenced_end() > Offset::ZERO;
-        let oldest = log.transactions().oldest_first().next()?;
-        (local.committed.is_reset() || may_be_compacted).then_some(oldest.first_offset)
-    }
-
-    /// Whether this log's start may have advanced to a snapshot (see `starts_at_snapshot`) whose
-    /// last records the partition has since lost. This log would then have only a part of the
-    /// snapshot, and would lack the earlier records from which the leader rebuilds the same state.
-    fn is_start_in_doubt(&self, local: &LocalLog) -> bool {
-        local.config.starts_at_snapshot
-            && self.predates_loss(local)
-            && local.log.log_start() > Offset::ZERO
-    }
-
-    /// Whether the log is empty, and may have been reset to a leader's log start before the
-    /// partition lost committed records. Its start offset and its producer state may then come from
-    /// the lost records. Comparing leader epochs cannot reveal that, because an empty log has none.
-    fn is_reset_in_doubt(&self, local: &LocalLog) -> bool {
-        self.predates_loss(local)
-            && !self.has_leader_producers
-            && local.log.last_epoch().is_none()
-            && local.log.end() > Offset::ZERO
     }
 
     /// Handles records from the leader, skipping those already in the log.
@@ -165,27 +109,14 @@ impl Follower {
         if self.is_leaving {
             return;
         }
-        let starts_later = records.log_start < local.log.log_start();
-        if self.is_reset_in_doubt(local) || (self.is_start_in_doubt(local) && starts_later) {
-            self.log_match = LogMatch::MustCopyAgain;
-            return;
-        }
-        if let Some(first) = self.first_in_doubt(local)
-            && !local.references_lost_records
-        {
-            return match truncation::plan(local, first) {
-                Ok(end) => self.request_truncation(Truncation::InDoubt(end), outputs),
-                Err(_) => self.log_match = LogMatch::MustCopyAgain,
-            };
-        }
-        if local.references_lost_records
+        if (self.must_apply_loss && !loss::may_keep_log(local, &records))
             || starts_inside_batch(local, &records)
             || !local.follow_tombstone_removal_offset(records.tombstone_removal_offset)
         {
             self.log_match = LogMatch::MustCopyAgain;
             return;
         }
-        self.is_checked_since_loss = true;
+        self.must_apply_loss = false;
         self.write(local, context, records, outputs);
     }
 
@@ -265,7 +196,7 @@ impl Follower {
                     return true;
                 }
                 match local.append(batch, epoch, now) {
-                    Ok(_) => local.prefer_tiered_outcome(batch, self.loss_epoch),
+                    Ok(_) => {}
                     Err(error) if error.is_full() => return false,
                     Err(error) => {
                         local.storage_failed(error, outputs);
@@ -295,45 +226,30 @@ impl Follower {
             self.log_match = LogMatch::HoldsLostRecords;
             return;
         }
-        // Our log start may come from a deletion of records that the partition has since lost.
-        // Resetting the log cannot fix that, because a reset never lowers the log start.
-        let keeps_lost_start = diverged.epoch.is_none()
-            && self.predates_loss(local)
-            && diverged.log_start < local.log.log_start();
         match truncation::plan(local, truncation::first_difference(local, &diverged)) {
             Err(log_match) => self.log_match = log_match,
             // A leaving follower would discard its whole log anyway.
             Ok(_) if self.is_leaving && diverged.epoch.is_none() => {
                 self.log_match = LogMatch::Confirmed;
             }
-            Ok(_) if keeps_lost_start => self.log_match = LogMatch::MustCopyAgain,
-            Ok(end) => self.request_truncation(Truncation::Diverged(diverged, end), outputs),
+            // A reset would keep the log start, which may come from a deletion of lost records.
+            Ok(_) if self.must_apply_loss && diverged.epoch.is_none() => {
+                self.log_match = LogMatch::MustCopyAgain;
+            }
+            Ok(end) => {
+                self.log_match = LogMatch::Unknown;
+                self.pending_truncation = Some(Truncation { diverged, end });
+                outputs.push(Output::NeedTruncate);
+            }
         }
-    }
-
-    fn request_truncation(&mut self, truncation: Truncation, outputs: &mut Vec<Output>) {
-        self.log_match = LogMatch::Unknown;
-        self.pending_truncation = Some(truncation);
-        self.records_awaiting_epoch = None;
-        outputs.push(Output::NeedTruncate);
     }
 
     /// Performs the pending truncation or reset. Blocking.
     pub(super) fn truncate(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
-        let result = match self.pending_truncation.take().filter(|_| !local.failed) {
-            None => return Ok(()),
-            Some(Truncation::Diverged(diverged, end)) => truncation::apply(local, &diverged, end)
-                .map(|was_reset| self.has_leader_producers |= was_reset),
-            Some(Truncation::InDoubt(end)) => {
-                // If the truncation removes the marker of an earlier transaction, that transaction
-                // is open again in this log. That is harmless, because the follower copies the
-                // marker from the leader again.
-                let result = local.log.truncate(end);
-                self.is_checked_since_loss = result.is_ok();
-                result
-            }
+        let Some(truncation) = self.pending_truncation.take().filter(|_| !local.failed) else {
+            return Ok(());
         };
-        match result {
+        match truncation::apply(local, truncation) {
             // The batch that would have to be truncated contains the local start offset, so the log
             // cannot be truncated there.
             Err(LogError::OutOfRange { .. }) => {

@@ -16,6 +16,8 @@ mod order;
 mod orphans;
 mod read_only;
 mod receipts;
+mod recovery;
+mod reservation;
 mod resignation;
 mod tombstone_removal;
 mod verification;
@@ -23,7 +25,6 @@ mod waiting;
 
 use std::collections::VecDeque;
 
-use headwater_log::LogError;
 use headwater_log::planted::{self, Bug};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -31,6 +32,7 @@ use self::deletion::Deletions;
 use self::in_sync::IsrTracker;
 use self::order::OrderWindows;
 use self::orphans::OwnerChecks;
+use self::reservation::Reservations;
 pub use self::resignation::UnverifiedLeader;
 use self::tombstone_removal::ReportedRemovalOffsets;
 use self::verification::Verifications;
@@ -59,8 +61,12 @@ pub(super) struct Leader {
     /// Set while the leader has proposed to resign in favour of this follower. The leader commits
     /// no records in the meantime.
     resign_in_favor_of: Option<Peer>,
-    /// Appends that wait until the current epoch is durable in the epochs file.
-    appends_awaiting_epoch: Option<VecDeque<Append>>,
+    reservations: Reservations,
+    /// Set if the log could not be truncated after a loss, so that the recovery goes on without that.
+    keeps_conflict: bool,
+    /// Appends that wait until the current epoch is durable in the epochs file, and until the quorum
+    /// has granted their offsets.
+    held_appends: Option<VecDeque<Append>>,
     waiting: WaitingAppends,
     /// The log end at the last time that an append, accepted while the leader had no lease, was not
     /// confirmed by the followers.
@@ -81,7 +87,9 @@ impl Leader {
             successors: None,
             has_intact_peer: false,
             resign_in_favor_of: None,
-            appends_awaiting_epoch: None,
+            reservations: Reservations::default(),
+            keeps_conflict: false,
+            held_appends: None,
             waiting: WaitingAppends::default(),
             stalled_end: Offset::ZERO,
             windows: OrderWindows::default(),
@@ -107,7 +115,7 @@ impl Leader {
         // this leadership ends before the log is reset, the next election must still detect the
         // conflict.
         if !local.conflicts_with_tier {
-            local.committed.enter_epoch(epoch, LeaderEpoch::default());
+            local.committed.lead(epoch, local.loss_epoch);
         }
         self.successors = successors;
         // Any broker restart bumps the partition epoch. At epoch 0 the partition is therefore newly
@@ -117,9 +125,9 @@ impl Leader {
         let others = followers.iter().map(|peer| peer.broker);
         self.removal_offsets
             .reset(in_sync, others.chain(absent.iter().copied()));
-        // After an unclean election, new records take offsets that were compacted elsewhere.
+        // After an unclean election, this log never gets the later records that were compacted
+        // elsewhere.
         local.log.rewind_compaction(local.log.end());
-        local.references_lost_records = false;
         if partition_epoch != self.in_sync.partition_epoch() {
             self.resign_in_favor_of = None;
         }
@@ -145,13 +153,7 @@ impl Leader {
         planted::substitute(Bug::ServesAtOnce, is_caught_up, true)
             && !local.is_behind_tier()
             && !self.is_resigning()
-    }
-
-    /// Resets the log to the end of the tier. Blocking.
-    pub(super) fn reset_to_tier_end(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
-        local.reset_to_tier_end(self.epoch)?;
-        self.initial_end = self.initial_end.min(LogEnd::of(&local.log));
-        Ok(())
+            && self.has_recovered(local)
     }
 
     pub(super) fn is_resigning(&self) -> bool {
@@ -168,7 +170,8 @@ impl Leader {
 
     /// Advances the high watermark to the ISR's minimum stored end, if the ISR is large enough.
     fn advance_high_watermark(&self, local: &mut LocalLog) {
-        let is_trusted = !self.is_resigning() && !local.conflicts_with_tier;
+        let is_trusted =
+            !self.is_resigning() && !local.conflicts_with_tier && self.may_commit(local);
         if self.in_sync.isr_size() >= local.config.min_in_sync && is_trusted {
             let leader_end = local.stored_end();
             let stored_end = self.in_sync.min_stored_end(leader_end);
@@ -188,11 +191,15 @@ impl Leader {
         // The ISR may have shrunk in this step.
         self.enforce_lease(local, context, outputs);
         self.advance_high_watermark(local);
+        self.apply_recorded_deletion(local, outputs);
+        self.request_offsets(local, context, outputs);
         self.removal_offsets.raise_tombstone_removal_offset(local);
         self.fail_overdue(local, context, outputs);
         let (followers, now_ms) = (self.in_sync.effective_isr(), context.now.monotonic_ms);
+        let start = local.durable_log_start;
+        let lasting_start = self.lasting_start(local);
         self.deletions
-            .complete(local.durable_log_start, followers, now_ms, outputs);
+            .complete((start, lasting_start), followers, now_ms, outputs);
         let (stored_end, high_watermark) = (local.stored_end(), local.high_watermark);
         self.waiting
             .complete_up_to(stored_end, high_watermark, outputs);
@@ -268,6 +275,7 @@ impl Leader {
         self.propose_isr(local, context, outputs);
         self.apply_retention(local, context, outputs);
         self.expire_verifications(local, context, outputs);
+        self.retry_reservation(local, context, outputs);
         self.owner_checks
             .tick(&local.log, self.epoch, context.now.monotonic_ms, outputs);
     }
@@ -349,6 +357,11 @@ impl Leader {
                 requested: before,
                 high_watermark,
             })
+        } else if self.may_lose_deletion(local) {
+            Some(Rejection::NotEnoughReplicas {
+                in_sync: self.in_sync.isr_size(),
+                min: local.config.min_in_sync,
+            })
         } else {
             None
         };
@@ -383,7 +396,7 @@ impl Leader {
     /// were never written get `rejection`.
     pub(super) fn fail_pending(&mut self, rejection: &Rejection, outputs: &mut Vec<Output>) {
         self.waiting.fail_all(outputs);
-        let never_written = self.appends_awaiting_epoch.take().unwrap_or_default();
+        let never_written = self.take_held_appends();
         outputs.extend(
             self.verifications
                 .take_all()

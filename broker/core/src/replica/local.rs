@@ -39,15 +39,14 @@ pub(super) struct LocalLog {
     pub(super) tier_range: Range<Offset>,
     /// The tier is compacted below this offset.
     pub(super) tier_first_dirty_offset: Offset,
-    /// The offsets of transactions whose marker this log has lost. Only the tier knows whether they
-    /// were committed or aborted.
-    pub(super) tier_outcomes: Range<Offset>,
+    /// The local copies below this offset must be dropped, because only the tier knows the outcomes
+    /// of their transactions.
+    pub(super) superseded_end: Offset,
+    /// The last leader epoch that started with a loss of committed records.
+    pub(super) loss_epoch: LeaderEpoch,
     /// See [`headwater_log::compact::Progress::local_tombstone_removal_offset`]. 0 unless this disk
     /// is compacted.
     pub(super) local_tombstone_removal_offset: Offset,
-    /// Records were removed from this log in favour of later ones that it never received, and which
-    /// an unclean election may have lost.
-    pub(super) references_lost_records: bool,
     /// Whether this leader's uncommitted records are at offsets that the tier also holds. They are
     /// about to be discarded in favour of the tier's records.
     pub(super) conflicts_with_tier: bool,
@@ -77,9 +76,9 @@ impl LocalLog {
             unsynced_since_ms: None,
             tier_range: Offset::ZERO..Offset::ZERO,
             tier_first_dirty_offset: Offset::ZERO,
-            tier_outcomes: Offset::ZERO..Offset::ZERO,
+            superseded_end: Offset::ZERO,
+            loss_epoch: LeaderEpoch::default(),
             local_tombstone_removal_offset: Offset::ZERO,
-            references_lost_records: false,
             conflicts_with_tier: false,
             eager_local_deletion: false,
             failed: false,
@@ -99,13 +98,19 @@ impl LocalLog {
         self.log.commit_markers(self.high_watermark);
     }
 
+    /// Lowers the high watermark and the commit mark to the log end. Only a leader that has given up
+    /// committed records after a loss needs this.
+    pub(super) fn lower_commit_to_end(&mut self) {
+        self.high_watermark = self.high_watermark.min(self.log.end());
+        self.committed.lower(self.log.end());
+    }
+
     pub(super) fn last_stable_offset(&self) -> Offset {
         let offset = self.log.last_stable_offset(self.high_watermark);
-        // The local copies of the records in `tier_outcomes` may show the wrong transaction
-        // outcome, but can be dropped only once they are synced. Keep readers away from them until
-        // then.
-        if self.log.local_start() < self.tier_outcomes.end {
-            offset.min(self.tier_outcomes.start.max(self.log.log_start()))
+        // Superseded copies may show the wrong outcome of a transaction, but can be dropped only
+        // once they are synced. Keep readers away from them until then.
+        if self.log.local_start() < self.superseded_end {
+            offset.min(self.log.local_start())
         } else {
             offset
         }
@@ -158,6 +163,10 @@ impl LocalLog {
         if kept.map(|(epoch, _)| epoch) != previous {
             self.replaced_epoch = previous;
         }
+    }
+
+    pub(super) fn is_starting_epoch(&self) -> bool {
+        self.pending_epoch_job_count > 0
     }
 
     /// Handles a finished job for the epochs file. Returns whether waiting appends may resume,

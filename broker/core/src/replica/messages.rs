@@ -1,5 +1,7 @@
 //! Inputs, outputs and errors of a replica.
 
+use std::sync::Arc;
+
 use headwater_log::compact::Update;
 use headwater_log::{AppendedBatch, EpochJob, LogError, StartJob};
 use headwater_record::{Batch, LeaderEpoch, Offset};
@@ -8,6 +10,7 @@ use super::fetch::{Diverged, Fetch, FetchedRecords};
 use super::rejection::read_only_remedy;
 use super::{PipelinePosition, ReplicaConfig};
 use crate::ids::{BrokerId, Peer};
+use crate::metadata::{OffsetBounds, Reservation};
 use crate::step::Ticket;
 use crate::transaction::{Call, CallResult, Decision, Receipt, TransactionError, TransactionRef};
 
@@ -142,7 +145,7 @@ pub enum Input {
     /// A sync job has finished: the log is durable below this offset.
     Synced(Offset),
     /// This broker leads the partition. Repeated within a leader epoch when the partition epoch or
-    /// a replica's registration changes.
+    /// a replica's registration changes, or the offset bounds.
     Lead {
         /// Never decreases.
         epoch: LeaderEpoch,
@@ -162,6 +165,7 @@ pub enum Input {
         /// replica is in sync or eligible. The leader must then check whether its log conflicts
         /// with the tier.
         unclean: Option<UncleanElection>,
+        offsets: OffsetRules,
     },
     /// Another broker leads the partition.
     Follow {
@@ -226,6 +230,18 @@ pub enum Input {
     StopWrites,
 }
 
+/// The metadata that decides at which offsets a leader may append and commit. The default is that of
+/// a partition below feature level 14 that has never lost records.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct OffsetRules {
+    /// See [`Input::Follow`].
+    pub loss_epoch: LeaderEpoch,
+    /// Whether the leader appends only at offsets that the quorum has granted.
+    pub must_reserve: bool,
+    /// See [`crate::metadata::Partition::bounds`].
+    pub bounds: Option<Arc<OffsetBounds>>,
+}
+
 /// An unclean election, after which the tier may hold different records than the leader's log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct UncleanElection {
@@ -272,6 +288,8 @@ pub enum Output {
     NeedTruncate,
     /// Propose this ISR to the metadata. Repeated until a new [`Input::Lead`] arrives.
     AlterIsr(IsrProposal),
+    /// Propose this reservation to the metadata. Repeated until an [`Input::Lead`] shows its effect.
+    Reserve(Reservation),
     /// Send this call, and report its result with [`Input::CallCompleted`].
     Call(Call),
     /// A write failed for a reason other than a full disk.

@@ -44,8 +44,8 @@ use headwater_log::compact::{Pass, PassRequest, Progress};
 use headwater_log::{Log, LogError, LogView, Now, SyncJob};
 use headwater_record::{LeaderEpoch, Offset};
 pub use messages::{
-    Acks, Append, DuplicateMatch, Input, IsrProposal, Order, OrderStream, Origin, Outcome, Output,
-    Rejection, TransactionRole, UncleanElection,
+    Acks, Append, DuplicateMatch, Input, IsrProposal, OffsetRules, Order, OrderStream, Origin,
+    Outcome, Output, Rejection, TransactionRole, UncleanElection,
 };
 
 use self::follower::Follower;
@@ -58,7 +58,7 @@ pub use self::pipeline::{Pipeline, PipelinePosition};
 pub use self::stream_order::StreamOrder;
 pub use self::tier::TierView;
 pub use crate::ids::Peer;
-use crate::ids::{BrokerId, Revision};
+use crate::ids::Revision;
 use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
 use crate::step::StepContext;
@@ -75,6 +75,7 @@ struct PublishedState {
     leader_epoch: Option<LeaderEpoch>,
     log_match: LogMatch,
     is_verified: bool,
+    is_recovering: bool,
     /// Followers that end with this epoch diverge. They must be told even if no append follows.
     replaced_epoch: Option<LeaderEpoch>,
     compaction: CompactionStatus,
@@ -125,17 +126,6 @@ impl Replica {
         }
     }
 
-    /// If a commit marker was lost, an abort marker may have replaced it. That abort would hide
-    /// local records that the tier has as committed. This finds such records. Call it before the
-    /// first step. Blocking.
-    pub(crate) fn recover_tier_outcomes(
-        &mut self,
-        tier_end: Offset,
-        loss_epoch: LeaderEpoch,
-    ) -> Result<(), LogError> {
-        self.local.recover_tier_outcomes(tier_end, loss_epoch)
-    }
-
     /// Applies the inputs in order and returns the resulting outputs.
     pub fn step(
         &mut self,
@@ -168,6 +158,7 @@ impl Replica {
             }
             Role::Idle => {}
         }
+        self.local.supersede_copies_before_loss();
         self.local.drop_superseded_copies(&mut outputs);
         self.local.persist_committed(context, &mut outputs);
         if fetch != self.fetch {
@@ -201,23 +192,27 @@ impl Replica {
                     successors,
                     unclean,
                     has_intact_peer,
+                    offsets,
                 },
                 role,
             ) => {
                 if let Some(election) = unclean.filter(|_| !matches!(role, Role::Leader(_))) {
                     local.compare_with_tier(election);
                 }
-                let epochs = (epoch, partition_epoch);
-                self.become_leader(
-                    context,
-                    epochs,
-                    (&in_sync, &followers, &absent),
-                    successors,
-                    outputs,
-                );
-                if let Role::Leader(leader) = &mut self.role {
+                self.become_leader(context, epoch);
+                let Replica { local, role, .. } = self;
+                if let Role::Leader(leader) = role {
                     leader.has_intact_peer = has_intact_peer;
+                    leader.set_offset_rules(local, offsets);
+                    let replicas = (&in_sync[..], &followers[..], &absent[..]);
+                    let epochs = (epoch, partition_epoch);
+                    leader.update_role(local, context, epochs, replicas, successors);
+                    if leader.must_truncate(local) {
+                        outputs.push(Output::NeedTruncate);
+                    }
+                    leader.resume_appends(local, context, outputs);
                 }
+                local.reclaim_leftovers(outputs);
             }
             (
                 Input::Follow {
@@ -250,7 +245,7 @@ impl Replica {
             (Input::EpochStarted(epoch), role) => {
                 if local.on_epoch_started(epoch) {
                     match role {
-                        Role::Leader(leader) => leader.on_epoch_started(local, context, outputs),
+                        Role::Leader(leader) => leader.resume_appends(local, context, outputs),
                         Role::Follower(follower) => {
                             follower.on_epoch_started(local, context, outputs)
                         }
@@ -292,7 +287,7 @@ impl Replica {
                     fetch,
                 },
                 Role::Leader(leader),
-            ) if !local.conflicts_with_tier => {
+            ) if !local.conflicts_with_tier && !leader.is_recovering(local) => {
                 leader.on_fetch(local, context, peer, &fetch, outputs);
             }
             (Input::Replicate(records), Role::Follower(follower)) => {
@@ -314,33 +309,21 @@ impl Replica {
         }
     }
 
-    fn become_leader(
-        &mut self,
-        context: &StepContext,
-        epochs: (LeaderEpoch, u32),
-        replicas: (&[Peer], &[Peer], &[BrokerId]),
-        successors: Option<Vec<BrokerId>>,
-        outputs: &mut Vec<Output>,
-    ) {
-        if !matches!(self.role, Role::Leader(_)) {
-            self.assert_newer_epoch(epochs.0);
-            self.local.leave_open_transactions_to_tier();
-            self.local.log.backdate_active_segment(context.now);
-            // A former follower knows only upper bounds of its records' append times, so the
-            // records may be older than they seem. Roll the segment now, so that they reach the
-            // tier within the recovery point.
-            if self.local.config.has_recovery_point {
-                self.local.log.expire_active_segment();
-            }
-            self.role = Role::Leader(Box::new(Leader::new(epochs.0, LogEnd::of(&self.local.log))));
+    /// Does nothing if this replica leads already.
+    fn become_leader(&mut self, context: &StepContext, epoch: LeaderEpoch) {
+        if matches!(self.role, Role::Leader(_)) {
+            return;
         }
-        if let Role::Leader(leader) = &mut self.role {
-            leader.update_role(&mut self.local, context, epochs, replicas, successors);
+        self.assert_newer_epoch(epoch);
+        self.local.supersede_open_transactions();
+        self.local.log.backdate_active_segment(context.now);
+        // A former follower knows only upper bounds of its records' append times, so the records
+        // may be older than they seem. Roll the segment now, so that they reach the tier within the
+        // recovery point.
+        if self.local.config.has_recovery_point {
+            self.local.log.expire_active_segment();
         }
-        if self.local.is_behind_tier() {
-            outputs.push(Output::NeedTruncate);
-        }
-        self.local.reclaim_leftovers(outputs);
+        self.role = Role::Leader(Box::new(Leader::new(epoch, LogEnd::of(&self.local.log))));
     }
 
     fn become_follower(
@@ -361,7 +344,7 @@ impl Replica {
             Role::Idle | Role::Follower(_) => {}
         }
         self.assert_newer_epoch(epoch);
-        if self.local.committed.enter_epoch(epoch, loss_epoch) {
+        if self.local.committed.follow(epoch, loss_epoch) {
             let log = &mut self.local.log;
             self.local.high_watermark = log.local_start();
             // A follower may truncate in place only above `referenced_end`, the end of the records
@@ -372,11 +355,11 @@ impl Replica {
             if is_electable {
                 log.rewind_compaction(log.end());
             }
-            self.local.references_lost_records = log.referenced_end() > log.end();
         }
+        self.local.loss_epoch = loss_epoch;
         self.local.conflicts_with_tier = false;
         self.local.cancel_pending_start();
-        let follower = Follower::new((epoch, loss_epoch), is_leaving, is_electable);
+        let follower = Follower::new(&self.local, epoch, is_leaving, is_electable);
         self.role = Role::Follower(Box::new(follower));
         self.local.reclaim_leftovers(outputs);
     }
@@ -412,7 +395,7 @@ impl Replica {
         self.is_view_stale = true;
         match &mut self.role {
             Role::Follower(follower) => follower.truncate(&mut self.local),
-            Role::Leader(leader) => leader.reset_to_tier_end(&mut self.local),
+            Role::Leader(leader) => leader.truncate(&mut self.local),
             Role::Idle => Ok(()),
         }
     }
@@ -421,7 +404,7 @@ impl Replica {
     /// watermark must be persisted, or this leader is waiting for followers, the metadata or a
     /// transaction.
     pub fn needs_tick(&self) -> bool {
-        let is_waiting = matches!(&self.role, Role::Leader(it) if it.awaits_followers(&self.local) || it.awaits_transactions(&self.local));
+        let is_waiting = matches!(&self.role, Role::Leader(it) if it.awaits_followers(&self.local) || it.awaits_offsets(&self.local) || it.awaits_transactions(&self.local));
         is_waiting || self.local.committed.is_dirty()
     }
 
@@ -442,6 +425,12 @@ impl Replica {
             Role::Leader(leader) => leader.unverified_leader(&self.local),
             Role::Idle | Role::Follower(_) => None,
         }
+    }
+
+    /// Whether this replica leads, but may still have to truncate its log after a loss or to give
+    /// way to another replica. Followers must not copy such a log.
+    pub fn is_recovering(&self) -> bool {
+        self.role.is_recovering(&self.local)
     }
 
     /// Adds the lag of this partition's followers, if this replica leads.
@@ -523,6 +512,10 @@ impl Role {
         }
     }
 
+    fn is_recovering(&self, local: &LocalLog) -> bool {
+        matches!(self, Role::Leader(leader) if leader.is_recovering(local))
+    }
+
     fn log_match(&self) -> LogMatch {
         match self {
             Role::Follower(follower) => follower.log_match,
@@ -560,6 +553,7 @@ impl PublishedState {
             leader_epoch: role.leader_epoch(local),
             log_match: role.log_match(),
             is_verified: local.is_verified,
+            is_recovering: role.is_recovering(local),
             replaced_epoch: local.replaced_epoch,
             compaction: role.compaction_status(local),
             sealed_end: local.log.sealed_end(),

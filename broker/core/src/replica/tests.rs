@@ -40,7 +40,8 @@ use headwater_record::{
 use uuid::Uuid;
 
 use super::*;
-use crate::metadata::Durability;
+use crate::ids::BrokerId;
+use crate::metadata::{Durability, Reservation};
 use crate::step::Ticket;
 
 const START_MS: i64 = 1_700_000_000_000;
@@ -56,6 +57,8 @@ struct Harness {
     partition_epoch: u32,
     /// The ISR that the replica last proposed.
     proposed: Option<IsrProposal>,
+    /// The reservation that the replica last proposed.
+    reserved: Option<Reservation>,
     next_ticket: u64,
 }
 
@@ -71,6 +74,7 @@ fn config(durability: Durability) -> ReplicaConfig {
         background_sync_ms: 10_000,
         uses_reserve: false,
         starts_at_snapshot: false,
+        reserved_offsets_min: 16,
         has_recovery_point: false,
         tiering: false,
         local_retention_ms: None,
@@ -125,6 +129,7 @@ impl Harness {
             within_lease_grace_period: false,
             partition_epoch: 0,
             proposed: None,
+            reserved: None,
             next_ticket: 0,
         }
     }
@@ -189,6 +194,7 @@ impl Harness {
 fn lead() -> Input {
     Input::Lead {
         has_intact_peer: false,
+        offsets: Default::default(),
         unclean: None,
         successors: None,
         epoch: LeaderEpoch(1),

@@ -14,7 +14,7 @@ use std::ops::Range;
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::{LocalRetention, LogError, LogView, SealedSegment};
-use headwater_record::{Batch, LeaderEpoch, Offset};
+use headwater_record::{LeaderEpoch, Offset};
 
 use super::local::LocalLog;
 use super::messages::{Output, UncleanElection};
@@ -138,77 +138,31 @@ impl LocalLog {
             self.log.last_epoch() < Some(election.tier_epoch) && committed.is_some_and(may_differ);
     }
 
-    /// Lets the tier decide the outcome of transactions that are open in this log but already
-    /// tiered. A transaction is uploaded only after its marker is written, so such a transaction
-    /// must have lost its marker. Every new leader runs this check, not only the first one after a
-    /// loss, because a follower can copy the open transaction and be elected later.
-    pub(super) fn leave_open_transactions_to_tier(&mut self) {
-        let tier_end = self.tier_range.end;
+    /// Marks the local copies of the tiered records from before the last loss as superseded, if the
+    /// log has transactions.
+    ///
+    /// The loss may have taken a commit marker after the upload had applied it. The marker that
+    /// replaces it can be an abort, which would hide the local copies of committed records.
+    pub(super) fn supersede_copies_before_loss(&mut self) {
+        let Some(last_before_loss) = self.loss_epoch.0.checked_sub(1).map(LeaderEpoch) else {
+            return;
+        };
+        if self.log.transactions().is_empty() {
+            return;
+        }
+        if let Some((_, end)) = self.log.epochs().end_of(last_before_loss, Offset::MAX) {
+            self.superseded_end = self.superseded_end.max(end.min(self.tier_range.end));
+        }
+    }
+
+    /// Marks the local copies of all tiered records as superseded, if a new leader has an open
+    /// transaction among them. Uploads wait for markers, so that transaction has lost its marker.
+    /// Below feature level 14, the metadata does not record the loss of a partition's only replica.
+    pub(super) fn supersede_open_transactions(&mut self) {
         let oldest_open = self.log.transactions().oldest_first().next();
-        if let Some(open) = oldest_open.filter(|open| open.first_offset < tier_end) {
-            self.add_tier_outcomes(open.first_offset..tier_end);
+        if oldest_open.is_some_and(|open| open.first_offset < self.tier_range.end) {
+            self.superseded_end = self.tier_range.end;
         }
-    }
-
-    /// Handles a replicated batch that may be a marker written to replace a lost one. The tier may
-    /// have the outcome of the lost marker, which can differ. So the follower drops its local
-    /// copies of the transaction's tiered batches, as its leader has done.
-    pub(super) fn prefer_tiered_outcome(&mut self, batch: &Batch, loss_epoch: LeaderEpoch) {
-        let header = batch.header();
-        let tier_end = self.tier_range.end;
-        if let Some(first) = batch.marker().and_then(|marker| marker.first_offset)
-            && first < tier_end
-            && self.may_replace_lost_marker(first, header.base_offset, loss_epoch)
-        {
-            self.add_tier_outcomes(first..tier_end.min(header.base_offset));
-        }
-    }
-
-    /// Repeats [`LocalLog::prefer_tiered_outcome`] for the abort markers in the log. A process may
-    /// have stopped after appending such a marker, but before dropping the local copies of its
-    /// batches. Blocking.
-    pub(super) fn recover_tier_outcomes(
-        &mut self,
-        tier_end: Offset,
-        loss_epoch: LeaderEpoch,
-    ) -> Result<(), LogError> {
-        let copies = self.log.local_start()..tier_end.min(self.log.end());
-        let predates_loss = self.log.epoch_at(copies.start).unwrap_or_default() < loss_epoch;
-        if copies.is_empty() || !predates_loss || self.log.transactions().is_empty() {
-            return Ok(());
-        }
-        let aborted = match self.log.view().aborted(copies) {
-            // A damaged replica must still open, so that it can be repaired.
-            Err(LogError::DataLoss { .. }) => return Ok(()),
-            result => result?,
-        };
-        for abort in aborted.as_slice() {
-            if self.may_replace_lost_marker(abort.first_offset, abort.marker_offset, loss_epoch) {
-                // Use the tier's end as the bound, not the marker's offset. The marker may yet be
-                // truncated, and its offset may then fall inside a batch.
-                self.add_tier_outcomes(abort.first_offset..tier_end);
-            }
-        }
-        Ok(())
-    }
-
-    fn may_replace_lost_marker(
-        &self,
-        first: Offset,
-        marker: Offset,
-        loss_epoch: LeaderEpoch,
-    ) -> bool {
-        let epoch_at = |offset| self.log.epoch_at(offset).unwrap_or_default();
-        epoch_at(first) < loss_epoch.min(epoch_at(marker))
-    }
-
-    fn add_tier_outcomes(&mut self, offsets: Range<Offset>) {
-        let Range { start, end } = self.tier_outcomes;
-        self.tier_outcomes = if self.log.local_start() < end {
-            start.min(offsets.start)..end.max(offsets.end)
-        } else {
-            offsets
-        };
     }
 
     /// Resets the log of the leader of `epoch` to the end of the tier. Blocking.
@@ -218,7 +172,8 @@ impl LocalLog {
         }
         self.reset(self.tier_range.start, self.tier_range.end, &[])?;
         self.conflicts_with_tier = false;
-        self.committed.enter_epoch(epoch, LeaderEpoch::default());
+        self.committed.lead(epoch, self.loss_epoch);
+        self.lower_commit_to_end();
         Ok(())
     }
 

@@ -91,7 +91,12 @@ impl LocalReplicas for Broker {
 
     fn log_copy(&self, key: PartitionKey) -> Option<LogCopy> {
         let state = self.registry.get(key)?.published()?;
-        Some(LogCopy::of(&state.view, state.commit_mark))
+        let image = self.metadata.image();
+        Some(LogCopy::of(
+            &state.view,
+            state.commit_mark,
+            image.partition(key)?,
+        ))
     }
 
     fn log_ends(&self) -> LogEnds {

@@ -5,7 +5,7 @@
 mod barriers;
 mod driver;
 mod failure;
-pub mod in_sync;
+pub mod leader_proposals;
 mod link;
 mod reconcile;
 mod replica_findings;

@@ -10,6 +10,7 @@ use std::time::Instant;
 use anyhow::Context as _;
 use headwater_core::compaction::CompactionBudget;
 use headwater_core::ids::{IncarnationId, Peer};
+use headwater_core::limits::RESERVED_OFFSETS_MIN;
 use headwater_core::metadata::{Command, Identity, TIER_LEVEL};
 use headwater_core::node::{
     Backend, OpenedLogs, Reconciler, ReconcilerConfig, Session, StorageConfig, TierPlacement,
@@ -42,7 +43,7 @@ use crate::storage::data_dir::Storage;
 use crate::storage::partition::registry::Registry;
 use crate::storage::partition::shard;
 use crate::storage::partition::syncer::ShardEnv;
-use crate::storage::replication::{FetchQueues, InSyncProposals};
+use crate::storage::replication::{FetchQueues, SharedProposals};
 
 /// The components of an opened data directory.
 pub(super) struct OpenData {
@@ -74,7 +75,7 @@ impl OpenData {
 #[derive(Default)]
 pub(super) struct ReplicationQueues {
     pub(super) fetches: Arc<FetchQueues>,
-    pub(super) in_sync: Arc<InSyncProposals>,
+    pub(super) proposals: Arc<SharedProposals>,
     pub(super) calls: Arc<CallQueue>,
 }
 
@@ -249,7 +250,7 @@ fn open_all(
             .as_ref()
             .map_or(check_interval, |it| it.check_interval(check_interval)),
         fetches: replication.fetches.clone(),
-        in_sync: replication.in_sync.clone(),
+        proposals: replication.proposals.clone(),
         calls: replication.calls.clone(),
         session: session.clone(),
     });
@@ -271,6 +272,7 @@ fn open_all(
         tier,
         index_interval_bytes: INDEX_INTERVAL_BYTES,
         segment_bytes_divisor: 1,
+        reserved_offsets_min: RESERVED_OFFSETS_MIN,
     };
     let mut reconciler = Reconciler::new(broker_id, config, trash);
     let mut replicas = Replicas {

@@ -7,7 +7,7 @@ use futures::future::BoxFuture;
 use super::data::OpenData;
 use crate::background::monitor::{self, MonitorParts};
 use crate::config::Settings;
-use crate::metadata::in_sync;
+use crate::metadata::leader_proposals;
 use crate::peer::replication::{Followers, Transfers};
 use crate::peer::{Peers, TrafficClass};
 use crate::runtime::memory::FollowerMemory;
@@ -51,12 +51,12 @@ pub(super) fn run(
             peers.channel_for(image, broker, TrafficClass::Replication)
         }),
     };
-    let (metadata, proposals) = (data.metadata.clone(), data.replication.in_sync.clone());
+    let (metadata, proposals) = (data.metadata.clone(), data.replication.proposals.clone());
     let followers = followers.start(stopped)?;
     Ok(async move {
         tokio::select! {
             () = followers => {}
-            () = in_sync::run(&proposals, &metadata) => {}
+            () = leader_proposals::run(&proposals, &metadata) => {}
             () = monitor => {}
         }
     })

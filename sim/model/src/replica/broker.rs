@@ -6,9 +6,10 @@ use headwater_core::ids::Peer;
 use headwater_core::limits::REPLICA_LAG_MS_MAX;
 use headwater_core::metadata::{Durability, ReplicaHealth};
 use headwater_core::node::FetchResponse;
+use headwater_core::node::LeaderProposal;
 use headwater_core::replica::{
-    Acks, Append, DuplicateMatch, Fetch, Input, IsrProposal, Origin, Outcome, Output,
-    PipelinePosition, Replica, ReplicaConfig,
+    Acks, Append, DuplicateMatch, Fetch, Input, Origin, Outcome, Output, PipelinePosition, Replica,
+    ReplicaConfig,
 };
 use headwater_core::step::{StepContext, Ticket};
 use headwater_log::sim::{SimDisk, Survival};
@@ -56,7 +57,7 @@ pub(super) enum Crash {
 /// The outputs of an event that leave the broker.
 #[derive(Default)]
 pub(super) struct Effects {
-    pub(super) proposals: Vec<IsrProposal>,
+    pub(super) proposals: Vec<LeaderProposal>,
     pub(super) acknowledged: Vec<(Offset, RecordId)>,
     /// The log start of a successful deletion, or zero.
     pub(super) deleted_before: Offset,
@@ -301,7 +302,13 @@ impl Broker {
                 Output::NeedReclaim => while replica.reclaim(8).expect(NO_DISK_FAULTS) {},
                 Output::MoveStart(job) => self.start_jobs.push(job),
                 Output::Fetch(fetch) => self.fetch = Some(fetch),
-                Output::AlterIsr(proposal) => self.effects.proposals.push(proposal),
+                Output::AlterIsr(proposal) => {
+                    self.effects.proposals.push(LeaderProposal::Isr(proposal))
+                }
+                Output::Reserve(reservation) => self
+                    .effects
+                    .proposals
+                    .push(LeaderProposal::Offsets(reservation)),
                 Output::StorageFailed(error) => panic!("storage failed: {error}"),
                 Output::Call(_) | Output::Complete(_, Ok(Outcome::Marked { .. })) => {
                     unreachable!("the model has no transactions")
@@ -341,6 +348,7 @@ impl Broker {
             background_sync_ms: u64::MAX,
             uses_reserve: false,
             starts_at_snapshot: false,
+            reserved_offsets_min: 16,
             has_recovery_point: false,
             tiering: has_tier,
             local_retention_ms: None,

@@ -8,8 +8,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Command, Image};
-use headwater_core::node::{FetchResponse, IsrProposals};
-use headwater_core::replica::IsrProposal;
+use headwater_core::node::{FetchResponse, LeaderProposal, LeaderProposals};
 use headwater_record::Offset;
 
 use super::broker::{Broker, Event, Settings};
@@ -121,7 +120,7 @@ impl Transitions {
         Transition {
             next: self.record(broker, (view, events)),
             proposals: proposals
-                .map(|it| self.commands.intern(alter_isr(id, it)))
+                .map(|it| self.commands.intern(command_of(id, it)))
                 .collect(),
             acknowledged: effects.acknowledged,
             deleted_before: effects.deleted_before,
@@ -141,12 +140,10 @@ impl Transitions {
     }
 }
 
-fn alter_isr(broker: BrokerId, proposal: IsrProposal) -> Command {
-    let mut proposals = IsrProposals::default();
+fn command_of(broker: BrokerId, proposal: LeaderProposal) -> Command {
+    let mut proposals = LeaderProposals::default();
     proposals.push(KEY, proposal);
-    Command::AlterIsr(
-        proposals
-            .take_command(broker)
-            .expect("one proposal is queued"),
-    )
+    proposals
+        .take_command(broker)
+        .expect("one proposal is queued")
 }

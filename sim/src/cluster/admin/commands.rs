@@ -52,7 +52,7 @@ command_kinds! {
         ConfirmTierDeleted FenceBroker UnfenceBroker AlterIsr ReportLogEnds SetImpairment
         ReclaimLeadership ReportReplicas RetireBroker ScheduleCleanup ResumeCleanup
         AlterGroupSettings
-        CreateMirror ChangeMirror SetReadOnly;
+        CreateMirror ChangeMirror SetReadOnly ReserveOffsets;
 }
 
 impl Simulation {

@@ -100,7 +100,8 @@ impl Simulation {
             for broker in Copies::brokers_to_query(image) {
                 let id = self.machine_of(broker)?;
                 if let Some(state) = self.serving(id)?.replicas.state(key) {
-                    copies.insert(key, broker, LogCopy::of(&state.view, state.commit_mark));
+                    let copy = LogCopy::of(&state.view, state.commit_mark, image.partition(key)?);
+                    copies.insert(key, broker, copy);
                 }
             }
         }

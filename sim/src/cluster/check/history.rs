@@ -2,6 +2,7 @@
 
 mod compaction;
 mod disaster;
+mod gaps;
 mod losses;
 mod mirrors;
 #[cfg(test)]
@@ -20,6 +21,7 @@ use headwater_record::{
 };
 
 pub(in crate::cluster) use self::compaction::{CompactionHistory, is_compacted, records_of};
+use self::gaps::GapHistory;
 use self::losses::Loss;
 pub(in crate::cluster) use self::transactions::{Isolation, TransactionChange};
 use self::transactions::{TransactionHistory, is_unflagged};
@@ -38,10 +40,6 @@ pub(in crate::cluster) struct History {
     sequences: BTreeMap<(i64, i16), i32>,
     /// Producer ids with the nonzero sequences at which their first batch may start.
     resume_points: BTreeSet<(i64, i32)>,
-    /// The ids of the producers that use `ProduceRecords` with a cursor. If the partition loses
-    /// their batches, they still continue with their next sequence number, which leaves a gap in
-    /// the sequence.
-    cursor_producers: BTreeSet<i64>,
     /// Producers that a leader may not know, because it has reset its log after a loss.
     forgotten_producers: BTreeSet<i64>,
     /// Offsets whose acknowledgement has reached the producer.
@@ -65,8 +63,6 @@ pub(in crate::cluster) struct History {
     pub(in crate::cluster) loss_epoch: LeaderEpoch,
     /// The replicas that were fenced when `loss_epoch` began. The election did not wait for them.
     pub(super) fenced_at_loss: BTreeSet<BrokerId>,
-    /// The last leader epoch whose leader was not in the ISR before.
-    non_isr_election_epoch: LeaderEpoch,
     /// Whether the only replica has restarted and may have lost unsynced records. The metadata does
     /// not record that loss.
     pub(super) may_have_unrecorded_loss: bool,
@@ -102,6 +98,9 @@ pub(in crate::cluster) struct History {
     pub(super) highest_log_start: Offset,
     /// The epoch and log start of the last successful request to delete records.
     pub(super) deletion: (LeaderEpoch, Offset),
+    /// Whether the metadata must have recorded that request.
+    pub(super) is_deletion_recorded: bool,
+    pub(in crate::cluster) gaps: GapHistory,
     pub(in crate::cluster) compaction: CompactionHistory,
     pub(in crate::cluster) transactions: TransactionHistory,
 }
@@ -109,15 +108,10 @@ pub(in crate::cluster) struct History {
 impl History {
     pub(super) fn on_metadata(&mut self, before: Option<&Partition>, after: &Partition) {
         self.loss_epoch = self.loss_epoch.max(after.loss_epoch);
+        self.gaps.on_metadata(after);
         let replicas = before.iter().flat_map(|it| &it.replicas);
         let removed = replicas.filter(|it| !after.replicas.contains(it));
         self.compaction.former_replicas.extend(removed);
-        let was_in_sync = |leader| before.is_some_and(|it| it.isr.contains(&leader));
-        // The elected replica may have been fenced again within the same step.
-        let has_new_isr = !after.isr.iter().copied().any(was_in_sync);
-        if has_new_isr || after.leader.is_some_and(|leader| !was_in_sync(leader)) {
-            self.non_isr_election_epoch = after.leader_epoch;
-        }
     }
 
     /// Whether the next leader may lack committed records.
@@ -137,11 +131,11 @@ impl History {
         self.loss_epoch <= epoch && !self.is_abandoned
     }
 
-    /// Returns the offset that a leader's log start must have reached. A replica that was not in
-    /// the ISR at the time of a deletion may bring the records back.
+    /// Returns the offset that a leader's log start must have reached. A loss may bring deleted
+    /// records back only if it leaves no gap.
     pub(super) fn guaranteed_start(&self, epoch: LeaderEpoch) -> Offset {
         let (deleted_in, start) = self.deletion;
-        let is_binding = self.non_isr_election_epoch.max(self.loss_epoch) <= deleted_in;
+        let is_binding = self.is_deletion_recorded || self.loss_epoch <= deleted_in;
         if is_binding && deleted_in <= epoch {
             start
         } else {
@@ -156,8 +150,10 @@ impl History {
         if self.is_abandoned {
             return;
         }
-        let is_mirrored = self.end < header.end_offset() && self.is_mirrored(&batch);
-        if !is_mirrored && (is_compacted(header) || self.has_lost_flag(&batch)) {
+        let is_gap_filler = self.gaps.is_filled_by(&batch);
+        let is_original =
+            self.end < header.end_offset() && (self.is_mirrored(&batch) || is_gap_filler);
+        if !is_original && (is_compacted(header) || self.has_lost_flag(&batch)) {
             return self.commit_compacted(machine, &batch);
         }
         if let Some(known) = self.batches.get(&offset) {
@@ -179,6 +175,7 @@ impl History {
             is_contiguous,
             "{machine} has a batch at {offset}, where none begins"
         );
+        self.gaps.check_new(machine, &batch);
         if let Some(producer) = header.producer.filter(|_| !header.is_marker()) {
             let (id, sequence) = (producer.id, producer.base_sequence);
             if self.repeats_destroyed_batch(&batch) {
@@ -199,7 +196,7 @@ impl History {
             assert_eq!(sequence, *next, "producer {id} is out of order at {offset}");
             *next += header.record_count as i32;
         }
-        if !self.is_internal && !self.is_mirrored(&batch) && !header.is_marker() {
+        if !self.is_internal && !self.is_mirrored(&batch) && !header.is_control() {
             let id = BatchId::of(&batch);
             let earlier = self.offsets.insert(id, offset);
             assert!(
@@ -242,14 +239,11 @@ impl History {
         ranges.flat_map(|range| self.batches.range(range).map(|(_, batch)| batch))
     }
 
-    /// Whether the producer may skip ahead to `sequence` because the partition has lost its
-    /// previous batches. Such a gap is allowed for a producer with a cursor. It is also allowed in
-    /// a compacted topic: compaction may have removed all of the producer's batches from the new
-    /// leader's log, so that the leader does not know the producer.
+    /// Whether the producer may skip ahead to `sequence` because the partition may have lost its
+    /// previous batches. The batch must be the oldest one that the producer would resend.
     fn may_skip_to(&self, producer: i64, sequence: i32) -> bool {
         let has_loss = self.has_lost() || self.loss_epoch > LeaderEpoch::default();
-        let may_skip = self.compaction.is_keyed || self.cursor_producers.contains(&producer);
-        has_loss && may_skip && self.resume_points.contains(&(producer, sequence))
+        has_loss && self.resume_points.contains(&(producer, sequence))
     }
 
     /// Returns the first committed batch after `tier_end` that a new leader lacks.
@@ -327,14 +321,6 @@ impl History {
         let producer = batch.header().producer;
         let start = producer.map(|producer| (producer.id, producer.base_sequence));
         self.resume_points.extend(start);
-    }
-
-    /// Records that the batch comes from a producer with a `ProduceRecords` cursor. After a loss,
-    /// such a producer may leave a gap in its sequences.
-    pub(in crate::cluster) fn allow_gap(&mut self, batch: &Batch) {
-        self.allow_resume(batch);
-        self.cursor_producers
-            .extend(batch.header().producer.map(|it| it.id));
     }
 
     /// Whether the batch lies below the log start of some replica.

@@ -112,6 +112,7 @@ impl Simulation {
         let history = self.check.history(key);
         history.has_unsynced_commits |= config.durability == Durability::Replicated;
         history.has_synced_commits |= config.durability == Durability::Fsync;
+        history.gaps.may_reuse_offsets |= !image.leaves_gaps(topic);
         history.is_internal = image.groups_topic() == Some(topic.id);
         if before == Some(after) {
             return;

@@ -1,5 +1,6 @@
 //! Checks each state that a replica publishes against the partition's history.
 
+use headwater_core::ids::TopicId;
 use headwater_core::node::{PublishedState, ReconcileEvent};
 use headwater_core::replica::{Outcome, Rejection};
 use headwater_log::{Disk as _, Log, PartitionKey};
@@ -21,7 +22,8 @@ impl Simulation {
         if state.view.is_stale() && self.serving(id).is_some_and(|it| it.storage.has_failed()) {
             return;
         }
-        if !self.try_inherit_history(key, &state) {
+        // Such a leader's log may still change, and nothing reads it.
+        if state.is_recovering || !self.try_inherit_history(key, &state) {
             return;
         }
         self.observe_tiered_replica(id, key, &state);
@@ -143,6 +145,7 @@ impl Simulation {
             if starts_at_tier_end && end == state.view.local_start() {
                 history.keep_tiered_outcomes(end);
             }
+            let reuses_offsets = history.check_gap(end..committed_end);
             history.truncate(end, state.view.log_start());
             let loss_end = &mut history.compaction.loss_end;
             *loss_end = state.view.end().max(*loss_end);
@@ -150,14 +153,21 @@ impl Simulation {
                 history.forget_producers();
             }
             if end < committed_end {
-                self.rewind_consumers(key, end);
+                self.notify_consumers_of_loss(key, reuses_offsets.then_some(end));
             }
         }
+        self.check.history(key).gaps.may_reuse_offsets = !self.leaves_gaps(key);
         if let Some(first) = missing {
             self.check.history(key).loss_epoch = epoch;
             self.note(format_args!("{key:?} loses {end}..{committed_end}"));
             self.check_loss(id, key, &first, is_recorded);
         }
+    }
+
+    pub(super) fn leaves_gaps(&self, key: PartitionKey) -> bool {
+        let image = &self.check.image;
+        let topic = image.topic_by_id(TopicId(key.topic));
+        topic.is_some_and(|topic| image.leaves_gaps(topic))
     }
 
     /// Checks the loss of records from `first` on. Unless an operator has accepted it, they were
@@ -294,8 +304,19 @@ impl Simulation {
         if let (Ok(_), Some(epoch)) = (result, state.and_then(|it| it.leading_epoch)) {
             self.note(format_args!("{id} has deleted {key:?} up to {before}"));
             self.check.counts.count("deletions of records");
+            let image = self.serving(id).map(|it| it.reconciler.image().clone());
+            let topic = image
+                .as_ref()
+                .and_then(|it| it.topic_by_id(TopicId(key.topic)));
+            let is_recorded = image
+                .as_ref()
+                .zip(topic)
+                .is_some_and(|(image, topic)| image.leaves_gaps(topic));
             let history = self.check.history(key);
-            history.deletion = history.deletion.max((epoch, before));
+            if history.deletion < (epoch, before) {
+                history.deletion = (epoch, before);
+                history.is_deletion_recorded = is_recorded;
+            }
         }
     }
 }

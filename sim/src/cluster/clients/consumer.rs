@@ -382,10 +382,16 @@ impl Simulation {
             .count_many("batches read from a follower", follower_batches as u64);
     }
 
-    /// Rewinds consumers after an allowed loss of the records from `end` on.
-    pub(in crate::cluster) fn rewind_consumers(&mut self, key: PartitionKey, end: Offset) {
+    /// Clears the consumers' tables, which may hold lost values. A consumer keeps only an offset and
+    /// cannot notice a loss. So it keeps its position, unless offsets from `reused_start` on are used
+    /// again.
+    pub(in crate::cluster) fn notify_consumers_of_loss(
+        &mut self,
+        key: PartitionKey,
+        reused_start: Option<Offset>,
+    ) {
         for consumer in self.consumers.iter_mut().filter(|it| it.key == key) {
-            consumer.position = consumer.position.min(end);
+            consumer.position = consumer.position.min(reused_start.unwrap_or(Offset::MAX));
             consumer.table.iter_mut().for_each(TableReader::clear);
             consumer.request_number += 1;
         }

@@ -152,7 +152,7 @@ impl Simulation {
         let number = self.next_id();
         for (part, batch) in &request.batches {
             let key = topic.id.partition(PartitionIdx(part.partition));
-            self.check.history(key).allow_gap(&batch.1);
+            self.check.history(key).allow_resume(&batch.1);
             let append = ProduceRequest::with_cursor(key, batch.clone(), number);
             self.send_request(broker, 0, Message::Produce(append));
         }

@@ -30,7 +30,7 @@ pub(in crate::cluster) enum Caller {
     Unfence,
     Incarnation(IncarnationId),
     Reconciler,
-    Isr,
+    Leaders,
     Monitor,
     Task(CommitReply),
     Admin(AdminRequest),
@@ -312,7 +312,7 @@ impl Simulation {
                 self.on_incarnation_decided(id, incarnation, result.is_ok());
             }
             Caller::Reconciler => self.on_reconciler_command_decided(id),
-            Caller::Isr => self.on_isr_decided(id),
+            Caller::Leaders => self.on_leader_proposal_decided(id),
             Caller::Monitor => self.on_monitor_command_decided(id),
             Caller::Task(reply) => drop(reply.send(result)),
             Caller::Admin(request) => self.on_admin_command_decided(id, request, result),

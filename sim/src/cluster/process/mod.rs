@@ -21,7 +21,7 @@ use std::sync::Arc;
 use headwater_core::compaction::{CompactionBudget, Compactor};
 use headwater_core::ids::{PartitionIdx, Peer};
 use headwater_core::metadata::{Identity, RegisterBroker};
-use headwater_core::node::{IsrProposals, Reconciler, Session, Storage};
+use headwater_core::node::{LeaderProposals, Reconciler, Session, Storage};
 use headwater_core::peer::{AddressBook, Discovery};
 
 pub(super) use self::forwarding::ForwardFrame;
@@ -91,8 +91,8 @@ pub(super) struct Serving {
     pub(super) replicas: Replicas,
     replication: Replication,
     forwarding: Forwarding,
-    isr_proposals: IsrProposals,
-    is_altering_isr: bool,
+    leader_proposals: LeaderProposals,
+    is_proposing: bool,
     maintenance: Maintenance,
     pub(super) coordinators: Coordinators,
     /// Shared with the tier's driver.

@@ -8,10 +8,10 @@ use std::sync::Arc;
 use headwater_core::ids::{BrokerId, PartitionIdx};
 use headwater_core::metadata::{Image, LogEnd};
 use headwater_core::node::{
-    Executor, OpenReplica, PublishedState, ReconcileEvent, ReplicaHost, Session, Shard, ShardHost,
-    Storage, SyncRound, Syncer,
+    Executor, LeaderProposal, OpenReplica, PublishedState, ReconcileEvent, ReplicaHost, Session,
+    Shard, ShardHost, Storage, SyncRound, Syncer,
 };
-use headwater_core::replica::{Fetch, Input, IsrProposal, Outcome, Rejection, Replica};
+use headwater_core::replica::{Fetch, Input, Outcome, Rejection, Replica};
 use headwater_core::role::Role;
 use headwater_core::scrub::LocalReplicas;
 use headwater_core::transaction::Call;
@@ -47,7 +47,7 @@ pub(super) enum Effect {
     Published(Rc<LocalPartition>),
     Fetch(BrokerId, PartitionKey, Fetch),
     StopFetching(BrokerId, PartitionKey),
-    ProposeIsr(PartitionKey, IsrProposal),
+    Propose(PartitionKey, LeaderProposal),
     Call(PartitionKey, Box<Call>),
     RoundStarted(usize),
     Reconciled(ReconcileEvent),
@@ -123,8 +123,8 @@ impl ShardHost for Host {
         self.emit(Effect::StopFetching(leader, key));
     }
 
-    fn propose_isr(&mut self, key: PartitionKey, proposal: IsrProposal) {
-        self.emit(Effect::ProposeIsr(key, proposal));
+    fn propose(&mut self, key: PartitionKey, proposal: LeaderProposal) {
+        self.emit(Effect::Propose(key, proposal));
     }
 
     fn call(&mut self, key: PartitionKey, call: Call) {

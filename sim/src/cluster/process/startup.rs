@@ -9,7 +9,7 @@ use headwater_core::metadata::{
     Applied, EffectiveConfig, FEATURE_LEVEL, Identity, RegisterBroker, Rejected,
 };
 use headwater_core::node::{
-    Admission, IsrProposals, MetadataDriver, ProposalError, QuorumBootstrap, Reconciler,
+    Admission, LeaderProposals, MetadataDriver, ProposalError, QuorumBootstrap, Reconciler,
     ReconcilerConfig, Session, StartupError, StorageConfig, TierPlacement, open_logs,
     open_metadata,
 };
@@ -274,6 +274,7 @@ impl Simulation {
                 segment_ms_max: rolls_by_age.then_some(RECOVERY_POINT_MS / 2),
             }),
             index_interval_bytes: 512,
+            reserved_offsets_min: self.scenario.reserved_offsets_min,
             segment_bytes_divisor: self.scenario.segment_bytes_divisor.unwrap_or(divisor),
         };
         let replication = Replication::new(registration, &self.scenario);
@@ -311,8 +312,8 @@ impl Simulation {
                 replicas,
                 replication,
                 forwarding: Forwarding::default(),
-                isr_proposals: IsrProposals::default(),
-                is_altering_isr: false,
+                leader_proposals: LeaderProposals::default(),
+                is_proposing: false,
                 coordinators: Coordinators::new(queue_memory_bytes),
                 compaction_budget,
                 compactor: None,

@@ -127,7 +127,7 @@ impl Simulation {
         if has_effects {
             self.send_fetches(id);
             self.send_fetch_responses(id);
-            self.propose_isr_changes(id);
+            self.propose_for_leaders(id);
         }
         for shard in 0..self.scenario.shard_count {
             let Some(serving) = self.serving(id) else {
@@ -163,7 +163,7 @@ impl Simulation {
                 serving.replication.queue(leader).submit(key, fetch)
             }
             Effect::StopFetching(leader, key) => serving.replication.queue(leader).forget(key),
-            Effect::ProposeIsr(key, proposal) => serving.isr_proposals.push(key, proposal),
+            Effect::Propose(key, proposal) => serving.leader_proposals.push(key, proposal),
             Effect::Call(key, call) => _ = self.send_call(id, CallOrigin::Replica(key), *call),
             Effect::RoundStarted(shard) => {
                 let latency_ms = self.sync_latency_ms(id);
@@ -196,21 +196,21 @@ impl Simulation {
         }
     }
 
-    fn propose_isr_changes(&mut self, id: MachineId) {
-        if let Some(serving) = self.serving(id).filter(|it| !it.is_altering_isr)
+    fn propose_for_leaders(&mut self, id: MachineId) {
+        if let Some(serving) = self.serving(id).filter(|it| !it.is_proposing)
             && let Some(command) = serving
-                .isr_proposals
+                .leader_proposals
                 .take_command(serving.registration.broker)
         {
-            serving.is_altering_isr = true;
-            self.propose(id, command.into(), Caller::Isr);
+            serving.is_proposing = true;
+            self.propose(id, command, Caller::Leaders);
         }
     }
 
-    pub(super) fn on_isr_decided(&mut self, id: MachineId) {
+    pub(super) fn on_leader_proposal_decided(&mut self, id: MachineId) {
         if let Some(serving) = self.serving(id) {
-            serving.is_altering_isr = false;
-            self.propose_isr_changes(id);
+            serving.is_proposing = false;
+            self.propose_for_leaders(id);
         }
     }
 

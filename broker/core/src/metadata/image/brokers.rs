@@ -15,7 +15,7 @@ use crate::limits::{
 use crate::metadata::applied::{Applied, BrokerRegistration};
 use crate::metadata::command::{ConfirmIncarnation, LostWrites, RegisterBroker};
 use crate::metadata::entities::Broker;
-use crate::metadata::feature_level::{OPERATOR_LEVEL, OUTCOMES_LEVEL, REPLICAS_LEVEL};
+use crate::metadata::feature_level::{GAPS_LEVEL, OPERATOR_LEVEL, OUTCOMES_LEVEL, REPLICAS_LEVEL};
 use crate::metadata::rejected::Rejected;
 use crate::names::is_namespace;
 
@@ -95,17 +95,20 @@ impl Image {
             self.assign_restored_partitions(id);
         }
         self.next_broker_id = self.next_broker_id.max(BrokerId(id.0 + 1));
+        let lost_writes = if rolled_back {
+            LostWrites::Any
+        } else {
+            register.lost_writes
+        };
         let led_partitions = if self.feature_level >= REPLICAS_LEVEL && self.brokers.len() > 1 {
-            let lost_writes = if rolled_back {
-                LostWrites::Any
-            } else {
-                register.lost_writes
-            };
             self.record_lost_writes(id, lost_writes);
             self.set_fenced(id, true);
             self.grow_groups_topic();
             Vec::new()
         } else {
+            if self.feature_level >= GAPS_LEVEL && !is_first {
+                self.record_lost_writes(id, lost_writes);
+            }
             // The last other broker was retired while this one was fenced.
             if was_fenced && self.feature_level >= OUTCOMES_LEVEL {
                 self.set_fenced(id, false);

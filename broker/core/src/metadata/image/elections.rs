@@ -11,6 +11,7 @@ use crate::ids::{BrokerId, Peer, Revision, TopicId};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::LostWrites;
 use crate::metadata::entities::{Partition, Topic};
+use crate::metadata::feature_level::GAPS_LEVEL;
 use crate::metadata::rejected::Rejected;
 use crate::metadata::topic_config::Durability;
 
@@ -78,6 +79,7 @@ impl Image {
     /// of its partitions, only those that acknowledge writes before fsync, or all of them.
     pub(super) fn record_lost_writes(&mut self, broker: BrokerId, lost: LostWrites) {
         let synced_revision = self.broker(broker).map(|it| it.synced_revision);
+        let leaves_gaps = self.feature_level >= GAPS_LEVEL;
         self.change_partitions_of(broker, |partition, settings| {
             if let Some(end) = partition.last_known.get_mut(&broker) {
                 *end = None;
@@ -92,6 +94,9 @@ impl Image {
                 LostWrites::Any => true,
             };
             if planted::substitute(Bug::LostWritesStayEligible, has_lost, false) {
+                if leaves_gaps {
+                    partition.record_loss_if_only_replica(broker);
+                }
                 partition.demote_after_loss(broker);
             }
         });
@@ -171,9 +176,18 @@ impl Partition {
         self.epoch += u32::from(*self != before);
     }
 
+    /// Records a loss if the replica that may have lost committed records is the only one. It keeps
+    /// the leadership, because no election could find a better log.
+    pub(super) fn record_loss_if_only_replica(&mut self, broker: BrokerId) {
+        if self.replicas == [broker] {
+            self.leader_epoch.0 += 1;
+            self.loss_epoch = self.leader_epoch;
+        }
+    }
+
     /// Moves a replica that may have lost committed records from the ISR or the eligible set to
     /// `last_known`, unless it is the only replica.
-    fn demote_after_loss(&mut self, broker: BrokerId) {
+    pub(super) fn demote_after_loss(&mut self, broker: BrokerId) {
         let was_complete = self.isr.contains(&broker) || self.eligible.contains(&broker);
         if was_complete && self.replicas.len() > 1 {
             self.isr.retain(|member| *member != broker);

@@ -12,7 +12,7 @@ use super::live::LiveBrokers;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, REPLICATION_FACTOR_DEFAULT, REPLICATION_FACTOR_MAX};
 use crate::metadata::entities::Partition;
-use crate::metadata::feature_level::{REPLICAS_LEVEL, SAFETY_LEVEL};
+use crate::metadata::feature_level::{GAPS_LEVEL, REPLICAS_LEVEL, SAFETY_LEVEL};
 use crate::metadata::rejected::Rejected;
 use crate::shared_vec::SharedVec;
 
@@ -130,6 +130,7 @@ impl Image {
             loss_epoch: LeaderEpoch::default(),
             epoch: 0,
             tier: None,
+            bounds: (self.feature_level >= GAPS_LEVEL).then(Arc::default),
         };
         partition.drop_impaired(live, min_in_sync);
         partition

@@ -114,6 +114,7 @@ impl Image {
         self.next_broker_id.0 += RECOVERY_BROKER_ID_GAP;
         self.first_leader_epoch.0 += RECOVERY_LEADER_EPOCH_GAP;
         self.pause_cleanup();
+        self.skip_offsets(RECOVERY_GAP);
         self.rebuild_derived();
         Ok(self)
     }

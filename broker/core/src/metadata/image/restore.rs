@@ -8,7 +8,7 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use super::Image;
 use crate::ids::{ProducerId, TopicId};
-use crate::limits::COUNTER_MAX;
+use crate::limits::{COUNTER_MAX, RECOVERY_GAP};
 use crate::metadata::entities::{Cluster, Partition, Topic, TopicDefaults};
 use crate::metadata::feature_level::{COMPACTION_LEVEL, FEATURE_LEVEL};
 use crate::metadata::tier::{RestoredFrom, TierHead};
@@ -77,6 +77,7 @@ impl Image {
             clear_replicas(Arc::make_mut(topic));
         }
         image.pause_cleanup();
+        image.skip_offsets(RECOVERY_GAP);
         image.rebuild_derived();
         image
     }
@@ -187,6 +188,7 @@ fn clear_replicas(topic: &mut Topic) {
             loss_epoch,
             epoch,
             tier,
+            bounds,
         } = partition;
         replicas.clear();
         moving_to.clear();
@@ -201,5 +203,9 @@ fn clear_replicas(topic: &mut Topic) {
         *loss_epoch = LeaderEpoch::default();
         *epoch += 1;
         *tier = None;
+        // Only the tier decides where a restored log starts, so that a restore can undo a deletion.
+        if let Some(bounds) = bounds {
+            Arc::make_mut(bounds).deleted_end = Offset::ZERO;
+        }
     }
 }

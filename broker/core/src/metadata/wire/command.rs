@@ -77,6 +77,7 @@ oneof!(Command => Body {
     CreateMirror { name, config } => CreateMirror(pb::CreateMirror { name, config }),
     ChangeMirror(change) => ChangeMirror(change),
     SetReadOnly { id, is_read_only: read_only } => SetReadOnly(pb::SetReadOnly { id, read_only }),
+    ReserveOffsets(reserve) => ReserveOffsets(reserve),
 });
 
 message!(FormCluster => FormCluster { cluster => cluster, first_storage => first_storage });

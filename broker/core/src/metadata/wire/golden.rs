@@ -313,6 +313,7 @@ fn topic(number: u128, name: TopicName) -> Arc<Topic> {
         damaged: Vec::new(),
         last_known: [(BrokerId(2), None), (BrokerId(1), Some(log_end()))].into(),
         loss_epoch: LeaderEpoch(32),
+        bounds: None,
         epoch: 33,
         tier: Some(tier_head()),
     };

@@ -75,6 +75,7 @@ message!(Partition => Partition {
     epoch => partition_epoch,
     loss_epoch => loss_epoch,
     tier => tier_head,
+    bounds => bounds,
 }, check: check_partition);
 
 fn check_partition(partition: &Partition) -> Result<(), WireError> {

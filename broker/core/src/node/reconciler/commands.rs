@@ -12,7 +12,7 @@ use crate::ids::TopicId;
 use crate::limits::{
     DELETIONS_CONFIRMED_AT_ONCE_MAX, LOG_ENDS_PER_COMMAND_MAX, REPLICA_REPORTS_PER_COMMAND_MAX,
 };
-use crate::metadata::{Command, ReplicaHealth, ReportLogEnds, ReportReplicas};
+use crate::metadata::{Command, Image, LogEnd, ReplicaHealth, ReportLogEnds, ReportReplicas};
 
 #[derive(Default)]
 pub(super) struct DueCommands {
@@ -54,7 +54,7 @@ impl Reconciler {
         };
         let elections = self.due.elections.keys().copied();
         let awaited: Vec<PartitionKey> = elections.filter(is_awaited).collect();
-        for ends in host.log_ends(&awaited).chunks(LOG_ENDS_PER_COMMAND_MAX) {
+        for ends in candidate_ends(host, image, &awaited).chunks(LOG_ENDS_PER_COMMAND_MAX) {
             let ends = ends.to_vec();
             commands.push(Command::ReportLogEnds(ReportLogEnds { broker, ends }));
         }
@@ -86,4 +86,26 @@ impl Reconciler {
             partition => partition.is_some_and(|it| it.leader.is_none()),
         });
     }
+}
+
+/// Returns how far the open logs of these leaderless partitions count in their elections.
+fn candidate_ends(
+    host: &mut impl ReplicaHost,
+    image: &Image,
+    keys: &[PartitionKey],
+) -> Vec<(PartitionKey, LogEnd)> {
+    // This call waits for all earlier ones, so the published states are current afterwards.
+    let mut ends = host.log_ends(keys);
+    if ends.is_empty() {
+        return ends;
+    }
+    let states: BTreeMap<PartitionKey, _> = host.published().into_iter().collect();
+    for (key, end) in &mut ends {
+        if let Some((state, partition)) = states.get(key).zip(image.partition(*key)) {
+            *end = partition
+                .agreed_end(&state.view, state.commit_mark)
+                .unwrap_or(*end);
+        }
+    }
+    ends
 }

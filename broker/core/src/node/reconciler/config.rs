@@ -36,6 +36,9 @@ pub struct ReconcilerConfig {
     /// Divides each topic's segment size. It is 1 in the broker; the simulator needs segments that
     /// are smaller than a topic may set.
     pub segment_bytes_divisor: u64,
+    /// It is [`RESERVED_OFFSETS_MIN`](crate::limits::RESERVED_OFFSETS_MIN) in the broker. The
+    /// simulator needs less, so that its leaders use up their reservations.
+    pub reserved_offsets_min: u64,
     pub producer_memory: Arc<ProducerMemory>,
     pub tenants: TenantCache,
 }
@@ -77,6 +80,7 @@ impl ReconcilerConfig {
             timestamp_age_ms_max: topic.config.kafka.timestamp_age_ms_max(),
             min_in_sync: effective.min_in_sync_replicas as usize,
             background_sync_ms: self.background_sync_ms,
+            reserved_offsets_min: self.reserved_offsets_min,
             has_recovery_point: segment_ms_max.is_some(),
             uses_reserve: image.groups_topic() == Some(topic.id),
             starts_at_snapshot: image.groups_topic() == Some(topic.id),

@@ -276,7 +276,6 @@ impl Reconciler {
                 config: self.config.replica_config(&self.image, topic, partition),
                 role: Role::from_metadata(&self.image, partition, self.own_id),
                 tiered: self.config.tiered_range(partition),
-                loss_epoch: partition.loss_epoch,
                 was_clean_shutdown: clean,
             })
         };

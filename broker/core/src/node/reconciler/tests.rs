@@ -11,6 +11,7 @@ use headwater_log::{
 
 use super::{ReconcileEvent, Reconciler, ReconcilerConfig, ReplicaHost};
 use crate::ids::BrokerId;
+use crate::limits::RESERVED_OFFSETS_MIN;
 use crate::metadata::testing::{cluster, create, peer, topic_id, update};
 use crate::metadata::{Command, DeleteTopic, EffectiveConfig, Image, LogEnd};
 use crate::node::{OpenReplica, PublishedState};
@@ -78,6 +79,7 @@ fn reconciler() -> Reconciler {
         tier: None,
         index_interval_bytes: 4096,
         segment_bytes_divisor: 1,
+        reserved_offsets_min: RESERVED_OFFSETS_MIN,
     };
     Reconciler::new(BrokerId(1), config, trash)
 }

@@ -2,13 +2,13 @@
 //! transport is one ordered stream in each direction, which starts without state.
 
 mod fetches;
-mod isr;
+mod proposals;
 mod response;
 mod session;
 mod throttle;
 
 pub use fetches::{FetchQueue, FetchUpdate};
-pub use isr::IsrProposals;
+pub use proposals::{LeaderProposal, LeaderProposals};
 pub use response::{FetchResponse, Payload, PlannedResponse};
 pub use session::{FetchSession, LeaderPartition};
 pub use throttle::MoveThrottle;

@@ -370,6 +370,9 @@ impl<P: LeaderPartition> FollowedPartition<P> {
             // The follower has learned of the new epoch before this broker.
             Some(_) | None => return Poll::Pending,
         }
+        if published.is_recovering {
+            return Poll::Pending;
+        }
         let update = match fetch.divergence_in(view) {
             Some(diverged) => match &published.unverified {
                 Some(leader) if leader.is_behind_follower(fetch) => return Poll::Pending,

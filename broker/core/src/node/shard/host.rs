@@ -3,8 +3,8 @@
 use headwater_log::{Now, PartitionKey};
 
 use crate::ids::BrokerId;
-use crate::node::{PublishedState, SyncRound};
-use crate::replica::{Fetch, IsrProposal, Outcome, Rejection};
+use crate::node::{LeaderProposal, PublishedState, SyncRound};
+use crate::replica::{Fetch, Outcome, Rejection};
 use crate::transaction::Call;
 
 /// The clock and the outputs of a [`Shard`](super::Shard). No method may block.
@@ -29,7 +29,7 @@ pub trait ShardHost {
 
     fn stop_fetching(&mut self, leader: BrokerId, key: PartitionKey);
 
-    fn propose_isr(&mut self, key: PartitionKey, proposal: IsrProposal);
+    fn propose(&mut self, key: PartitionKey, proposal: LeaderProposal);
 
     /// Sends a call. Its result goes to the partition as an `Input::CallCompleted`.
     fn call(&mut self, key: PartitionKey, call: Call);

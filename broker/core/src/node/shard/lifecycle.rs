@@ -2,7 +2,7 @@
 
 use headwater_log::planted::{self, Bug};
 use headwater_log::{Log, LogEnv, LogError, PartitionKey, RecoveryReport};
-use headwater_record::{LeaderEpoch, Offset};
+use headwater_record::Offset;
 
 use super::commit_wait::CommitWait;
 use super::{ReplicaSlot, Shard, ShardHost};
@@ -39,8 +39,6 @@ pub struct OpenReplica {
     pub config: ReplicaConfig,
     pub role: Role,
     pub tiered: Option<TieredRange>,
-    /// The latest leader epoch that began without some committed records.
-    pub loss_epoch: LeaderEpoch,
     /// Whether the broker shut down cleanly, so that no recovery is needed.
     pub was_clean_shutdown: bool,
 }
@@ -90,11 +88,7 @@ impl<H: ShardHost> Shard<H> {
             // than the local segments, so restore the log start from the tier.
             log.restore_start(tiered.start)?.run()?;
         }
-        let mut replica = Replica::new(log, request.config.clone());
-        if let Some(tiered) = request.tiered {
-            replica.recover_tier_outcomes(tiered.end, request.loss_epoch)?;
-        }
-        Ok((replica, report))
+        Ok((Replica::new(log, request.config.clone()), report))
     }
 
     /// Makes a replica leader or follower. The change is published immediately, because followers

@@ -21,6 +21,7 @@ use self::commit_wait::CommitWait;
 pub use self::host::ShardHost;
 pub use self::lifecycle::{OpenReplica, TieredRange};
 use super::published::PublishedState;
+use super::replication::LeaderProposal;
 use super::round::{SyncRound, SyncRoundResult};
 use super::session::Session;
 use super::storage::Storage;
@@ -250,7 +251,13 @@ impl<H: ShardHost> Shard<H> {
                 if let Some(Peer { broker, .. }) = proposal.resign_in_favor_of {
                     tracing::warn!(?key, follower = %broker, "resigning: a follower holds records that this leader lacks");
                 }
-                self.host.propose_isr(key, proposal);
+                self.host.propose(key, LeaderProposal::Isr(proposal));
+            }
+            Output::Reserve(reservation) => {
+                if reservation.lacks_committed {
+                    tracing::warn!(?key, end = %reservation.end, "the disk has lost committed records; requesting an election");
+                }
+                self.host.propose(key, LeaderProposal::Offsets(reservation));
             }
         }
     }

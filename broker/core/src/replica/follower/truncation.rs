@@ -25,24 +25,20 @@ pub enum LogMatch {
     /// No truncation makes the logs match, so the follower must start again with an empty log. The
     /// possible causes are:
     ///
-    /// - The partition has lost records that lie below the follower's local start.
-    /// - The partition has lost a record, and the follower's compaction has already removed the
-    ///   earlier records that it superseded.
-    /// - The leader has removed tombstones that the follower never copied.
-    /// - The follower's log start may have been set by records that the partition has lost.
+    /// - The partition has lost records, and the log may hold state that is derived from them.
+    /// - It has missed tombstones that the leader has removed.
     MustCopyAgain,
     /// This replica was removed, and holds records that the leader lacks because the partition has
     /// lost them. Its log is not truncated, because it no longer follows the leader.
     HoldsLostRecords,
 }
 
-/// A planned truncation, with the offset to truncate to.
+/// A planned truncation.
 #[derive(Debug)]
-pub(super) enum Truncation {
-    Diverged(Diverged, Offset),
-    /// Removes the transactions that were open when the partition lost committed records, so that
-    /// they are copied from the leader again.
-    InDoubt(Offset),
+pub(super) struct Truncation {
+    pub(super) diverged: Diverged,
+    /// The offset to truncate to.
+    pub(super) end: Offset,
 }
 
 /// Whether a truncation would remove records that may have been committed before the partition's
@@ -51,7 +47,7 @@ pub(super) enum Truncation {
 /// of any record counts.
 pub(super) fn removes_lost_records(local: &LocalLog, diverged: &Diverged) -> bool {
     let from = first_difference(local, diverged).max(local.log.local_start());
-    local.committed.is_reset() && from < local.log.end()
+    local.committed.is_outdated() && from < local.log.end()
 }
 
 /// Returns `from` if the follower can truncate its log to that offset, or else the reason why it
@@ -75,13 +71,11 @@ pub(super) fn plan(local: &LocalLog, from: Offset) -> Result<Offset, LogMatch> {
 
 /// Truncates the log to `end`. If the leader's log contains none of the follower's epochs, the
 /// records before `end` are discarded too. They may differ from the leader's, and cannot be
-/// compared because the leader has tiered or deleted its copies. Returns whether the log was reset
-/// in this way. Blocking.
+/// compared because the leader has tiered or deleted its copies. Blocking.
 pub(super) fn apply(
     local: &mut LocalLog,
-    diverged: &Diverged,
-    end: Offset,
-) -> Result<bool, LogError> {
+    Truncation { diverged, end }: Truncation,
+) -> Result<(), LogError> {
     local.log.truncate(end)?;
     let has_epochs = planted::substitute(
         Bug::UnknownEpochKeepsLog,
@@ -92,7 +86,7 @@ pub(super) fn apply(
     if needs_reset {
         local.reset(diverged.log_start, end, &diverged.producers)?;
     }
-    Ok(needs_reset)
+    Ok(())
 }
 
 /// Returns an upper bound on the first diverging offset. The next fetch may find an earlier one.

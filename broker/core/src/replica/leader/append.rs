@@ -41,13 +41,12 @@ impl Leader {
             outputs.push(Output::Complete(append.ticket, Err(Rejection::NotLeader)));
             return;
         }
-        if let Some(waiting) = &mut self.appends_awaiting_epoch {
+        if let Some(waiting) = &mut self.held_appends {
             waiting.push_back(append);
             return;
         }
-        if !local.log.may_append(self.epoch) && !local.failed {
-            local.start_epoch(self.epoch, outputs);
-            self.appends_awaiting_epoch = Some([append].into());
+        if !local.failed && !self.prepare_append(local, context, &append, outputs) {
+            self.held_appends = Some([append].into());
             return;
         }
         if let Some(result) = self.skip_marker(local, context, &append) {
@@ -89,14 +88,19 @@ impl Leader {
             .expire(local.high_watermark, context.now, wait_ms_max, outputs);
     }
 
-    /// Appends the batches that waited for the new epoch to be durable.
-    pub(in crate::replica) fn on_epoch_started(
+    /// Appends the fillers of a gap, and then the batches that have waited for the epochs file or for
+    /// their offsets. Those that must still wait are queued again.
+    pub(in crate::replica) fn resume_appends(
         &mut self,
         local: &mut LocalLog,
         context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
-        for append in self.appends_awaiting_epoch.take().unwrap_or_default() {
+        if local.is_starting_epoch() {
+            return;
+        }
+        self.fill_gap(local, context, outputs);
+        for append in self.held_appends.take().unwrap_or_default() {
             // The leader epoch may have changed again during the sync. In that case, the first
             // append starts another wait for the epochs file, and the remaining appends queue
             // behind it.
@@ -259,6 +263,12 @@ impl Leader {
             }
             ProducerCheck::OutOfOrder { expected, got }
                 if follows_acknowledged(append) && is_ahead(got, expected) => {}
+            // The producer's previous batches may be lost, and no retry would fill their sequences.
+            ProducerCheck::OutOfOrder { expected, got }
+                if is_ahead(got, expected) && self.precedes_gap(local, &append.batch) =>
+            {
+                check_resume(append, false, false)?;
+            }
             ProducerCheck::OutOfOrder { expected, got } => {
                 return Err(Rejection::OutOfOrder { expected, got });
             }

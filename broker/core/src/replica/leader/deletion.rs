@@ -1,12 +1,15 @@
-//! Delete-records requests. They succeed once the whole ISR has stored the new log start, so that no failover undoes them.
+//! Delete-records requests. They succeed once the whole ISR has stored the new log start, and no
+//! later leader can undo them.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;
 
+use super::Leader;
 use crate::ids::Peer;
 use crate::limits::REPLICA_LAG_MS_MAX;
+use crate::replica::local::LocalLog;
 use crate::replica::messages::{Outcome, Output, Rejection};
 use crate::step::Ticket;
 
@@ -37,6 +40,15 @@ impl Deletions {
         self.pending.is_empty()
     }
 
+    /// Returns the highest requested offset that the leader's `log_start` has reached.
+    pub(super) fn applied_end(&self, log_start: Offset) -> Offset {
+        let requested = self.pending.iter().map(|it| it.before_offset);
+        requested
+            .filter(|it| *it <= log_start)
+            .max()
+            .unwrap_or_default()
+    }
+
     pub(super) fn record_log_start(&mut self, follower: Peer, log_start: Offset) {
         self.follower_log_starts.insert(follower, log_start);
     }
@@ -58,11 +70,11 @@ impl Deletions {
         self.follower_log_starts.clear();
     }
 
-    /// Completes the requests whose new log start the leader and all `followers` have stored, and
-    /// fails those that timed out.
+    /// Completes the requests up to `lasting_start` whose new log start the leader and all `followers`
+    /// have stored, and fails those that timed out.
     pub(super) fn complete(
         &mut self,
-        leader_start: Offset,
+        (leader_start, lasting_start): (Offset, Offset),
         followers: impl Iterator<Item = Peer>,
         now_ms: u64,
         outputs: &mut Vec<Output>,
@@ -76,7 +88,7 @@ impl Deletions {
                 .copied()
                 .unwrap_or_default()
         });
-        let low_watermark = starts.fold(leader_start, Offset::min);
+        let low_watermark = starts.fold(leader_start.min(lasting_start), Offset::min);
         let low_watermark =
             planted::substitute(Bug::DeleteRecordsOnLeaderOnly, low_watermark, leader_start);
         self.pending.retain(|pending| {
@@ -95,5 +107,42 @@ impl Deletions {
         let outcome_unknown =
             |it: PendingDeletion| Output::Complete(it.ticket, Err(Rejection::OutcomeUnknown));
         outputs.extend(self.pending.drain(..).map(outcome_unknown));
+    }
+}
+
+impl Leader {
+    /// Whether the metadata records this partition's deletions. A coordinator's log is exempt: it
+    /// deletes records once a snapshot replaces them, and needs them again if that snapshot is lost.
+    pub(super) fn records_deletions(&self, local: &LocalLog) -> bool {
+        let is_required =
+            self.reservations.rules().must_reserve && !local.config.starts_at_snapshot;
+        planted::substitute(Bug::DeletionUnrecorded, is_required, false)
+    }
+
+    /// Whether a clean election could undo a deletion. Below feature level 14 only the ISR learns of
+    /// it, but replicas that have left an ISR below its minimum size may lead too.
+    pub(super) fn may_lose_deletion(&self, local: &LocalLog) -> bool {
+        !self.reservations.rules().must_reserve
+            && !local.config.starts_at_snapshot
+            && self.in_sync.isr_size() < local.config.min_in_sync
+    }
+
+    /// Returns the highest log start that every later leader will keep, once the ISR has stored it.
+    pub(super) fn lasting_start(&self, local: &LocalLog) -> Offset {
+        if self.records_deletions(local) {
+            self.reservations.deleted_end()
+        } else if self.may_lose_deletion(local) {
+            Offset::ZERO
+        } else {
+            Offset::MAX
+        }
+    }
+
+    /// Repeats a deletion that this replica has missed before it became the leader.
+    pub(super) fn apply_recorded_deletion(&self, local: &mut LocalLog, outputs: &mut Vec<Output>) {
+        let end = self.reservations.deleted_end();
+        if end > local.pending_start && !local.is_behind_tier() && !self.is_recovering(local) {
+            local.retain(end, outputs);
+        }
     }
 }

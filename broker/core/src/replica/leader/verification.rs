@@ -184,7 +184,7 @@ impl Leader {
         let mut appends = pending.remove().appends.into_iter().peekable();
         // Appends that wait for the leader epoch to be stored arrived after the verified batches.
         // Take them out of their queue and add them back afterwards, to keep the order of arrival.
-        let later = self.appends_awaiting_epoch.as_mut().map(std::mem::take);
+        let later = self.held_appends.as_mut().map(std::mem::take);
         while let Some(append) = appends.next_if(|it| claim(it) == Some((transaction, *producer))) {
             self.submit(local, context, append, Some(verification), outputs);
         }

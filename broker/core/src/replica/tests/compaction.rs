@@ -105,6 +105,7 @@ impl Harness {
         self.partition_epoch += 1;
         self.run(Input::Lead {
             has_intact_peer: false,
+            offsets: Default::default(),
             epoch: LeaderEpoch(1),
             partition_epoch: self.partition_epoch,
             in_sync: Vec::new(),

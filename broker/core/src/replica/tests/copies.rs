@@ -11,7 +11,7 @@ fn is_better(other: &Harness, named: &Harness) -> bool {
     let key = named.replica.log().key();
     let mut copies = Copies::default();
     for (broker, Harness { replica, .. }) in [(1, named), (2, other)] {
-        let copy = LogCopy::of(&replica.view(), replica.commit_mark());
+        let copy = LogCopy::without_recorded_epochs(&replica.view(), replica.commit_mark());
         copies.insert(key, BrokerId(broker), copy);
     }
     copies.best(key, Some(BrokerId(1))) == Some(BrokerId(2))

@@ -6,7 +6,7 @@ use headwater_record::batches;
 
 use super::support::{at, delete_before, leader_with};
 use super::*;
-use crate::ids::{BrokerEpoch, BrokerId};
+use crate::ids::BrokerEpoch;
 
 pub(super) type Responses = Vec<(u64, Result<Outcome, Rejection>)>;
 
@@ -81,6 +81,7 @@ impl Harness {
                     Output::Fetch(request) => fetch = Some(request),
                     Output::Publish | Output::NeedReclaim | Output::Call(_) => {}
                     Output::AlterIsr(request) => self.proposed = Some(request),
+                    Output::Reserve(request) => self.reserved = Some(request),
                     Output::StorageFailed(error) => panic!("{error}"),
                 }
             }
@@ -105,6 +106,7 @@ impl Harness {
         self.partition_epoch += 1;
         self.run(Input::Lead {
             has_intact_peer: false,
+            offsets: Default::default(),
             unclean: None,
             successors: Some(in_sync.iter().map(|peer| peer.broker).collect()),
             epoch: LeaderEpoch(epoch),

@@ -34,6 +34,7 @@ fn tier_head(start: u64, end: u64) -> Input {
 fn elect_after_loss(replica: &mut Harness) {
     let lead = Input::Lead {
         has_intact_peer: false,
+        offsets: Default::default(),
         epoch: LeaderEpoch(6),
         partition_epoch: 9,
         in_sync: Vec::new(),

@@ -39,6 +39,7 @@ fn high_watermarks_of(
 ) -> Vec<Offset> {
     let role = crate::role::Role::Lead {
         has_intact_peer: false,
+        offsets: Default::default(),
         epoch: LeaderEpoch(1),
         partition_epoch: 0,
         in_sync: Vec::new(),

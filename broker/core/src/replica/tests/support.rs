@@ -34,6 +34,7 @@ pub(super) fn follow_after_loss(epoch: u32, loss_epoch: u32) -> Input {
 pub(super) fn lead_at(partition_epoch: u32, successors: Option<Vec<BrokerId>>) -> Input {
     Input::Lead {
         has_intact_peer: false,
+        offsets: Default::default(),
         epoch: LeaderEpoch(1),
         partition_epoch,
         in_sync: vec![FOLLOWER],

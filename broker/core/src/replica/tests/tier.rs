@@ -359,6 +359,7 @@ fn a_replica_without_a_head_yet_keeps_its_tiered_records() {
     harness.replica = Replica::new(replica.local.log, off);
     harness.step([Input::Lead {
         has_intact_peer: false,
+        offsets: Default::default(),
         unclean: None,
         successors: None,
         epoch: LeaderEpoch(2),
@@ -400,6 +401,7 @@ fn a_leader_that_lost_tiered_records_continues_after_them() {
 fn lead_after_loss(epoch: u32, tier_epoch: u32, record_epoch: Option<u32>) -> Input {
     Input::Lead {
         has_intact_peer: false,
+        offsets: Default::default(),
         successors: Some(Vec::new()),
         unclean: Some(crate::replica::UncleanElection {
             loss_epoch: LeaderEpoch(5),
@@ -656,10 +658,6 @@ fn a_restart_before_the_drop_still_prefers_the_outcome_in_the_tier() {
         drop(replica);
         let mut restarted = Harness::open(disk, config.clone());
         assert_eq!(restarted.replica.log().local_start(), at(0));
-        let replica = &mut restarted.replica;
-        replica
-            .recover_tier_outcomes(at(3), LeaderEpoch(loss_epoch))
-            .unwrap();
         replicate_after_loss(&mut restarted, loss_epoch, 3, Vec::new());
         assert_eq!(restarted.replica.log().local_start(), at(local_start));
         assert_eq!(restarted.replica.last_stable_offset(), at(4));

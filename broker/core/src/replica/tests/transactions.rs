@@ -275,6 +275,7 @@ fn leader_with_replayed_damage(absent: Vec<BrokerId>, has_intact_peer: bool) -> 
     let mut harness = Harness::open(disk, config(Durability::Fsync));
     harness.step([Input::Lead {
         has_intact_peer,
+        offsets: Default::default(),
         unclean: None,
         successors: None,
         epoch: LeaderEpoch(2),
@@ -326,6 +327,7 @@ fn a_leader_that_has_replayed_damage_writes_no_abort_for_other_replicas() {
 fn lead(harness: &mut Harness, epoch: u32) {
     harness.step([Input::Lead {
         has_intact_peer: false,
+        offsets: Default::default(),
         unclean: None,
         successors: None,
         epoch: LeaderEpoch(epoch),
@@ -500,6 +502,7 @@ fn a_new_leader_leaves_a_transaction_to_the_tier_if_it_lacks_the_marker() {
         });
         harness.run(Input::Lead {
             has_intact_peer: false,
+            offsets: Default::default(),
             unclean: is_unclean.then_some(UncleanElection {
                 loss_epoch: LeaderEpoch(5),
                 tier_epoch: LeaderEpoch(1),

@@ -88,6 +88,7 @@ impl Stream {
         self.leader.write(1);
         let role = Role::Lead {
             has_intact_peer: false,
+            offsets: Default::default(),
             epoch: LeaderEpoch(self.epoch),
             partition_epoch: 0,
             in_sync: vec![FOLLOWER],

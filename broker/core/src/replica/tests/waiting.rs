@@ -44,6 +44,7 @@ fn waiting_appends_fail_when_the_isr_falls_below_the_minimum() {
     assert_eq!(leader.write(1), []);
     let shrunk = Input::Lead {
         has_intact_peer: false,
+        offsets: Default::default(),
         unclean: None,
         successors: None,
         epoch: LeaderEpoch(1),

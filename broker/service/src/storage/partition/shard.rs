@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use headwater_core::ids::BrokerId;
 use headwater_core::limits::SHARD_TICK_MS;
-use headwater_core::node::{PublishedState, Shard, ShardHost, SyncRound};
-use headwater_core::replica::{Fetch, IsrProposal, Outcome, Rejection};
+use headwater_core::node::{LeaderProposal, PublishedState, Shard, ShardHost, SyncRound};
+use headwater_core::replica::{Fetch, Outcome, Rejection};
 use headwater_core::transaction::Call;
 use headwater_log::{LogError, Now, PartitionKey};
 use tokio::sync::oneshot;
@@ -251,8 +251,8 @@ impl ShardHost for Host {
         self.env.fetches.forget(leader, key);
     }
 
-    fn propose_isr(&mut self, key: PartitionKey, proposal: IsrProposal) {
-        self.env.in_sync.propose(key, proposal);
+    fn propose(&mut self, key: PartitionKey, proposal: LeaderProposal) {
+        self.env.proposals.propose(key, proposal);
     }
 
     fn call(&mut self, key: PartitionKey, call: Call) {

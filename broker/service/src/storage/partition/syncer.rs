@@ -14,7 +14,7 @@ use crate::runtime::limits::{CHECKPOINT_SYNCS_PER_THREAD, FULL_RETRY_INTERVAL};
 use crate::runtime::metrics::Metrics;
 use crate::storage::calls::CallQueue;
 use crate::storage::data_dir::{FailOnPanicGuard, Storage};
-use crate::storage::replication::{FetchQueues, InSyncProposals};
+use crate::storage::replication::{FetchQueues, SharedProposals};
 
 /// State shared by all shards and their syncers.
 pub struct ShardEnv {
@@ -27,7 +27,7 @@ pub struct ShardEnv {
     /// Queue for the fetches of local followers.
     pub fetches: Arc<FetchQueues>,
     /// Queue for the ISR changes that local leaders propose.
-    pub in_sync: Arc<InSyncProposals>,
+    pub proposals: Arc<SharedProposals>,
     pub calls: Arc<CallQueue>,
     /// The broker's session with the metadata quorum.
     pub session: Session,

@@ -2,7 +2,7 @@
 //! carries the fetches between brokers.
 
 pub(crate) mod fetches;
-mod in_sync;
+mod proposals;
 
 pub use fetches::FetchQueues;
-pub use in_sync::InSyncProposals;
+pub use proposals::SharedProposals;

@@ -9,6 +9,7 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use bytes::Bytes;
 use headwater_core::ids::{BrokerId, ClusterId, IncarnationId, StorageId, TopicId};
+use headwater_core::limits::RESERVED_OFFSETS_MIN;
 use headwater_core::metadata::{
     Applied, Command, CreateTopic, EffectiveConfig, FEATURE_LEVEL, FormCluster, Image, LostWrites,
     RegisterBroker, TopicConfig,
@@ -50,7 +51,7 @@ use crate::storage::partition::registry::Registry;
 use crate::storage::partition::shard;
 use crate::storage::partition::syncer::ShardEnv;
 use crate::storage::partition::wait::Waiter;
-use crate::storage::replication::{FetchQueues, InSyncProposals};
+use crate::storage::replication::{FetchQueues, SharedProposals};
 
 pub(super) const CLUSTER: ClusterId = ClusterId(Uuid::from_u128(0xC1));
 pub(super) const TOPIC: TopicId = TopicId(Uuid::from_u128(0x70));
@@ -116,7 +117,7 @@ pub(super) struct Node {
     registry: Arc<Registry>,
     reconciler: Mutex<(Reconciler, Replicas)>,
     /// The ISR changes that this broker's partition leaders propose.
-    pub(super) in_sync: Arc<InSyncProposals>,
+    pub(super) proposals: Arc<SharedProposals>,
     peers: Arc<Peers>,
     dir: tempfile::TempDir,
 }
@@ -148,8 +149,8 @@ impl Nodes {
                 return;
             }
             let leader = self.node(partition.leader.unwrap());
-            let change = self.run(leader.in_sync.next_command(leader.id));
-            image.apply(&change.into()).unwrap();
+            let change = self.run(leader.proposals.next_command(leader.id));
+            image.apply(&change).unwrap();
             self.reconcile(image);
         }
     }
@@ -187,7 +188,7 @@ impl Node {
         let log = storage.env().clone();
         let metrics = Metrics::register(&mut Default::default());
         let (clock, fetches) = (Clock::start(None), Arc::<FetchQueues>::default());
-        let in_sync = Arc::<InSyncProposals>::default();
+        let proposals = Arc::<SharedProposals>::default();
         let env = Arc::new(ShardEnv {
             calls: Arc::default(),
             storage,
@@ -196,7 +197,7 @@ impl Node {
             retention_interval: Duration::from_millis(100),
             sync_interval_min: Duration::ZERO,
             fetches: fetches.clone(),
-            in_sync: in_sync.clone(),
+            proposals: proposals.clone(),
             session: Session::never_expiring(),
         });
         let shards = (0..SHARDS).map(|index| shard::start(index, env.clone()).unwrap());
@@ -209,6 +210,7 @@ impl Node {
             tier: None,
             index_interval_bytes: 4_096,
             segment_bytes_divisor: 1,
+            reserved_offsets_min: RESERVED_OFFSETS_MIN,
         };
         let trash = Trash::open(log, |_| TopicDisposition::Keep).unwrap().0;
         let replicas = Replicas {
@@ -258,7 +260,7 @@ impl Node {
             image,
             registry,
             reconciler: Mutex::new(reconciler),
-            in_sync,
+            proposals,
             peers,
             dir,
         }

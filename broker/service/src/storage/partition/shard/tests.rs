@@ -66,7 +66,7 @@ impl Fixture {
             retention_interval: Duration::from_millis(100),
             sync_interval_min,
             fetches: Arc::default(),
-            in_sync: Arc::default(),
+            proposals: Arc::default(),
             session: Session::never_expiring(),
         });
         let shard = start(0, env).unwrap();
@@ -83,6 +83,7 @@ impl Fixture {
                 config: config(),
                 role: Role::Lead {
                     has_intact_peer: false,
+                    offsets: Default::default(),
                     unclean: None,
                     successors: None,
                     epoch: LeaderEpoch(1),
@@ -92,7 +93,6 @@ impl Fixture {
                     absent: Vec::new(),
                 },
                 tiered: None,
-                loss_epoch: LeaderEpoch(0),
                 was_clean_shutdown: false,
             },
             done,
@@ -178,6 +178,7 @@ fn config() -> ReplicaConfig {
         background_sync_ms: 10_000,
         uses_reserve: false,
         starts_at_snapshot: false,
+        reserved_offsets_min: 16,
         has_recovery_point: false,
         tiering: true,
         local_retention_ms: None,

@@ -18,6 +18,7 @@ impl Fixture {
     fn lead(&self, epoch: u32) {
         let lead = Role::Lead {
             has_intact_peer: false,
+            offsets: Default::default(),
             unclean: None,
             successors: None,
             epoch: LeaderEpoch(epoch),

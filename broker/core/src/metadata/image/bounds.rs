@@ -1,0 +1,197 @@
+//! Grants offsets to leaders, and turns each loss into a gap.
+
+use std::sync::Arc;
+
+use headwater_log::planted::{self, Bug};
+use headwater_log::{Epochs, PartitionKey};
+use headwater_record::Offset;
+
+use super::Image;
+use super::elections::ElectionSettings;
+use crate::ids::{PartitionIdx, TopicId};
+use crate::limits::{
+    RECORDED_EPOCHS_MAX, RECORDED_GAPS_MAX, RECOVERY_GAP, RESERVATIONS_PER_COMMAND_MAX,
+};
+use crate::metadata::applied::Applied;
+use crate::metadata::bounds::{Gap, OffsetBounds, PendingLoss, Reservation, ReserveOffsets};
+use crate::metadata::entities::{Partition, Topic};
+use crate::metadata::feature_level::GAPS_LEVEL;
+use crate::metadata::rejected::Rejected;
+
+impl Image {
+    pub(super) fn reserve_offsets(
+        &mut self,
+        command: &ReserveOffsets,
+    ) -> Result<Applied, Rejected> {
+        if command.reservations.len() > RESERVATIONS_PER_COMMAND_MAX {
+            return Err(Rejected::LimitExceeded {
+                what: "reservations in one command".into(),
+                limit: RESERVATIONS_PER_COMMAND_MAX as u64,
+                remedy: "send several commands".into(),
+            });
+        }
+        let mut applied = Applied::NoChange;
+        for reservation in &command.reservations {
+            let is_from_leader = self.partition(reservation.partition).is_some_and(|it| {
+                it.leader == Some(command.broker) && it.leader_epoch == reservation.leader_epoch
+            });
+            if !is_from_leader {
+                continue;
+            }
+            if reservation.lacks_committed {
+                self.replace_incomplete_leader(reservation.partition);
+                applied = Applied::OffsetsReserved;
+            } else if self.reserve(reservation) {
+                applied = Applied::OffsetsReserved;
+            }
+        }
+        Ok(applied)
+    }
+
+    /// Returns whether the partition has changed.
+    fn reserve(&mut self, reservation: &Reservation) -> bool {
+        let key = reservation.partition;
+        let topic = self.topic_by_id(TopicId(key.topic));
+        let leaves_gaps = topic.is_some_and(|topic| self.leaves_gaps(topic));
+        let before = self.partition(key).and_then(|it| it.bounds.as_deref());
+        let mut bounds = before.cloned().unwrap_or_default();
+        if let Some(loss) = bounds.pending_loss.take() {
+            if planted::substitute(Bug::LossLeavesNoGap, leaves_gaps, false) {
+                bounds.add_gap(reservation, loss);
+            } else {
+                bounds.release_from(reservation.end);
+            }
+        }
+        bounds.record_epochs(&reservation.epochs);
+        let next = reservation.end.max(bounds.gap_end());
+        bounds.limit = bounds.limit.max(next.plus(reservation.count));
+        bounds.deleted_end = bounds.deleted_end.max(reservation.deleted_end);
+        if before == Some(&bounds) {
+            return false;
+        }
+        let partition = self.partition_mut(key).expect("the caller has found it");
+        partition.bounds = Some(Arc::new(bounds));
+        true
+    }
+
+    /// Whether a loss leaves a gap in this topic. Two kinds of topics use the lost offsets again. A
+    /// mirror copies the same records to them, and no client holds an offset of the groups topic.
+    pub fn leaves_gaps(&self, topic: &Topic) -> bool {
+        self.feature_level >= GAPS_LEVEL
+            && topic.unpromoted_link().is_none()
+            && self.groups_topic() != Some(topic.id)
+    }
+
+    fn replace_incomplete_leader(&mut self, key: PartitionKey) {
+        let live = self.live_brokers();
+        let topic = self.topic_by_id(TopicId(key.topic));
+        let topic = topic.expect("the caller has found it");
+        let settings = ElectionSettings::of(topic, self.default_durability());
+        let partition = self.partition_mut(key).expect("the caller has found it");
+        partition.change(|partition| {
+            if let Some(leader) = partition.leader {
+                partition.record_loss_if_only_replica(leader);
+                partition.demote_after_loss(leader);
+                partition.elect(&live, settings);
+            }
+        });
+    }
+
+    /// Marks the losses that the current command has recorded as pending. Several kinds of election
+    /// record a loss, and each does so by raising the partition's loss epoch.
+    pub(super) fn note_new_losses(&mut self, before: &Image) {
+        if self.feature_level < GAPS_LEVEL {
+            return;
+        }
+        let mut keys = Vec::new();
+        for change in self.changed_topics(before) {
+            for (index, old, new) in change.partitions() {
+                if old
+                    .zip(new)
+                    .is_some_and(|(old, new)| old.loss_epoch < new.loss_epoch)
+                {
+                    keys.push(change.id().partition(PartitionIdx(index)));
+                }
+            }
+        }
+        for key in keys {
+            let partition = self.partition_mut(key).expect("the partition has changed");
+            match partition.bounds.as_deref() {
+                None => partition.await_gap(RECOVERY_GAP),
+                // No leader has ever been allowed to append, so nothing is lost.
+                Some(bounds) if bounds.limit == Offset::ZERO => {}
+                Some(_) => partition.await_gap(0),
+            }
+        }
+    }
+
+    /// Makes each partition continue `margin` offsets beyond its limit, after a restore or a quorum
+    /// recovery. Use it only before a metadata backend owns the image.
+    ///
+    /// Such an image may have missed the last reservations. Its epochs are dropped for the same
+    /// reason: they would truncate records that a later leader has committed.
+    pub fn skip_offsets(&mut self, margin: u64) {
+        if self.feature_level < GAPS_LEVEL {
+            return;
+        }
+        for topic in self.all_topics_mut().map(Arc::make_mut) {
+            for partition in topic.partitions.iter_mut() {
+                partition.await_gap(margin);
+                Arc::make_mut(partition.bounds.get_or_insert_default()).epochs = Epochs::default();
+            }
+        }
+        self.rebuild_derived();
+    }
+}
+
+impl Partition {
+    /// Makes the next leader record a gap before it serves.
+    fn await_gap(&mut self, margin: u64) {
+        let bounds = Arc::make_mut(self.bounds.get_or_insert_default());
+        let loss = bounds.pending_loss.get_or_insert_default();
+        loss.margin = loss.margin.max(margin);
+    }
+}
+
+impl OffsetBounds {
+    /// Records the gap from the end of the leader's log to the limit.
+    fn add_gap(&mut self, reservation: &Reservation, loss: PendingLoss) {
+        let mut start = reservation.end;
+        let end = self.limit.max(start).plus(loss.margin);
+        while let Some(touched) = self.gaps.pop_if(|gap| start <= gap.end) {
+            start = start.min(touched.start);
+        }
+        if start < end {
+            self.gaps.push(Gap {
+                leader_epoch: reservation.leader_epoch,
+                start,
+                end,
+            });
+        }
+        let surplus = self.gaps.len().saturating_sub(RECORDED_GAPS_MAX);
+        self.gaps.drain(..surplus);
+    }
+
+    /// Lets a partition that leaves no gaps use the offsets from `end` on again.
+    fn release_from(&mut self, end: Offset) {
+        self.gaps.retain(|gap| gap.end <= end);
+        self.deleted_end = self.deleted_end.min(end);
+    }
+
+    /// Replaces the recorded epochs with a leader's. A log that was copied from a tiered one knows
+    /// only the epochs of its local records, so the recorded epochs before those stay.
+    fn record_epochs(&mut self, reported: &Epochs) {
+        let Some(start) = reported.start() else {
+            return;
+        };
+        if self.epochs.last() == reported.last() {
+            return;
+        }
+        let first_epoch = reported.at(start);
+        let earlier = self.epochs.entries().iter().copied();
+        let earlier = earlier.take_while(|&(epoch, at)| Some(epoch) < first_epoch && at < start);
+        let entries: Vec<_> = earlier.chain(reported.entries().iter().copied()).collect();
+        let merged = Epochs::from_entries(&entries).expect("both parts are in order");
+        self.epochs = merged.newest(RECORDED_EPOCHS_MAX);
+    }
+}

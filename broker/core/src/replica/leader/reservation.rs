@@ -1,0 +1,261 @@
+//! A leader appends only at offsets that the quorum has granted, under an epoch that the quorum has
+//! recorded. After a loss, the metadata then shows which offsets may have been used, and which log
+//! the committed records came from.
+//!
+//! A leader reserves when it first needs to, so the failover of an idle partition costs no command.
+
+use std::collections::VecDeque;
+
+use headwater_log::planted::{self, Bug};
+use headwater_record::Offset;
+
+use super::Leader;
+use crate::limits::{
+    RECORDED_EPOCHS_MAX, RESERVATION_WAIT_MS_MAX, RESERVED_OFFSETS_MAX, RESERVED_TRAFFIC_MS,
+};
+use crate::metadata::{OffsetBounds, Reservation};
+use crate::replica::local::LocalLog;
+use crate::replica::messages::{Append, OffsetRules, Output, Rejection};
+use crate::step::StepContext;
+
+/// An append can write this many markers beside its own batch, to replace lost ones.
+const EXTRA_MARKERS_MAX: u64 = 1;
+
+/// Traffic is averaged over at least this time, so that a single burst does not count as a rate.
+const TRAFFIC_SAMPLE_MS_MIN: u64 = 1_000;
+
+/// The offsets that a leader has been granted, and those that it needs.
+#[derive(Debug, Default)]
+pub(super) struct Reservations {
+    rules: OffsetRules,
+    /// The number of offsets that the last request has reserved for the expected traffic.
+    traffic_count: u64,
+    last_request: Option<Sample>,
+    /// Whether a request is on its way. It is sent again at the next tick.
+    is_requested: bool,
+    /// Set while the first of the held appends waits for the quorum.
+    blocked: Option<Blocked>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Sample {
+    log_end: Offset,
+    monotonic_ms: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Blocked {
+    offset_count: u64,
+    since_ms: u64,
+}
+
+impl Reservations {
+    pub(super) fn rules(&self) -> &OffsetRules {
+        &self.rules
+    }
+
+    pub(super) fn bounds(&self) -> Option<&OffsetBounds> {
+        self.rules.bounds.as_deref()
+    }
+
+    pub(super) fn gap_end(&self) -> Offset {
+        self.bounds().map(OffsetBounds::gap_end).unwrap_or_default()
+    }
+
+    pub(super) fn deleted_end(&self) -> Offset {
+        self.bounds().map(|it| it.deleted_end).unwrap_or_default()
+    }
+
+    /// Measures the traffic since the last request, and returns the number of offsets to reserve.
+    fn next_count(&mut self, local: &LocalLog, now_ms: u64) -> u64 {
+        let log_end = local.log.end().max(self.gap_end());
+        let sample = Sample {
+            log_end,
+            monotonic_ms: now_ms,
+        };
+        // The offsets of a new gap are no traffic.
+        let last = self.last_request.replace(sample);
+        if let Some(last) = last.filter(|it| (self.gap_end()..log_end).contains(&it.log_end)) {
+            let elapsed_ms = now_ms.saturating_sub(last.monotonic_ms);
+            let expected = log_end
+                .since(last.log_end)
+                .saturating_mul(RESERVED_TRAFFIC_MS)
+                / elapsed_ms.max(TRAFFIC_SAMPLE_MS_MIN);
+            self.traffic_count = expected.min(RESERVED_OFFSETS_MAX);
+        }
+        let blocked_count = self.blocked.map_or(0, |it| it.offset_count);
+        self.block_count(local) + blocked_count
+    }
+
+    fn block_count(&self, local: &LocalLog) -> u64 {
+        self.traffic_count.max(local.config.reserved_offsets_min)
+    }
+}
+
+impl Leader {
+    pub(in crate::replica) fn set_offset_rules(
+        &mut self,
+        local: &mut LocalLog,
+        rules: OffsetRules,
+    ) {
+        local.loss_epoch = rules.loss_epoch;
+        if !rules.must_reserve {
+            // Without reservations, new records take the offsets that the disk has lost. The commit
+            // mark must not cover them.
+            local.lower_commit_to_end();
+        }
+        self.reservations.rules = rules;
+        self.reservations.is_requested = false;
+    }
+
+    /// Whether the quorum has recorded where this leader's epoch starts.
+    pub(super) fn is_epoch_recorded(&self) -> bool {
+        let bounds = self.reservations.bounds();
+        bounds.is_some_and(|bounds| bounds.epochs.last() == Some(self.epoch))
+    }
+
+    /// Whether the records in this log may be committed. They must follow the recorded epochs, or a
+    /// later election with a loss would prefer a log that has other records at their offsets.
+    pub(super) fn may_commit(&self, local: &LocalLog) -> bool {
+        !self.is_recovering(local)
+            && (self.is_epoch_recorded() || self.agreed_end(local) == local.log.end())
+    }
+
+    /// Returns whether the batch can be written now. If not, requests what it has to wait for.
+    pub(super) fn prepare_append(
+        &mut self,
+        local: &mut LocalLog,
+        context: &StepContext,
+        append: &Append,
+        outputs: &mut Vec<Output>,
+    ) -> bool {
+        let offset_count =
+            u64::from(append.batch.header().last_offset_delta) + 1 + EXTRA_MARKERS_MAX;
+        let is_granted = self.is_granted(local, offset_count);
+        let blocked = &mut self.reservations.blocked;
+        *blocked = (!is_granted).then(|| Blocked {
+            offset_count,
+            since_ms: blocked.map_or(context.now.monotonic_ms, |it| it.since_ms),
+        });
+        // A recovering leader may still truncate its log, which would remove the new epoch.
+        let has_epoch = !self.is_recovering(local) && self.start_epoch(local, outputs);
+        is_granted && has_epoch
+    }
+
+    /// Returns whether this leader's epoch is durable in the epochs file, and starts the write if not.
+    pub(super) fn start_epoch(&self, local: &mut LocalLog, outputs: &mut Vec<Output>) -> bool {
+        let is_durable = local.log.may_append(self.epoch);
+        if !is_durable && !local.is_starting_epoch() {
+            local.start_epoch(self.epoch, outputs);
+        }
+        is_durable
+    }
+
+    fn is_granted(&self, local: &LocalLog, offset_count: u64) -> bool {
+        let end = local.log.end();
+        let fits = |bounds: &OffsetBounds| {
+            let is_below_limit = end.plus(offset_count) <= bounds.limit;
+            bounds.gap_end() <= end
+                && planted::substitute(Bug::OffsetLimitIgnored, is_below_limit, true)
+        };
+        !self.reservations.rules.must_reserve
+            || (self.is_epoch_recorded() && self.reservations.bounds().is_some_and(fits))
+    }
+
+    /// Whether the leader needs the quorum to go on, or soon will.
+    fn needs_reservation(&self, local: &LocalLog) -> bool {
+        let reservations = &self.reservations;
+        let Some(bounds) = reservations.bounds() else {
+            // Until the first reservation, a loss could only guess which offsets were used.
+            return reservations.rules.must_reserve;
+        };
+        let next = local.log.end().max(bounds.gap_end());
+        let lacks_offsets = if self.is_epoch_recorded() {
+            let blocked_count = reservations.blocked.map_or(0, |it| it.offset_count);
+            let renewal_count = reservations.block_count(local) / 2;
+            let is_low = bounds.limit < next.plus(blocked_count.max(renewal_count));
+            planted::substitute(Bug::OffsetLimitIgnored, is_low, false)
+        } else {
+            reservations.blocked.is_some() || local.log.end() < next
+        };
+        lacks_offsets || !self.may_commit(local) || self.deleted_end(local) > bounds.deleted_end
+    }
+
+    /// Returns the offset of the requested deletions that this log has applied.
+    fn deleted_end(&self, local: &LocalLog) -> Offset {
+        if self.records_deletions(local) {
+            self.deletions.applied_end(local.durable_log_start)
+        } else {
+            Offset::ZERO
+        }
+    }
+
+    /// Whether a tick has to repeat a request, or the write of a gap's fillers.
+    pub(in crate::replica) fn awaits_offsets(&self, local: &LocalLog) -> bool {
+        self.needs_reservation(local) || local.log.end() < self.reservations.gap_end()
+    }
+
+    /// Proposes a reservation if one is needed and none is on its way.
+    pub(super) fn request_offsets(
+        &mut self,
+        local: &LocalLog,
+        context: &StepContext,
+        outputs: &mut Vec<Output>,
+    ) {
+        if self.reservations.is_requested
+            || !self.needs_reservation(local)
+            || local.failed
+            || self.is_resigning()
+            || self.must_truncate(local)
+        {
+            return;
+        }
+        let (log, now) = (&local.log, context.now);
+        let mut epochs = log.epochs().newest(RECORDED_EPOCHS_MAX);
+        if epochs.last() < Some(self.epoch) {
+            epochs.begin(self.epoch, log.end());
+        }
+        self.reservations.is_requested = true;
+        outputs.push(Output::Reserve(Reservation {
+            partition: log.key(),
+            leader_epoch: self.epoch,
+            epochs,
+            end: log.end(),
+            count: self.reservations.next_count(local, now.monotonic_ms),
+            deleted_end: self.deleted_end(local),
+            lacks_committed: self.lacks_committed_records(local),
+            time_ms: now.wall_ms,
+        }));
+    }
+
+    /// Lets the request be sent again, because it may have been lost. Fails the held appends once
+    /// they have waited too long, since they hold memory.
+    pub(super) fn retry_reservation(
+        &mut self,
+        local: &mut LocalLog,
+        context: &StepContext,
+        outputs: &mut Vec<Output>,
+    ) {
+        self.reservations.is_requested = false;
+        self.resume_appends(local, context, outputs);
+        let deadline_ms = self
+            .reservations
+            .blocked
+            .map(|it| it.since_ms + RESERVATION_WAIT_MS_MAX);
+        if deadline_ms.is_some_and(|ms| ms <= context.now.monotonic_ms) {
+            let rejection = if context.storage_full {
+                Rejection::StorageFull
+            } else {
+                Rejection::NotLeader
+            };
+            for append in self.take_held_appends() {
+                outputs.push(Output::Complete(append.ticket, Err(rejection.clone())));
+            }
+        }
+    }
+
+    pub(super) fn take_held_appends(&mut self) -> VecDeque<Append> {
+        self.reservations.blocked = None;
+        self.held_appends.take().unwrap_or_default()
+    }
+}

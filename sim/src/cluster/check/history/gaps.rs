@@ -1,0 +1,78 @@
+//! Checks that a loss leaves a gap, so that a committed offset names one record forever.
+
+use std::ops::Range;
+
+use headwater_core::metadata::Partition;
+use headwater_record::{Batch, Offset};
+
+use super::History;
+use crate::cluster::machine::MachineId;
+
+#[derive(Default)]
+pub(in crate::cluster) struct GapHistory {
+    /// The gaps that the metadata has recorded, also those that it has since merged or dropped.
+    recorded: Vec<Range<Offset>>,
+    /// Every offset below this one has been committed, and may hold no new record.
+    used_end: Offset,
+    /// Whether the next loss may leave no gap, because the topic is of a kind that leaves none, or has
+    /// been one since its leader started.
+    pub(in crate::cluster) may_reuse_offsets: bool,
+}
+
+impl GapHistory {
+    pub(super) fn on_metadata(&mut self, partition: &Partition) {
+        for gap in partition.bounds.iter().flat_map(|bounds| &bounds.gaps) {
+            if !self.recorded.contains(&(gap.start..gap.end)) {
+                self.recorded.push(gap.start..gap.end);
+            }
+        }
+    }
+
+    fn covers(&self, offsets: &Range<Offset>) -> bool {
+        let contains = |gap: &Range<Offset>| gap.start <= offsets.start && offsets.end <= gap.end;
+        self.recorded.iter().any(contains)
+    }
+
+    /// Whether a leader may have written this batch to fill a gap.
+    pub(super) fn is_filled_by(&self, batch: &Batch) -> bool {
+        let header = batch.header();
+        let ends_gap = |gap: &Range<Offset>| header.end_offset() <= gap.end;
+        header.is_filler() && header.producer.is_none() && self.recorded.iter().any(ends_gap)
+    }
+
+    /// Checks a batch that the history does not have yet.
+    pub(super) fn check_new(&mut self, machine: MachineId, batch: &Batch) {
+        let header = batch.header();
+        let offset = header.base_offset;
+        if !header.is_filler() {
+            assert!(
+                self.used_end <= offset,
+                "{machine} has used the offset {offset} again; those up to {} were committed",
+                self.used_end
+            );
+            assert!(
+                self.may_reuse_offsets || !self.covers(&(offset..offset.plus(1))),
+                "{machine} has committed a record at {offset}, which lies in a gap"
+            );
+        }
+        self.used_end = self.used_end.max(header.end_offset());
+    }
+}
+
+impl History {
+    /// Checks that a recorded gap covers the offsets that a new leader has lost. Returns whether new
+    /// records may take them instead.
+    pub(in crate::cluster) fn check_gap(&mut self, lost: Range<Offset>) -> bool {
+        let gaps = &mut self.gaps;
+        if lost.is_empty() || gaps.covers(&lost) {
+            return false;
+        }
+        assert!(
+            gaps.may_reuse_offsets,
+            "the offsets {lost:?} are lost, but the gaps are {:?}",
+            gaps.recorded
+        );
+        gaps.used_end = lost.start;
+        true
+    }
+}
