@@ -98,8 +98,8 @@ impl LocalLog {
         self.log.commit_markers(self.high_watermark);
     }
 
-    /// Lowers the high watermark and the commit mark to the log end. Only a leader that has given up
-    /// committed records after a loss needs this.
+    /// Lowers the high watermark and the commit mark to the log end. That changes them only if the
+    /// log has given up committed records after a loss.
     pub(super) fn lower_commit_to_end(&mut self) {
         self.high_watermark = self.high_watermark.min(self.log.end());
         self.committed.lower(self.log.end());

@@ -77,6 +77,7 @@ pub(super) fn apply(
     Truncation { diverged, end }: Truncation,
 ) -> Result<(), LogError> {
     local.log.truncate(end)?;
+    local.lower_commit_to_end();
     let has_epochs = planted::substitute(
         Bug::UnknownEpochKeepsLog,
         local.log.last_epoch().is_some(),
