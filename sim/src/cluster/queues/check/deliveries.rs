@@ -37,6 +37,9 @@ pub(super) struct Deliveries {
     pub(super) granted: Vec<Delivery>,
     pub(super) attempts: Vec<Attempt>,
     pub(super) first_dead_letter_call: Option<Stamp>,
+    /// Whether a dead letter was written although no response has granted the record. A coordinator
+    /// also counts the deliveries whose responses it could not commit in time.
+    pub(super) has_dead_letter_without_grant: bool,
 }
 
 impl Deliveries {

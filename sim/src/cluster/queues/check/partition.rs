@@ -351,7 +351,9 @@ impl PartitionCheck {
     }
 
     pub(super) fn on_dead_letter_written(&mut self, offset: Offset) {
-        for delivery in &mut self.offsets.entry(offset).or_default().granted {
+        let deliveries = self.offsets.entry(offset).or_default();
+        deliveries.has_dead_letter_without_grant |= deliveries.granted.is_empty();
+        for delivery in &mut deliveries.granted {
             delivery.has_dead_letter = true;
         }
     }

@@ -156,8 +156,7 @@ impl PartitionCheck {
         if granted.clone().any(is_accepted) {
             Some(QueueCase::PassedAccepted)
         } else if context.settings.has_dead_letters {
-            granted
-                .any(|it| it.has_dead_letter)
+            (deliveries.has_dead_letter_without_grant || granted.any(|it| it.has_dead_letter))
                 .then_some(QueueCase::PassedDeadLetter)
         } else {
             (granted.next().is_some() && self.may_have_failed(context, offset))
