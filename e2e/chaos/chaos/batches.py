@@ -7,6 +7,9 @@ from collections.abc import Iterator
 # Base offset and length, which counts the bytes after these two fields.
 _PREFIX = struct.Struct(">qi")
 _HEADER_BYTES = 61
+# The low byte of the attributes, and its bit for a control batch, such as the filler of a gap.
+_ATTRIBUTES_POSITION = 22
+_CONTROL = 0x20
 
 
 def encode_batch(value: bytes) -> bytes:
@@ -28,7 +31,8 @@ def decode_segment(data: bytes) -> Iterator[tuple[int, bytes]]:
         if not start + _HEADER_BYTES <= end <= len(data):
             return
         try:
-            yield from _decode_records(base_offset, data[start + _HEADER_BYTES : end])
+            if not data[start + _ATTRIBUTES_POSITION] & _CONTROL:
+                yield from _decode_records(base_offset, data[start + _HEADER_BYTES : end])
         except (IndexError, ValueError):
             return
         start = end

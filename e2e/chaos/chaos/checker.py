@@ -4,7 +4,7 @@ from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Iterator
 from enum import Enum
-from itertools import accumulate
+from itertools import accumulate, chain
 from typing import NamedTuple
 
 from .history import History, Logs, Record
@@ -20,7 +20,7 @@ class Check(Enum):
     REORDERED = "each producer's acknowledged records are in order"
     MISPLACED = "records are at their acknowledged offsets"
     UNSENT = "logs hold only intact records that were sent to them"
-    OFFSET_GAP = "offsets are consecutive"
+    OFFSET_GAP = "offsets are consecutive, unless all replicas have lost power"
     READ_CHANGED = "records that were read stay at their offsets"
     CONSUMER = "consumers read every record once and in order"
     GROUP_SKIPPED = "the group reads every record"
@@ -90,9 +90,11 @@ def _check_writes(history: History, logs: Logs) -> Iterator[Violation]:
 def _check_logs(history: History, logs: Logs) -> Iterator[Violation]:
     for partition, log in logs.items():
         highest: dict[str, int] = {}
-        expected_offset = 0
+        expected_offset, gaps_left = 0, history.gaps_allowed[partition]
         for offset, record_id in log:
-            if offset != expected_offset:
+            if offset > expected_offset and gaps_left > 0:
+                gaps_left -= 1
+            elif offset != expected_offset:
                 yield Violation(Check.OFFSET_GAP, f"{partition}: {offset}, not {expected_offset}")
             expected_offset = offset + 1
             if history.sent.get(record_id) != partition:
@@ -118,14 +120,14 @@ def _check_reads(history: History, logs: Logs) -> Iterator[Violation]:
 
 def _check_consumers(history: History, logs: Logs) -> Iterator[Violation]:
     for (consumer, partition), ranges in history.ranges.items():
-        log = logs.get(partition)
-        end = log[-1].offset + 1 if log else 0
+        offsets = [record.offset for record in logs.get(partition, [])]
         if consumer == GROUP:
             # A group delivers at least once, so its ranges may overlap.
-            if unread := set(range(end)).difference(*ranges):
+            if unread := set(offsets).difference(*ranges):
                 detail = f"{partition}: {len(unread)} unread, from offset {min(unread)}"
                 yield Violation(Check.GROUP_SKIPPED, detail)
-        elif (ranges or [range(0)]) != [range(end)]:
+        elif list(chain(*ranges)) != offsets:
+            end = offsets[-1] + 1 if offsets else 0
             detail = f"{consumer} read {ranges[:4]} of {partition}, which ends at {end}"
             yield Violation(Check.CONSUMER, detail)
 

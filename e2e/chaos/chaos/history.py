@@ -5,6 +5,7 @@ A record's id is `PRODUCER:NUMBER`, and each producer sends its numbers in ascen
 
 import threading
 from collections import Counter, defaultdict
+from random import Random
 from typing import NamedTuple
 
 from .topics import Partition
@@ -41,6 +42,8 @@ class History:
         self.commits: defaultdict[Partition, list[GroupOffset]] = defaultdict(list)
         # Timed before the request, so each must reflect all earlier commits.
         self.fetched_offsets: defaultdict[Partition, list[GroupOffset]] = defaultdict(list)
+        # The number of faults that may have left a gap in the offsets of each partition.
+        self.gaps_allowed: Counter[Partition] = Counter()
         # Retriable errors and failed deliveries, which are allowed during faults.
         self.errors: Counter[str] = Counter()
         self.fatal_errors: list[str] = []
@@ -65,3 +68,9 @@ class History:
     def position(self, consumer: str, partition: Partition) -> int:
         with self._lock:
             return max((each.stop for each in self.ranges[consumer, partition]), default=0)
+
+    def random_read_offset(self, consumer: str, partition: Partition, random: Random) -> int:
+        """Returns an offset that the consumer has read, and so none inside a gap."""
+        with self._lock:
+            ranges = self.ranges[consumer, partition] or [range(1)]
+            return random.choice(random.choices(ranges, [len(each) for each in ranges])[0])

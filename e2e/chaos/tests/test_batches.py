@@ -17,3 +17,9 @@ class SegmentTest(unittest.TestCase):
         first, second = batch_at(0, b"a"), batch_at(1, b"b")
         for length in range(len(second)):
             self.assertEqual(list(decode_segment(first + second[:length])), [(0, b"a")])
+
+    def test_a_control_batch_yields_no_record(self) -> None:
+        filler = bytearray(batch_at(1, b""))
+        filler[22] |= 0x20
+        segment = batch_at(0, b"a") + filler + batch_at(100, b"b")
+        self.assertEqual(list(decode_segment(segment)), [(0, b"a"), (100, b"b")])

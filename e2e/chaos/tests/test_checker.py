@@ -96,6 +96,24 @@ class CheckerTest(unittest.TestCase):
         checks = [violation.check for violation in check_history(self.history, logs)]
         self.assertEqual(checks, [Check.OFFSET_GAP])
 
+    def test_an_allowed_gap_passes_once_and_hides_no_skipped_record(self) -> None:
+        later = [Record(100, "sdk:2"), Record(101, "sdk:3")]
+        self.history.sent |= {record.id: PARTITION for record in later}
+        self.history.gaps_allowed[PARTITION] += 1
+
+        def failed_checks(log: list[Record]) -> set[Check]:
+            return {it.check for it in check_history(self.history, {PARTITION: log})}
+
+        self.assertEqual(failed_checks([*log_of(IDS), *later]), set())
+        two_gaps = [*log_of(IDS), later[0], Record(200, "sdk:3")]
+        self.assertEqual(failed_checks(two_gaps), {Check.OFFSET_GAP})
+        for consumer in ("java", GROUP):
+            for record in [*log_of(IDS), later[1]]:
+                self.history.record_read(PARTITION, record, consumer)
+        self.assertEqual(failed_checks([*log_of(IDS), later[1]]), set())
+        skipped = {Check.CONSUMER, Check.GROUP_SKIPPED}
+        self.assertEqual(failed_checks([*log_of(IDS), *later]), skipped)
+
     def test_a_read_record_that_vanishes_or_changes_is_found(self) -> None:
         self.history.sent |= {"sdk:2": PARTITION, "sdk:3": PARTITION}
         self.history.record_read(PARTITION, Record(4, "sdk:2"), None)

@@ -61,7 +61,7 @@ class Consumers:
         with self._connect({"fetch.min.bytes": 1, "queued.max.messages.kbytes": 64}) as consumer:
             while not stop.wait(1.5):
                 target = random.choice(partitions)
-                offset = random.randint(0, self._history.position(GROUP, target))
+                offset = self._history.random_read_offset(GROUP, target, random)
                 consumer.assign([TopicPartition(*target, offset)])
                 for partition, record in self._poll(consumer, "cold reader", count=100):
                     if record:

@@ -119,6 +119,11 @@ class Workload:
         yield
         self._paused_durability = None
 
+    def allow_gap(self, durability: str) -> None:
+        """Lets each partition of one durability class get one more gap in its offsets."""
+        selected = (topic for topic in topics.PERMANENT if topic.durability == durability)
+        self._history.gaps_allowed.update(self._cluster.partitions(*selected))
+
     def start_overload(self, partition: Partition) -> list[threading.Thread]:
         """Makes the forwarded clients send large records as fast as they accept them."""
         count = _OVERLOAD_BYTES_PER_CLIENT // topics.BULK.value_bytes
@@ -138,11 +143,12 @@ class Workload:
     def stop_reading(self, logs: Logs) -> None:
         """First gives the consumers time to reach the ends of these logs."""
         consumers = [GROUP, *(client.name for client in self._clients)]
+        ends = {partition: log[-1].offset + 1 if log else 0 for partition, log in logs.items()}
 
         def have_finished() -> bool:
             # A list, because `position` also registers a consumer that has read nothing.
             lags = [
-                len(logs[partition]) - self._history.position(consumer, partition)
+                ends[partition] - self._history.position(consumer, partition)
                 for consumer in consumers
                 for partition in self._partitions
             ]

@@ -34,8 +34,10 @@ def power_all(episode: Episode) -> None:
     """All brokers lose power.
 
     Durability `replicated` makes no promise for the records of the last sync interval, so those
-    topics get none in that time. All their earlier records must survive.
+    topics get none in that time. All their earlier records must survive. The brokers cannot know
+    that no record is lost, so they leave a gap in the offsets.
     """
+    episode.workload.allow_gap("replicated")
     with episode.workload.paused("replicated"):
         time.sleep(BACKGROUND_SYNC_INTERVAL_S + _SYNC_MARGIN_S)
         episode.cluster.brokers.cut_power(*episode.cluster.nodes)
