@@ -3,6 +3,7 @@
 mod compaction;
 mod copies;
 mod counts;
+mod exemptions;
 mod health;
 mod history;
 mod liveness;
@@ -23,6 +24,7 @@ use headwater_record::Offset;
 
 pub(super) use self::compaction::ReplicaAudit;
 pub use self::counts::Counts;
+pub(super) use self::exemptions::Exemption;
 use self::health::Health;
 pub(super) use self::history::{
     CompactionHistory, History, Isolation, TransactionChange, records_of,
@@ -39,9 +41,9 @@ pub(super) struct Checker {
     pub(super) voters: Voters,
     /// The last time at which the voters changed, or a decommission was requested.
     pub(super) membership_changed_ms: u64,
-    /// Until this time, a broker may still be waiting for a call to another broker, because the
-    /// network has lost or delayed that call.
-    pub(super) calls_disturbed_until_ms: u64,
+    /// For each broker, the time until which it may be waiting for a call to another broker, because
+    /// the network has lost or delayed that call.
+    pub(super) calls_disturbed_until_ms: BTreeMap<MachineId, u64>,
     /// Each broker's voters, and the time since which it has known them.
     known_voters: BTreeMap<BrokerId, (Voters, u64)>,
     /// The machine whose metadata is damaged, until it has rejoined the quorum.

@@ -35,6 +35,7 @@ use headwater_core::metadata::EffectiveConfig;
 use headwater_log::planted::{self, Bug};
 
 pub use self::check::Counts;
+use self::check::Exemption;
 pub use self::scenario::Profile;
 use self::simulation::Simulation;
 use crate::trace::Trace;
@@ -71,6 +72,7 @@ pub fn run(profile: Profile, seed: u64, bug: Option<Bug>, keep_trace: bool) -> O
         simulation.note_state();
     }
     simulation.check.counts.simulated_ms = simulation.now_ms;
+    simulation.check.counts.exemptions = Exemption::take_counts();
     Outcome {
         failure,
         counts: simulation.check.counts,

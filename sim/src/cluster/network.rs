@@ -133,19 +133,25 @@ impl Simulation {
                 if lateness_ms > 0 && is_call && self.rng.below(4) > 0 {
                     self.schedule(delay_ms, Event::Arrive(envelope.clone()));
                 } else if lateness_ms > 0 {
-                    self.note_disturbed_call(&envelope.message, lateness_ms);
+                    self.note_disturbed_call(envelope, lateness_ms);
                 }
                 delay_ms += lateness_ms;
             }
             self.schedule(delay_ms, arrival);
         } else if let Event::Arrive(envelope) = arrival {
-            self.note_disturbed_call(&envelope.message, CALL_TIMEOUT_MS);
+            self.note_disturbed_call(&envelope, CALL_TIMEOUT_MS);
         }
     }
 
-    fn note_disturbed_call(&mut self, message: &Message, delay_ms: u64) {
-        if matches!(message, Message::Rpc(_) | Message::RpcResult(_)) {
-            let until_ms = &mut self.check.calls_disturbed_until_ms;
+    fn note_disturbed_call(&mut self, envelope: &Envelope, delay_ms: u64) {
+        if let Some((caller, _)) = envelope.link
+            && matches!(envelope.message, Message::Rpc(_) | Message::RpcResult(_))
+        {
+            let until_ms = self
+                .check
+                .calls_disturbed_until_ms
+                .entry(caller)
+                .or_default();
             *until_ms = (self.now_ms + delay_ms.min(CALL_TIMEOUT_MS)).max(*until_ms);
         }
     }

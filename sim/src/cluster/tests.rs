@@ -45,13 +45,18 @@ fn a_last_stable_offset_that_passes_an_uncommitted_marker_is_found() {
     assert!(failure.contains("has the last stable offset"), "{failure}");
 }
 
-/// A tiered object of this seed lists an aborted transaction whose later offsets are lost and reused.
+/// Needs seeds in which a loss takes records of transactions, so it checks that some do.
 #[test]
 fn a_lost_abort_hides_no_later_transaction() {
-    assert_eq!(
-        run(Profile::Transactions, 3_000_064, None, false).failure,
-        None
-    );
+    let has_orphan = (1..=20).any(|seed| {
+        let outcome = run(Profile::Losses, seed, None, false);
+        assert_eq!(outcome.failure, None, "seed {seed}");
+        outcome
+            .counts
+            .to_string()
+            .contains("orphans aborted after a loss")
+    });
+    assert!(has_orphan);
 }
 
 #[test]

@@ -26,7 +26,6 @@ impl Simulation {
     pub(super) fn check_running_replica_remains(
         &mut self,
         key: PartitionKey,
-        previous: &Image,
         before: &Partition,
         after: &Partition,
     ) {
@@ -37,16 +36,14 @@ impl Simulation {
         {
             return;
         }
-        // Find the in-sync replicas that the move has removed. Ignore a broker that is fenced or
-        // impaired, or has registered again, because it may have left the ISR before the move.
+        // Find the in-sync replicas that the move has removed. Ignore an impaired broker, because a
+        // lower minimum ISR size may have removed it from the ISR in the same step.
         let image = self.check.image.clone();
-        let mut removed = before.isr.iter().filter(|id| {
-            let brokers = previous.broker(**id).zip(image.broker(**id));
-            !after.replicas.contains(id)
-                && brokers.is_some_and(|(old, new)| {
-                    old.epoch == new.epoch && !new.fenced && new.impairment.is_none()
-                })
-        });
+        let is_unimpaired = |id| image.broker(id).is_some_and(|it| it.impairment.is_none());
+        let mut removed = before
+            .isr
+            .iter()
+            .filter(|id| !after.replicas.contains(id) && is_unimpaired(**id));
         assert!(
             !removed.any(|id| self.is_responsive(*id))
                 || after.replicas.iter().any(|id| self.is_responsive(*id)),

@@ -5,6 +5,7 @@ use std::fmt;
 
 use clap::ValueEnum as _;
 
+use super::Exemption;
 use crate::cluster::admin::CommandKind;
 use crate::cluster::faults::Fault;
 use crate::cluster::groups::{GroupFault, RequestKind};
@@ -28,6 +29,7 @@ pub struct Counts {
     group_requests: BTreeMap<RequestKind, u64>,
     queue_faults: BTreeMap<QueueFault, u64>,
     queue_cases: BTreeMap<QueueCase, u64>,
+    pub(in crate::cluster) exemptions: BTreeMap<Exemption, u64>,
     events: BTreeMap<&'static str, u64>,
 }
 
@@ -126,6 +128,9 @@ impl Counts {
         for (case, count) in &other.queue_cases {
             *self.queue_cases.entry(*case).or_default() += count;
         }
+        for (exemption, count) in &other.exemptions {
+            *self.exemptions.entry(*exemption).or_default() += count;
+        }
         for (event, count) in &other.events {
             self.count_many(event, *count);
         }
@@ -175,6 +180,9 @@ impl fmt::Display for Counts {
         }
         for (event, count) in &self.events {
             writeln!(f, "{count:>12}  {event}")?;
+        }
+        for (exemption, count) in &self.exemptions {
+            writeln!(f, "{count:>12}  exemptions: {exemption:?}")?;
         }
         let hours = self.simulated_ms as f64 / 3_600_000.0;
         writeln!(f, "{hours:>12.1}  simulated hours")

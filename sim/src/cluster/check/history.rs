@@ -5,6 +5,7 @@ mod disaster;
 mod gaps;
 mod losses;
 mod mirrors;
+mod producers;
 #[cfg(test)]
 mod tests;
 mod transactions;
@@ -16,15 +17,14 @@ use headwater_core::ids::BrokerId;
 use headwater_core::metadata::Partition;
 use headwater_core::replica::Acks;
 use headwater_log::LogView;
-use headwater_record::{
-    Batch, BatchHeader, LeaderEpoch, Offset, ProducerIdentity, TransactionOutcome, batches,
-};
+use headwater_record::{Batch, LeaderEpoch, Offset, TransactionOutcome, batches};
 
 pub(in crate::cluster) use self::compaction::{CompactionHistory, is_compacted, records_of};
 use self::gaps::GapHistory;
 use self::losses::Loss;
 pub(in crate::cluster) use self::transactions::{Isolation, TransactionChange};
 use self::transactions::{TransactionHistory, is_unflagged};
+use crate::cluster::check::Exemption;
 use crate::cluster::clients::{BatchId, ProduceRequest};
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::ProcessId;
@@ -40,6 +40,8 @@ pub(in crate::cluster) struct History {
     sequences: BTreeMap<(i64, i16), i32>,
     /// Producer ids with the nonzero sequences at which their first batch may start.
     resume_points: BTreeSet<(i64, i32)>,
+    /// The producers that have committed a batch since the last loss.
+    producers_since_loss: BTreeSet<i64>,
     /// Producers that a leader may not know, because it has reset its log after a loss.
     forgotten_producers: BTreeSet<i64>,
     /// Offsets whose acknowledgement has reached the producer.
@@ -66,6 +68,8 @@ pub(in crate::cluster) struct History {
     /// Whether the only replica has restarted and may have lost unsynced records. The metadata does
     /// not record that loss.
     pub(super) may_have_unrecorded_loss: bool,
+    /// Whether the cluster has been below feature level 14 since the leader started.
+    pub(super) was_below_gaps_level: bool,
     /// Whether a leader has continued from a log whose start the history does not reach.
     pub(super) has_gap: bool,
     /// Whether the topic has ever had durability `replicated`.
@@ -131,15 +135,23 @@ impl History {
         self.loss_epoch <= epoch && !self.is_abandoned
     }
 
-    /// Returns the offset that a leader's log start must have reached. A loss may bring deleted
-    /// records back only if it leaves no gap.
-    pub(super) fn guaranteed_start(&self, epoch: LeaderEpoch) -> Offset {
-        let (deleted_in, start) = self.deletion;
-        let is_binding = self.is_deletion_recorded || self.loss_epoch <= deleted_in;
-        if is_binding && deleted_in <= epoch {
-            start
-        } else {
-            Offset::ZERO
+    /// Checks that the leader of `epoch` serves no record whose deletion has succeeded. A loss may
+    /// bring deleted records back only if it leaves no gap.
+    pub(super) fn check_deletion(&self, machine: MachineId, epoch: LeaderEpoch, start: Offset) {
+        let (deleted_in, deleted_end) = self.deletion;
+        let may_be_undone = !self.is_deletion_recorded && deleted_in < self.loss_epoch;
+        assert!(
+            deleted_end <= start
+                || epoch < deleted_in
+                || Exemption::DeletionUndoneByLoss.applies_if(may_be_undone),
+            "{machine} serves records from {start}, although those up to {deleted_end} were deleted"
+        );
+    }
+
+    /// Stops checking this partition.
+    pub(in crate::cluster) fn abandon(&mut self) {
+        if !std::mem::replace(&mut self.is_abandoned, true) {
+            Exemption::AbandonedPartition.count();
         }
     }
 
@@ -176,74 +188,19 @@ impl History {
             "{machine} has a batch at {offset}, where none begins"
         );
         self.gaps.check_new(machine, &batch);
-        if let Some(producer) = header.producer.filter(|_| !header.is_marker()) {
-            let (id, sequence) = (producer.id, producer.base_sequence);
-            if self.repeats_destroyed_batch(&batch) {
-                self.forgotten_producers.insert(id);
-            }
-            let is_forgotten = self.is_forgotten(&batch);
-            let may_resume =
-                self.has_gap || is_forgotten || self.resume_points.contains(&(id, sequence));
-            let first = if may_resume { sequence } else { 0 };
-            if is_forgotten {
-                self.sequences.remove(&(id, producer.epoch));
-            }
-            let may_skip = self.may_skip_to(id, sequence) || self.resumes_after_destroyed(producer);
-            let next = self.sequences.entry((id, producer.epoch)).or_insert(first);
-            if may_skip {
-                *next = sequence.max(*next);
-            }
-            assert_eq!(sequence, *next, "producer {id} is out of order at {offset}");
-            *next += header.record_count as i32;
-        }
+        self.check_sequence(&batch);
         if !self.is_internal && !self.is_mirrored(&batch) && !header.is_control() {
             let id = BatchId::of(&batch);
             let earlier = self.offsets.insert(id, offset);
             assert!(
-                earlier.is_none() || self.is_forgotten(&batch),
+                earlier.is_none()
+                    || Exemption::ProducerStateLost.applies_if(self.is_forgotten(&batch)),
                 "{id:?} is duplicated at {offset}"
             );
         }
         self.end = header.end_offset();
         self.apply(&batch);
         self.batches.insert(offset, batch);
-    }
-
-    /// Whether `batch` is a producer's retry of a batch that disk damage has destroyed on the only
-    /// in-sync replica. That replica forgot the original when it restarted, so it cannot detect the
-    /// duplicate. The checks accept the duplicate only if the original is below the log start: the
-    /// replica would have had to repair damage above the log start.
-    fn repeats_destroyed_batch(&self, batch: &Batch) -> bool {
-        self.destroyed_batches().map(Batch::header).any(|first| {
-            first.base_offset < self.highest_log_start && first.producer == batch.header().producer
-        })
-    }
-
-    /// Whether the producer resumes sending after damage has destroyed its last committed batch. No
-    /// log then has the producer's last sequence number, so the leader cannot detect a gap in the
-    /// sequence.
-    fn resumes_after_destroyed(&self, producer: ProducerIdentity) -> bool {
-        let next = self.sequences.get(&(producer.id, producer.epoch));
-        let is_last = |header: &BatchHeader| {
-            let identity = header.producer.map(|it| (it.id, it.epoch));
-            identity == Some((producer.id, producer.epoch))
-                && header.last_sequence() == next.map(|it| it - 1)
-        };
-        let resume_point = (producer.id, producer.base_sequence);
-        self.destroyed_batches().map(Batch::header).any(is_last)
-            && self.resume_points.contains(&resume_point)
-    }
-
-    fn destroyed_batches(&self) -> impl Iterator<Item = &Batch> {
-        let ranges = self.destroyed.iter().cloned();
-        ranges.flat_map(|range| self.batches.range(range).map(|(_, batch)| batch))
-    }
-
-    /// Whether the producer may skip ahead to `sequence` because the partition may have lost its
-    /// previous batches. The batch must be the oldest one that the producer would resend.
-    fn may_skip_to(&self, producer: i64, sequence: i32) -> bool {
-        let has_loss = self.has_lost() || self.loss_epoch > LeaderEpoch::default();
-        has_loss && self.resume_points.contains(&(producer, sequence))
     }
 
     /// Returns the first committed batch after `tier_end` that a new leader lacks.
@@ -297,30 +254,13 @@ impl History {
         self.offsets.retain(|_, offset| *offset < kept_end);
         self.acknowledged.retain(|_, offset| *offset < kept_end);
         self.sequences.clear();
+        self.producers_since_loss.clear();
         for header in self.batches.values().map(Batch::header) {
             if let Some(producer) = header.producer.filter(|_| !header.is_marker()) {
                 let next = producer.base_sequence + header.record_count as i32;
                 self.sequences.insert((producer.id, producer.epoch), next);
             }
         }
-    }
-
-    /// Allows for a leader that has continued at the tier's end, which has no producer state.
-    pub(super) fn forget_producers(&mut self) {
-        self.forgotten_producers
-            .extend(self.sequences.keys().map(|(id, _)| id));
-    }
-
-    pub(super) fn is_forgotten(&self, batch: &Batch) -> bool {
-        let producer = batch.header().producer;
-        producer.is_some_and(|it| self.forgotten_producers.contains(&it.id))
-    }
-
-    /// Records that a Kafka producer has sent its oldest unacknowledged batch.
-    pub(in crate::cluster) fn allow_resume(&mut self, batch: &Batch) {
-        let producer = batch.header().producer;
-        let start = producer.map(|producer| (producer.id, producer.base_sequence));
-        self.resume_points.extend(start);
     }
 
     /// Whether the batch lies below the log start of some replica.

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use headwater_core::ids::{BrokerId, TopicId};
-use headwater_core::metadata::{Durability, Image, Partition};
+use headwater_core::metadata::{Durability, GAPS_LEVEL, Image, Partition};
 use headwater_core::quorum::Status;
 use headwater_log::PartitionKey;
 
@@ -113,6 +113,7 @@ impl Simulation {
         history.has_unsynced_commits |= config.durability == Durability::Replicated;
         history.has_synced_commits |= config.durability == Durability::Fsync;
         history.gaps.may_reuse_offsets |= !image.leaves_gaps(topic);
+        history.was_below_gaps_level |= image.feature_level() < GAPS_LEVEL;
         history.is_internal = image.groups_topic() == Some(topic.id);
         if before == Some(after) {
             return;
@@ -125,7 +126,7 @@ impl Simulation {
         }
         history.on_metadata(before, after);
         if let Some(before) = before {
-            self.check_running_replica_remains(key, previous, before, after);
+            self.check_running_replica_remains(key, before, after);
             if after.leader.is_some() && after.leader != before.leader {
                 self.check.counts.count("leader elections");
                 self.trigger_action(key);

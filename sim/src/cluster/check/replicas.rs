@@ -1,12 +1,14 @@
 //! Checks each state that a replica publishes against the partition's history.
 
 use headwater_core::ids::TopicId;
+use headwater_core::metadata::GAPS_LEVEL;
 use headwater_core::node::{PublishedState, ReconcileEvent};
 use headwater_core::replica::{Outcome, Rejection};
 use headwater_log::{Disk as _, Log, PartitionKey};
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
 use super::history::{holds, is_compacted};
+use crate::cluster::check::Exemption;
 use crate::cluster::machine::MachineId;
 use crate::cluster::process::LocalPartition;
 use crate::cluster::simulation::Simulation;
@@ -57,11 +59,7 @@ impl Simulation {
         let is_deletable = start <= history.deletable_end || history.is_internal;
         assert!(is_deletable, "{id} has deleted {key:?} up to {start}");
         if let Some(epoch) = state.serving_epoch {
-            let deleted = history.guaranteed_start(epoch);
-            assert!(
-                deleted <= start,
-                "{id} serves {key:?} from {start}, deleted up to {deleted}"
-            );
+            history.check_deletion(id, epoch, start);
         }
         let known_end = history.end;
         let mut position = local.compared_end.get().min(end).max(view.local_start());
@@ -70,6 +68,7 @@ impl Simulation {
                 Ok(slice) => slice,
                 // Continue with the records that the history lacks.
                 Err(_) if history.damaged_on == Some(id) && position < history.end => {
+                    Exemption::DamagedReplicaUnread.count();
                     position = history.end.min(end);
                     continue;
                 }
@@ -89,7 +88,8 @@ impl Simulation {
         self.observe_transactions(id, key, &state);
     }
 
-    /// Allows the only replica of a partition to lose the records that it had not synced.
+    /// Allows the only replica of a partition to lose the records that it had not synced. Below feature
+    /// level 14, the metadata does not record that.
     fn note_unrecorded_loss(&mut self, id: MachineId, key: PartitionKey, state: &PublishedState) {
         let Some(serving) = self.serving(id) else {
             return;
@@ -102,8 +102,12 @@ impl Simulation {
         let has_lost_power = self.machine(id).power_loss_ends.contains_key(&key);
         let history = self.check.history(key);
         let is_short = state.view.end() < history.end;
-        history.may_have_unrecorded_loss |=
+        let may_lose =
             is_only_replica && has_lost_power && history.has_unsynced_commits && is_short;
+        if may_lose && history.was_below_gaps_level && !history.may_lose() {
+            Exemption::UnrecordedLoss.count();
+            history.may_have_unrecorded_loss = true;
+        }
     }
 
     /// Checks that the leader of a new epoch has all committed records, unless a loss is allowed.
@@ -126,7 +130,9 @@ impl Simulation {
         (history.started_epoch, history.may_have_unrecorded_loss) = (epoch, false);
         if history.damaged_on == Some(id) {
             // The checker cannot compare a damaged log.
-            history.is_abandoned |= may_lose;
+            if may_lose {
+                history.abandon();
+            }
             return;
         }
         let missing = history.first_missing(&state.view, head.map(|it| it.end).unwrap_or_default());
@@ -157,6 +163,8 @@ impl Simulation {
             }
         }
         self.check.history(key).gaps.may_reuse_offsets = !self.leaves_gaps(key);
+        self.check.history(key).was_below_gaps_level =
+            self.check.image.feature_level() < GAPS_LEVEL;
         if let Some(first) = missing {
             self.check.history(key).loss_epoch = epoch;
             self.note(format_args!("{key:?} loses {end}..{committed_end}"));
@@ -205,7 +213,9 @@ impl Simulation {
             if !is_recorded {
                 // A former replica refuses to give up the records.
                 let has_log = machine.disk.exists(&Log::dir(key)).unwrap_or(true);
-                self.check.history(key).is_abandoned |= has_log;
+                if has_log {
+                    self.check.history(key).abandon();
+                }
                 continue;
             }
             let has_lost_power = machine

@@ -48,7 +48,9 @@ pub(super) struct Disasters {
     pub(super) lost_batches: BTreeSet<BatchId>,
     /// The groups whose offsets an operator has moved back or deleted.
     pub(super) edited_groups: BTreeSet<GroupKey>,
-    /// The offsets with which the groups started after the previous disaster.
+    /// The groups that the current recovery moves back.
+    rewound: offsets::Rewound,
+    /// The offsets to which the previous disaster has moved groups back.
     resumed_offsets: offsets::Offsets,
     /// Retention and compaction are paused after a disaster. The operator resumes them at this
     /// time.

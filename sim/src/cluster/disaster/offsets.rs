@@ -1,7 +1,7 @@
 //! Checks the groups' offsets after a disaster. For jobs that copy a partition,
 //! `transactions/disaster.rs` also compares the offsets with the job's output.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::coordinator;
 use headwater_core::group::{self, GroupOffsets, Response};
@@ -12,6 +12,7 @@ use headwater_core::names::GroupKey;
 use headwater_core::step::Ticket;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
+use headwater_tier::recovery::QuorumRecovery;
 
 use super::oracle::Expected;
 use crate::cluster::groups::list_all;
@@ -25,6 +26,35 @@ pub(super) fn flatten(groups: &[GroupOffsets]) -> Offsets {
         offsets.map(|(key, committed)| ((group.key.clone(), *key), committed.offset))
     });
     entries.collect()
+}
+
+/// The groups whose offsets a quorum recovery moves below those of their newest backup.
+#[derive(Default)]
+pub(super) struct Rewound {
+    groups: BTreeSet<String>,
+    includes_all: bool,
+}
+
+impl Rewound {
+    pub(super) fn of(recovery: &QuorumRecovery) -> Rewound {
+        let plan = &recovery.offsets;
+        let repeating = plan
+            .repeated_records
+            .iter()
+            .filter(|it| it.start_offset < it.committed_offset);
+        let lowered = plan.lowered_offsets.iter().map(|it| it.group.clone());
+        Rewound {
+            groups: repeating
+                .map(|it| it.group.clone())
+                .chain(lowered)
+                .collect(),
+            includes_all: recovery.rewinds_other_offsets,
+        }
+    }
+
+    fn contains(&self, group: &GroupKey) -> bool {
+        self.includes_all || self.groups.contains(group.as_str())
+    }
 }
 
 impl Simulation {
@@ -101,6 +131,10 @@ impl Simulation {
             }
         }
         self.check_restored_queues(&stored);
-        self.disasters.resumed_offsets = stored;
+        let rewound = std::mem::take(&mut self.disasters.rewound);
+        let stored = stored
+            .into_iter()
+            .filter(|((group, _), _)| rewound.contains(group));
+        self.disasters.resumed_offsets = stored.collect();
     }
 }

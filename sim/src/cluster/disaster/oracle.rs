@@ -14,6 +14,7 @@ use headwater_tier::recovery::RestorePlan;
 
 use super::Method;
 use super::offsets::{Offsets, flatten};
+use crate::cluster::check::Exemption;
 use crate::cluster::simulation::Simulation;
 
 /// An offset that the rebuilt cluster must reach, and a text for failure messages. The text says
@@ -57,7 +58,10 @@ impl Expected {
         // with which the group resumed after the previous disaster.
         let mut offsets = flatten(&restore.offsets.groups);
         for (entry, offset) in &mut offsets {
-            *offset = resumed.get(entry).map_or(*offset, |it| *it.min(offset));
+            if let Some(lower) = resumed.get(entry).filter(|it| **it < *offset) {
+                Exemption::RewoundGroup.count();
+                *offset = *lower;
+            }
         }
         self.offsets.push((offsets, "a restore"));
     }

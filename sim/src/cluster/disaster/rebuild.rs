@@ -11,6 +11,7 @@ use headwater_tier::VerifyDepth;
 use headwater_tier::recovery::{OffsetChoice, QuorumRecovery, RestorePlan, ScanOptions};
 
 use super::Method;
+use super::offsets::Rewound;
 use super::oracle::Expected;
 use crate::cluster::clock::WALL_MS;
 use crate::cluster::machine::{Exit, MachineFaults, MachineId};
@@ -148,6 +149,7 @@ impl Simulation {
             own.revision(),
             recovery.offsets
         ));
+        self.disasters.rewound = Rewound::of(&recovery);
         Ok(recovery.apply(survivor, &disk)?)
     }
 }

@@ -10,6 +10,7 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
 use super::oracle::{Bound, Expected};
+use crate::cluster::check::Exemption;
 use crate::cluster::check::History;
 use crate::cluster::clients::BatchId;
 use crate::cluster::simulation::Simulation;
@@ -33,6 +34,7 @@ impl Simulation {
                 // The topic was deleted before the disaster. It reappears if the deletion is lost,
                 // but may then lack some of its objects, so do not check its records.
                 self.check.history(key).is_abandoned = true;
+                Exemption::DeletedBeforeDisaster.count();
             } else if image.partition(key).is_none() {
                 self.record_lost_batches(&history, Offset::ZERO);
             } else {

@@ -112,6 +112,12 @@ impl Simulation {
         let mut events = Vec::new();
         for (&offset, batch) in history.batches.range(from..) {
             let header = batch.header();
+            // A topic without a mirror gets a gap after a loss, even while it is read-only. Its
+            // offsets then no longer match the source's, as if a client had written to it.
+            if !history.is_mirrored(batch) && history.gaps.is_filled_by(batch) {
+                facts.was_writable = true;
+                continue;
+            }
             if !history.is_mirrored(batch) {
                 let end = facts
                     .promoted_ends

@@ -11,6 +11,7 @@ use headwater_record::Offset;
 
 use super::proxy::ClientStream;
 use super::{ProcessId, Reply, Serving};
+use crate::cluster::check::Exemption;
 use crate::cluster::clients::ProduceRequest;
 use crate::cluster::faults::Fault;
 use crate::cluster::machine::MachineId;
@@ -304,12 +305,14 @@ impl Simulation {
             .count("ticks at which forwarded batches wait for memory");
         let disturbed = self.machines.iter().map(|it| it.faults.disturbed_until_ms);
         let is_excused = since_ms < disturbed.max()? + FAULT_EFFECT_MS;
-        // Start the deadline only after any lost or delayed call between brokers has ended. A
-        // transactional batch holds its memory until the call to its coordinator ends, so other
-        // batches may have to wait that long.
-        let unblocked_ms = since_ms.max(self.check.calls_disturbed_until_ms);
+        // A transactional batch holds its memory until this broker's call to its coordinator ends. If
+        // the network has lost or delayed such a call, the deadline starts only after that.
+        let unblocked_ms = self.check.calls_disturbed_until_ms.get(&id);
+        let is_in_time = |from_ms: &u64| self.now_ms < from_ms + MEMORY_WAIT_MS_MAX;
         assert!(
-            is_excused || self.now_ms < unblocked_ms + MEMORY_WAIT_MS_MAX,
+            is_excused
+                || is_in_time(&since_ms)
+                || Exemption::DisturbedCall.applies_if(unblocked_ms.is_some_and(is_in_time)),
             "{id} has read no forwarded batch since {since_ms} ms, although there is no fault"
         );
         Some(())

@@ -33,7 +33,6 @@ pub(in crate::cluster) enum QueueCase {
     RedeliveryAfterReturn,
     RedeliveryAfterFailover,
     RedeliveryAfterRestore,
-    DeliveryAtReusedOffset,
     DelayKept,
     DelayKeptBySuccessor,
     LockRenewed,

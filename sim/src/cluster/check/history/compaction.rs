@@ -9,6 +9,7 @@ use headwater_record::{Batch, BatchHeader, LeaderEpoch, Offset, StoredRecord};
 
 use super::History;
 use super::transactions::is_unflagged;
+use crate::cluster::check::Exemption;
 use crate::cluster::machine::MachineId;
 
 #[derive(Default)]
@@ -155,7 +156,7 @@ impl History {
             match self.compaction.lost.remove(&(epoch, self.end)) {
                 Some(original) => self.commit(machine, original),
                 // The checker has not followed the leader that was deposed.
-                None => self.is_abandoned = true,
+                None => self.abandon(),
             }
         }
         if let Err(difference) = self.compare(batch) {
@@ -218,9 +219,11 @@ impl History {
                 "{offsets:?} without the marker at {offset}, which a replica may need"
             ));
         }
-        for (offset, deleted) in compaction.finals_in(offsets.clone()) {
+        for (offset, deleted) in compaction.finals.range(offsets.clone()) {
             let is_erasable = deleted.is_some() && *offset < tombstone_removal_offset;
-            if !is_erasable && records.iter().all(|it| it.offset != *offset) {
+            let is_missing = !is_erasable && records.iter().all(|it| it.offset != *offset);
+            let exemption = Exemption::ValueReplacedByLostRecord;
+            if is_missing && !exemption.applies_if(compaction.is_affected_by_loss(*offset)) {
                 return Err(format!(
                     "{offsets:?} without {offset}, the last record of its key"
                 ));

@@ -40,6 +40,7 @@ impl History {
         self.transactions = old.transactions;
         self.inherited_end = end;
         self.mirrored = old.mirrored;
+        self.gaps.inherit(old.gaps, end..self.end);
         self.keep_tiered_outcomes(tier_end);
         // `end` is the base offset of the first batch that the surviving log lacks. An empty log
         // can start in the middle of that batch, so that `end` is below `start`. `truncate` needs

@@ -6,6 +6,7 @@ use headwater_core::metadata::Partition;
 use headwater_record::{Batch, Offset};
 
 use super::History;
+use crate::cluster::check::Exemption;
 use crate::cluster::machine::MachineId;
 
 #[derive(Default)]
@@ -17,6 +18,8 @@ pub(in crate::cluster) struct GapHistory {
     /// Whether the next loss may leave no gap, because the topic is of a kind that leaves none, or has
     /// been one since its leader started.
     pub(in crate::cluster) may_reuse_offsets: bool,
+    /// Whether a loss has left no gap.
+    pub(in crate::cluster) has_reused_offsets: bool,
 }
 
 impl GapHistory {
@@ -28,13 +31,21 @@ impl GapHistory {
         }
     }
 
+    /// Takes over the history from before a disaster, which has lost the offsets `lost`.
+    pub(super) fn inherit(&mut self, old: GapHistory, lost: Range<Offset>) {
+        let may_reuse = self.may_reuse_offsets || old.may_reuse_offsets;
+        let is_reused = !lost.is_empty() && Exemption::OffsetsReused.applies_if(may_reuse);
+        self.has_reused_offsets = old.has_reused_offsets || is_reused;
+        self.used_end = if is_reused { lost.start } else { old.used_end };
+    }
+
     fn covers(&self, offsets: &Range<Offset>) -> bool {
         let contains = |gap: &Range<Offset>| gap.start <= offsets.start && offsets.end <= gap.end;
         self.recorded.iter().any(contains)
     }
 
     /// Whether a leader may have written this batch to fill a gap.
-    pub(super) fn is_filled_by(&self, batch: &Batch) -> bool {
+    pub(in crate::cluster) fn is_filled_by(&self, batch: &Batch) -> bool {
         let header = batch.header();
         let ends_gap = |gap: &Range<Offset>| header.end_offset() <= gap.end;
         header.is_filler() && header.producer.is_none() && self.recorded.iter().any(ends_gap)
@@ -68,11 +79,12 @@ impl History {
             return false;
         }
         assert!(
-            gaps.may_reuse_offsets,
+            Exemption::OffsetsReused.applies_if(gaps.may_reuse_offsets),
             "the offsets {lost:?} are lost, but the gaps are {:?}",
             gaps.recorded
         );
         gaps.used_end = lost.start;
+        gaps.has_reused_offsets = true;
         true
     }
 }

@@ -1,7 +1,7 @@
 //! The sequences that the history accepts from an idempotent producer.
 
 use bytes::Bytes;
-use headwater_record::{BatchBuilder, Compression, Record};
+use headwater_record::{BatchBuilder, Compression, ProducerIdentity, Record};
 
 use super::*;
 

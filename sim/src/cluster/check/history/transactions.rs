@@ -8,6 +8,7 @@ use headwater_log::{LogError, LogView, ReadSlice};
 use headwater_record::{Batch, Marker, Offset, TransactionOutcome};
 
 use super::History;
+use crate::cluster::check::Exemption;
 use crate::cluster::clients::BatchId;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -194,9 +195,14 @@ impl History {
 
     /// Checks that a copy of the batch may be read without a marker.
     pub(super) fn check_committed(&self, batch: &Batch) -> Result<(), String> {
-        if batch.header().needs_marker() && !self.may_have(batch, TransactionOutcome::Commit) {
-            let offset = batch.header().base_offset;
-            let outcome = self.transactions.outcomes.get(&offset);
+        let offset = batch.header().base_offset;
+        let outcome = self.transactions.outcomes.get(&offset);
+        let is_committed =
+            !batch.header().needs_marker() || outcome == Some(&TransactionOutcome::Commit);
+        if !is_committed
+            && !Exemption::LostTransactionMarker
+                .applies_if(self.may_have(batch, TransactionOutcome::Commit))
+        {
             return Err(format!(
                 "{offset} as committed, but its outcome is {outcome:?}"
             ));

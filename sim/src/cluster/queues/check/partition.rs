@@ -14,6 +14,7 @@ use super::deliveries::{Attempt, Deliveries, Delivery};
 use super::order::{Arrival, Context, Stamp};
 use super::start::StartCheck;
 use super::{QueueCase, each_offset};
+use crate::cluster::check::Exemption;
 use crate::cluster::check::{Counts, History};
 
 pub(super) struct PartitionCheck {
@@ -26,6 +27,8 @@ pub(super) struct PartitionCheck {
     /// The `Align` requests so far. Such a request tells the coordinator that an election has lost
     /// records, so the coordinator may have dropped its state for their offsets.
     pub(super) truncations: Vec<Align>,
+    /// Whether a loss has left no gap, so that an offset may name two records.
+    has_reused_offsets: bool,
     pub(super) start: StartCheck,
 }
 
@@ -36,6 +39,7 @@ impl PartitionCheck {
             offsets: BTreeMap::new(),
             in_doubt: BTreeMap::new(),
             truncations: Vec::new(),
+            has_reused_offsets: false,
             start: StartCheck::default(),
         }
     }
@@ -49,6 +53,7 @@ impl PartitionCheck {
     }
 
     pub(super) fn on_align(&mut self, align: &Align, history: &History) {
+        self.has_reused_offsets |= history.gaps.has_reused_offsets;
         self.start
             .log_starts
             .insert((align.leader_epoch, align.log_start));
@@ -80,6 +85,11 @@ impl PartitionCheck {
             .granted
             .iter()
             .any(|it| self.truncations_after(offset, it).next().is_some())
+    }
+
+    fn may_name_other_record(&self, offset: Offset) -> bool {
+        Exemption::OffsetsReused
+            .applies_if(self.has_reused_offsets && self.may_be_truncated(offset))
     }
 
     /// Whether two deliveries at this offset are of the same record. If one election loses a record
@@ -197,14 +207,20 @@ impl PartitionCheck {
         if deliveries
             .first_dead_letter_call
             .is_some_and(|it| context.binds(&it, &last.stamp))
-            && !self.may_be_truncated(offset)
+            && !self.may_name_other_record(offset)
         {
             return Err("is delivered after the call for its dead letter");
         }
         let coordinator = last.stamp.coordinator;
         Ok(match deliveries.before(&last.stamp).or(earlier.last()) {
             None => QueueCase::FirstDelivery,
-            Some(it) if !self.is_same_record(offset, it, last) => QueueCase::DeliveryAtReusedOffset,
+            Some(it)
+                if Exemption::OffsetsReused.applies_if(
+                    self.has_reused_offsets && !self.is_same_record(offset, it, last),
+                ) =>
+            {
+                QueueCase::FirstDelivery
+            }
             Some(it) if it.stamp.coordinator == coordinator => {
                 deliveries.check_unlocked(context, it, last)?
             }
@@ -309,7 +325,7 @@ impl PartitionCheck {
             Ok(()) => {}
             Err(Rejection::Queue(QueueError::NotLocked { offset })) => {
                 if self.offsets[&offset].must_hold(context, owner, &stamp)
-                    && !self.may_be_truncated(offset)
+                    && !Exemption::LostRecordOfQueue.applies_if(self.may_be_truncated(offset))
                 {
                     self.fail(offset, "cannot be acknowledged by its holder");
                 }
@@ -335,7 +351,7 @@ impl PartitionCheck {
             let is_accepted =
                 accepts.any(|it| it.confirmed.is_some_and(|it| context.binds(&it, &stamp)));
             if !self.may_have_failed(context, offset)
-                || (is_accepted && !self.may_be_truncated(offset))
+                || (is_accepted && !self.may_name_other_record(offset))
             {
                 self.fail(offset, "gets a dead letter, but has not failed");
             }

@@ -1,0 +1,92 @@
+//! Checks the sequences of idempotent producers.
+//!
+//! Each batch continues its producer's sequence, and is stored once. There is one exemption: a leader
+//! that cannot have the producer's last batch cannot check the next one. That batch may have been lost,
+//! or destroyed by damage, or the leader may have reset its log to the tier's end.
+
+use headwater_record::{Batch, BatchHeader, LeaderEpoch, ProducerIdentity};
+
+use super::History;
+use crate::cluster::check::Exemption;
+
+impl History {
+    pub(super) fn check_sequence(&mut self, batch: &Batch) {
+        let header = batch.header();
+        let Some(producer) = header.producer.filter(|_| !header.is_marker()) else {
+            return;
+        };
+        if self.repeats_destroyed_batch(batch) {
+            self.forgotten_producers.insert(producer.id);
+        }
+        let (id, sequence) = (producer.id, producer.base_sequence);
+        let is_resent_first = self.resume_points.contains(&(id, sequence));
+        // As in Kafka, a producer that a partition does not know may start at any sequence, if it has
+        // no earlier batch to resend.
+        let first = if is_resent_first { sequence } else { 0 };
+        let known = self.sequences.get(&(id, producer.epoch)).copied();
+        let expected = known.unwrap_or(first);
+        let may_skip =
+            is_resent_first && sequence > expected && self.may_have_lost_batch_of(producer);
+        let is_unknown = self.is_forgotten(batch) || (self.has_gap && known.is_none());
+        assert!(
+            sequence == expected || Exemption::ProducerStateLost.applies_if(may_skip || is_unknown),
+            "producer {id} is out of order at {}: {sequence} instead of {expected}",
+            header.base_offset
+        );
+        let next = sequence + header.record_count as i32;
+        self.sequences.insert((id, producer.epoch), next);
+        self.producers_since_loss.insert(id);
+    }
+
+    /// Whether the batch that follows the producer's last one in the history may be gone.
+    fn may_have_lost_batch_of(&self, producer: ProducerIdentity) -> bool {
+        let has_loss = self.has_lost() || self.loss_epoch > LeaderEpoch::default();
+        (has_loss && !self.producers_since_loss.contains(&producer.id))
+            || self.is_last_batch_destroyed(producer)
+    }
+
+    /// Whether `batch` is a producer's retry of a batch that disk damage has destroyed on the only
+    /// in-sync replica. That replica forgot the original when it restarted, so it cannot detect the
+    /// duplicate. The checks accept the duplicate only if the original is below the log start: the
+    /// replica would have had to repair damage above the log start.
+    fn repeats_destroyed_batch(&self, batch: &Batch) -> bool {
+        self.destroyed_batches().map(Batch::header).any(|first| {
+            first.base_offset < self.highest_log_start && first.producer == batch.header().producer
+        })
+    }
+
+    /// Whether damage has destroyed the producer's last committed batch, so that no log has its
+    /// sequence number.
+    fn is_last_batch_destroyed(&self, producer: ProducerIdentity) -> bool {
+        let next = self.sequences.get(&(producer.id, producer.epoch));
+        let is_last = |header: &BatchHeader| {
+            let identity = header.producer.map(|it| (it.id, it.epoch));
+            identity == Some((producer.id, producer.epoch))
+                && header.last_sequence() == next.map(|it| it - 1)
+        };
+        self.destroyed_batches().map(Batch::header).any(is_last)
+    }
+
+    fn destroyed_batches(&self) -> impl Iterator<Item = &Batch> {
+        let ranges = self.destroyed.iter().cloned();
+        ranges.flat_map(|range| self.batches.range(range).map(|(_, batch)| batch))
+    }
+
+    /// Allows for a leader that has continued at the tier's end, which has no producer state.
+    pub(in crate::cluster::check) fn forget_producers(&mut self) {
+        self.forgotten_producers
+            .extend(self.sequences.keys().map(|(id, _)| id));
+    }
+
+    pub(in crate::cluster::check) fn is_forgotten(&self, batch: &Batch) -> bool {
+        let producer = batch.header().producer;
+        producer.is_some_and(|it| self.forgotten_producers.contains(&it.id))
+    }
+
+    /// Records that a Kafka producer has sent its oldest unacknowledged batch.
+    pub(in crate::cluster) fn allow_resume(&mut self, batch: &Batch) {
+        let producer = batch.header().producer;
+        let start = producer.map(|producer| (producer.id, producer.base_sequence));
+        self.resume_points.extend(start);
+    }
+}
