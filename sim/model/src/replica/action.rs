@@ -106,6 +106,9 @@ pub(super) struct Executor {
     pub(super) transitions: Transitions,
     /// Whether an election may record a loss. Otherwise a recorded loss excuses nothing.
     pub(super) allows_loss: bool,
+    /// Whether a reservation is a proposal like any other. Otherwise the quorum applies it in the
+    /// step that requests it, and a leader with current metadata sees the result in that step too.
+    pub(super) defers_reservations: bool,
 }
 
 impl Executor {
@@ -139,12 +142,12 @@ impl Executor {
             }
             Action::Unfence(id) => {
                 // A broker requests unfencing only after it has given up its old roles.
-                let view = self.transitions.view(&state.image, BrokerId(id));
-                (view == state.broker(id).view).then_some(())?;
-                self.commit(state, Command::UnfenceBroker(view.peer))?;
+                self.is_current(state, id).then_some(())?;
+                self.commit(state, Command::UnfenceBroker(state.broker(id).view.peer))?;
             }
             Action::ReportLogEnd(id) => {
-                let (broker, ends) = (state.broker(id).view.peer, vec![(KEY, state.log(id)?.end)]);
+                let end = state.log(id)?.candidate_end(state.bounds());
+                let (broker, ends) = (state.broker(id).view.peer, vec![(KEY, end)]);
                 self.commit(
                     state,
                     Command::ReportLogEnds(ReportLogEnds { broker, ends }),
@@ -166,7 +169,10 @@ impl Executor {
             Action::Append(id) => {
                 let (record, before) = (state.next_record, state.broker(id).clone());
                 self.step(state, id, Event::Append(record));
-                (*state.broker(id) != before).then_some(())?;
+                let after = state.broker(id).clone();
+                // The append of a leader with old metadata may be waiting for its reservation.
+                let is_complete = after.records() != before.records() || self.is_current(state, id);
+                (after != before && (is_complete || self.defers_reservations)).then_some(())?;
                 state.next_record = RecordId(record.0 + 1);
             }
             Action::DeleteRecords(id) => {
@@ -212,25 +218,47 @@ impl Executor {
         Some(())
     }
 
+    /// Whether the broker has caught up with the committed metadata.
+    fn is_current(&mut self, state: &State, id: u32) -> bool {
+        self.transitions.view(&state.image, BrokerId(id)) == state.broker(id).view
+    }
+
     fn step(&mut self, state: &mut State, id: u32, event: Event) {
         let Some(transition) = self.transitions.step(state.broker(id), event) else {
             state.has_panicked = true;
             return;
         };
         state.brokers[id as usize - 1] = transition.next.clone();
-        if state.has_seen_loss(id) {
-            let readable = state.readable(id);
-            let history = &mut state.history;
-            for (offset, record) in readable.iter() {
-                history.committed[offset].get_or_insert(record);
+        let (committed, has_seen_loss) =
+            (transition.next.committed_records(), state.has_seen_loss(id));
+        let history = &mut state.history;
+        for (offset, record) in committed.iter() {
+            history.ever_committed.add(offset, record);
+        }
+        history.ever_deleted_before = history.ever_deleted_before.max(transition.deleted_before);
+        if has_seen_loss {
+            for (offset, record) in committed.iter() {
+                history.committed.add(offset, record);
             }
             for &(offset, record) in &transition.acknowledged {
-                history.acknowledged[offset].get_or_insert(record);
+                history.acknowledged.add(offset, record);
             }
             history.deleted_before = history.deleted_before.max(transition.deleted_before);
         }
         for command in transition.proposals.clone() {
-            self.propose(state, command);
+            if matches!(*command, Command::ReserveOffsets(_)) && !self.defers_reservations {
+                self.reserve_at_once(state, id, &command);
+            } else {
+                self.propose(state, command);
+            }
+        }
+    }
+
+    fn reserve_at_once(&mut self, state: &mut State, id: u32, command: &Interned<Command>) {
+        let was_current = self.is_current(state, id);
+        if self.commit_interned(state, command).is_some() && was_current {
+            let view = self.transitions.view(&state.image, BrokerId(id));
+            self.step(state, id, Event::Reconcile(view));
         }
     }
 
@@ -272,6 +300,7 @@ impl Executor {
             Crash::PowerLoss => LostWrites::Unsynced,
             Crash::LogLoss => LostWrites::Any,
         };
+        let loss_epoch = state.partition().loss_epoch;
         self.commit(
             state,
             metadata::registration(&state.image, BrokerId(id), lost_writes),
@@ -279,6 +308,10 @@ impl Executor {
         state.delayed.retain(|(receiver, _)| *receiver != id);
         let view = self.transitions.view(&state.image, BrokerId(id));
         self.step(state, id, Event::Restart(crash, view));
+        // The registration of an only replica records a loss, whose extent the restart has now shown.
+        if self.allows_loss && state.partition().loss_epoch > loss_epoch {
+            state.accept_loss();
+        }
         Some(())
     }
 
@@ -325,8 +358,8 @@ impl Executor {
             state,
             Command::CommitTierHeads(CommitTierHeads { broker, heads }),
         )?;
-        for offset in (from.get()..end.get()).map(Offset::new) {
-            state.tier[offset] = records[offset];
+        for (offset, record) in records.iter().filter(|it| (from..end).contains(&it.0)) {
+            state.tier.add(offset, record);
         }
         Some(())
     }

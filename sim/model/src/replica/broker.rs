@@ -5,8 +5,7 @@ use std::sync::Arc;
 use headwater_core::ids::Peer;
 use headwater_core::limits::REPLICA_LAG_MS_MAX;
 use headwater_core::metadata::{Durability, ReplicaHealth};
-use headwater_core::node::FetchResponse;
-use headwater_core::node::LeaderProposal;
+use headwater_core::node::{FetchResponse, LeaderProposal};
 use headwater_core::replica::{
     Acks, Append, DuplicateMatch, Fetch, Input, Origin, Outcome, Output, PipelinePosition, Replica,
     ReplicaConfig,
@@ -70,6 +69,8 @@ pub(super) struct Settings {
     pub(super) has_tier: bool,
     /// Syncs wait for [`Event::Sync`]. Otherwise every event ends with a sync.
     pub(super) defers_syncs: bool,
+    /// A leader reserves at least this many offsets beyond those of its waiting append.
+    pub(super) reserved_offsets_min: u64,
 }
 
 pub(super) struct Broker {
@@ -348,7 +349,7 @@ impl Broker {
             background_sync_ms: u64::MAX,
             uses_reserve: false,
             starts_at_snapshot: false,
-            reserved_offsets_min: 16,
+            reserved_offsets_min: self.settings.reserved_offsets_min,
             has_recovery_point: false,
             tiering: has_tier,
             local_retention_ms: None,

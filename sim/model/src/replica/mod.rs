@@ -25,7 +25,9 @@ use headwater_log::planted::{self, Bug};
 use stateright::{Model, Property};
 
 use self::action::{Action, Executor, protocol_actions};
-use self::properties::{AGREEMENT, COMPLETENESS, DELETION, NO_LOSS, NO_PANIC};
+use self::properties::{
+    AGREEMENT, COMPLETENESS, DELETION, EMPTY_GAPS, LASTING_DELETION, NO_LOSS, NO_PANIC, NO_REUSE,
+};
 use self::recovery::{RECOVERY, Recovery};
 use self::scenario::Scenario;
 use self::state::State;
@@ -142,6 +144,11 @@ impl Model for Cluster {
             }),
             Property::always(DELETION, |_, it| {
                 properties::deleted_records_stay_deleted(it)
+            }),
+            Property::always(NO_REUSE, |_, it| properties::offsets_are_never_reused(it)),
+            Property::always(EMPTY_GAPS, |_, it| properties::gaps_yield_no_record(it)),
+            Property::always(LASTING_DELETION, |_, it| {
+                properties::leader_serves_no_deleted_record(it)
             }),
             Property::always(RECOVERY, |cluster: &Cluster, state| {
                 let (executor, recovery) = &mut *cluster.caches();

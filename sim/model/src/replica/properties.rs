@@ -6,6 +6,9 @@ pub(super) const NO_LOSS: &str = "the leader has every acknowledged record";
 pub(super) const AGREEMENT: &str = "replicas and the tier agree below the high watermark";
 pub(super) const COMPLETENESS: &str = "in-sync and eligible replicas have every committed record";
 pub(super) const DELETION: &str = "in-sync replicas keep deleted records deleted";
+pub(super) const NO_REUSE: &str = "a committed offset never has another record";
+pub(super) const EMPTY_GAPS: &str = "a recorded gap yields no record";
+pub(super) const LASTING_DELETION: &str = "a deletion holds across a loss";
 pub(super) const NO_PANIC: &str = "no broker panics";
 
 pub(super) fn leader_has_acknowledged_records(state: &State) -> bool {
@@ -20,11 +23,7 @@ pub(super) fn replicas_agree(state: &State) -> bool {
     let readable = state.ids().map(|id| state.readable(id));
     readable
         .chain([state.tier, state.history.acknowledged])
-        .all(|records| {
-            records
-                .iter()
-                .all(|(offset, record)| committed[offset] == Some(record))
-        })
+        .all(|records| committed.includes(&records))
 }
 
 pub(super) fn candidates_have_committed_records(state: &State) -> bool {
@@ -40,6 +39,34 @@ pub(super) fn deleted_records_stay_deleted(state: &State) -> bool {
     })
 }
 
+pub(super) fn offsets_are_never_reused(state: &State) -> bool {
+    let committed = state.brokers.iter().map(|it| it.committed_records());
+    committed
+        .chain([state.tier])
+        .all(|records| state.history.ever_committed.includes(&records))
+}
+
+pub(super) fn gaps_yield_no_record(state: &State) -> bool {
+    let gaps = &state.bounds().gaps;
+    let is_in_gap = |(offset, _)| gaps.iter().any(|it| (it.start..it.end).contains(&offset));
+    let readable = state.ids().map(|id| state.readable(id));
+    !readable
+        .chain([state.tier])
+        .any(|records| records.iter().any(is_in_gap))
+}
+
+/// A deposed leader is exempt, because only its lease stops its reads.
+pub(super) fn leader_serves_no_deleted_record(state: &State) -> bool {
+    let epoch = Some(state.partition().leader_epoch);
+    let leader = state
+        .brokers
+        .iter()
+        .find(|it| it.view.role.leading_epoch() == epoch);
+    let start = leader.and_then(|it| it.log.as_ref()?.served_start);
+    start.is_none_or(|start| start >= state.history.ever_deleted_before)
+}
+
+/// Whether the properties hold without which a recovery is pointless.
 pub(super) fn is_safe(state: &State) -> bool {
     !state.has_panicked
         && leader_has_acknowledged_records(state)

@@ -1,7 +1,6 @@
 //! Records, identified by the append that wrote them.
 
 use std::fmt;
-use std::ops::{Index, IndexMut};
 
 use bytes::Bytes;
 use headwater_log::LogView;
@@ -41,33 +40,64 @@ impl RecordId {
     }
 }
 
-/// Records by offset, possibly with gaps.
+/// Records in the order of their offsets, followed by the unused slots. The offsets are narrow
+/// because every state holds several of these.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default)]
-pub(super) struct Records([Option<RecordId>; RECORDS_MAX]);
+pub(super) struct Records([Option<(u16, RecordId)>; RECORDS_MAX]);
 
 impl Records {
     /// Reads the records on the local disk.
     pub(super) fn read(view: &LogView) -> Records {
-        let mut records = Records::default();
-        for offset in (view.local_start().get()..view.end().get()).map(Offset::new) {
-            records[offset] = read_batch(view, offset).as_ref().map(RecordId::of);
+        let (mut records, mut offset) = (Records::default(), view.local_start());
+        while offset < view.end() {
+            let batch = read_batch(view, offset).expect("the offset is below the log end");
+            if !batch.header().is_filler() {
+                records.add(offset, RecordId::of(&batch));
+            }
+            offset = batch.header().end_offset();
         }
         records
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (Offset, RecordId)> {
-        let slots = (0..).zip(&self.0);
-        slots.filter_map(|(offset, record)| Some((Offset::new(offset), (*record)?)))
+        let slots = self.0.iter().flatten();
+        slots.map(|&(offset, record)| (Offset::new(offset.into()), record))
     }
 
     pub(super) fn count(&self) -> usize {
         self.iter().count()
     }
 
-    pub(super) fn retain(&mut self, keep: impl Fn(Offset, RecordId) -> bool) {
-        for (offset, slot) in (0..).zip(&mut self.0) {
-            *slot = slot.filter(|record| keep(Offset::new(offset), *record));
+    pub(super) fn get(&self, offset: Offset) -> Option<RecordId> {
+        let found = self.iter().find(|(it, _)| *it == offset);
+        found.map(|(_, record)| record)
+    }
+
+    /// Whether each of `records` is here too, at the same offset.
+    pub(super) fn includes(&self, records: &Records) -> bool {
+        records
+            .iter()
+            .all(|(offset, record)| self.get(offset) == Some(record))
+    }
+
+    /// Does nothing if the offset has a record already.
+    pub(super) fn add(&mut self, offset: Offset, record: RecordId) {
+        if self.get(offset).is_none() {
+            let position = self.iter().take_while(|(it, _)| *it < offset).count();
+            let count = self.count();
+            let offset = offset.get().try_into().expect("the gaps are short");
+            self.0[count] = Some((offset, record));
+            self.0[position..=count].rotate_right(1);
         }
+    }
+
+    /// Returns the records for which `keep` is true.
+    pub(super) fn filter(&self, keep: impl Fn(Offset, RecordId) -> bool) -> Records {
+        let mut kept = Records::default();
+        for (offset, record) in self.iter().filter(|it| keep(it.0, it.1)) {
+            kept.add(offset, record);
+        }
+        kept
     }
 }
 
@@ -83,20 +113,6 @@ fn read_batch(view: &LogView, offset: Offset) -> Option<Batch> {
     batches(slice.bytes)
         .next()
         .map(|batch| batch.expect("the log is intact"))
-}
-
-impl Index<Offset> for Records {
-    type Output = Option<RecordId>;
-
-    fn index(&self, offset: Offset) -> &Option<RecordId> {
-        &self.0[offset.get() as usize]
-    }
-}
-
-impl IndexMut<Offset> for Records {
-    fn index_mut(&mut self, offset: Offset) -> &mut Option<RecordId> {
-        &mut self.0[offset.get() as usize]
-    }
 }
 
 impl fmt::Debug for Records {

@@ -28,6 +28,9 @@ pub(super) struct Scenario {
     pub(super) defers_syncs: bool,
     /// See [`Executor::allows_loss`].
     pub(super) allows_loss: bool,
+    /// See [`Executor::defers_reservations`]. Leaders then also reserve as little as they can, so
+    /// that they reach their limits.
+    pub(super) defers_reservations: bool,
     /// Leads to the initial state of the search.
     pub(super) setup: Vec<Setup>,
     /// These actions happen in this order, each at any time.
@@ -89,6 +92,7 @@ impl Scenario {
             has_tier: false,
             defers_syncs: false,
             allows_loss: false,
+            defers_reservations: false,
             setup: Vec::new(),
             script: Vec::new(),
             appends_max: 0,
@@ -103,6 +107,7 @@ impl Scenario {
             durability: self.durability,
             has_tier: self.has_tier,
             defers_syncs: self.defers_syncs,
+            reserved_offsets_min: if self.defers_reservations { 0 } else { 16 },
         };
         let is_damage = |action: &Action| matches!(action, Action::Damage(_));
         let may_be_damaged =
@@ -110,6 +115,7 @@ impl Scenario {
         Executor {
             transitions: Transitions::new(settings, may_be_damaged),
             allows_loss: self.allows_loss,
+            defers_reservations: self.defers_reservations,
         }
     }
 

@@ -29,6 +29,9 @@ pub(super) const ALL: &[(&str, Constructor)] = &[
     ("tier", tier),
     ("unclean", unclean),
     ("unclean-tier", unclean_with_tier),
+    ("unclean-conflict", unclean_with_conflict),
+    ("unclean-twice", unclean_twice),
+    ("only-replica", only_replica),
 ];
 
 fn by_size<T>(size: Size, small: T, full: T) -> T {
@@ -53,7 +56,7 @@ fn has_diverged(state: &State, id: u32) -> bool {
     let records = state.broker(id).records();
     records
         .iter()
-        .any(|(offset, record)| committed[offset].is_some_and(|it| it != record))
+        .any(|(offset, record)| committed.get(offset).is_some_and(|it| it != record))
 }
 
 fn is_script_done(state: &State) -> bool {
@@ -62,6 +65,13 @@ fn is_script_done(state: &State) -> bool {
 
 fn has_recorded_loss(state: &State) -> bool {
     state.partition().loss_epoch.0 > 0
+}
+
+/// Whether a record has been acknowledged beyond a gap.
+fn has_continued_after_gap(state: &State) -> bool {
+    let gap_end = state.bounds().gap_end();
+    let mut acknowledged = state.history.acknowledged.iter();
+    gap_end > Offset::ZERO && acknowledged.any(|(offset, _)| offset >= gap_end)
 }
 
 /// The leader is fenced with a record that only it has, and keeps running.
@@ -336,11 +346,14 @@ pub(super) fn tier(size: Size) -> Scenario {
 pub(super) fn unclean(size: Size) -> Scenario {
     Scenario {
         allows_loss: true,
+        defers_reservations: true,
         setup: vec![
             Do(Fence(2)),
             Settle(&[1]),
             Do(Append(1)),
+            Settle(&[1]),
             Do(DeleteRecords(1)),
+            Settle(&[1]),
             Do(Fence(1)),
             Do(Reconcile(2)),
             Do(Unfence(2)),
@@ -357,6 +370,9 @@ pub(super) fn unclean(size: Size) -> Scenario {
             ("the old leader rejoins", |_, it| {
                 has_recorded_loss(it) && it.is_in_sync(1)
             }),
+            ("a record follows the gap", |_, it| {
+                has_continued_after_gap(it)
+            }),
         ],
         ..Scenario::new(2, 1)
     }
@@ -368,12 +384,15 @@ pub(super) fn unclean_with_tier(size: Size) -> Scenario {
     Scenario {
         has_tier: true,
         allows_loss: true,
+        defers_reservations: true,
         setup: vec![
             Do(Append(1)),
+            Settle(&[1]),
             Do(Fence(1)),
             Settle(&[2]),
             Do(Append(2)),
             Do(Append(2)),
+            Settle(&[2]),
             Do(Upload(2)),
             Do(Fence(2)),
             Do(Reconcile(1)),
@@ -386,5 +405,94 @@ pub(super) fn unclean_with_tier(size: Size) -> Scenario {
             it.broker(1).leads() && it.log(1).is_some_and(|log| log.local_start > Offset::ZERO)
         })],
         ..Scenario::new(2, 1)
+    }
+}
+
+/// Broker 1 is elected although broker 2 has committed another record at the offset of broker 1's
+/// uncommitted one. Broker 2 has had to renew its reservation, and keeps running.
+pub(super) fn unclean_with_conflict(size: Size) -> Scenario {
+    Scenario {
+        allows_loss: true,
+        defers_reservations: true,
+        setup: vec![
+            Do(Append(1)),
+            Settle(&[1]),
+            Do(Fence(1)),
+            Settle(&[2]),
+            Do(Append(2)),
+            Do(Append(2)),
+            Do(Append(2)),
+            Settle(&[2]),
+            Do(Fence(2)),
+            Do(Reconcile(1)),
+            Do(Unfence(1)),
+        ],
+        script: vec![ElectUnclean(1)],
+        appends_max: 1,
+        faults_max: by_size(size, 0, 1),
+        faults: transient_faults(),
+        goals: vec![
+            ("the elected leader truncates its record", |_, it| {
+                it.broker(1).leads() && it.broker(1).records().count() == 0
+            }),
+            ("a record follows the gap", |_, it| {
+                has_continued_after_gap(it)
+            }),
+        ],
+        ..Scenario::new(2, 1)
+    }
+}
+
+/// Broker 2 is elected although it lacks a committed record. At any point of its recovery, it is
+/// fenced and the old leader is elected with a second loss.
+pub(super) fn unclean_twice(size: Size) -> Scenario {
+    fn has_old_record(state: &State) -> bool {
+        state.readable(1).get(Offset::ZERO).is_some()
+    }
+    fn has_recovered_twice(state: &State) -> bool {
+        is_script_done(state) && state.bounds().pending_loss.is_none()
+    }
+    Scenario {
+        allows_loss: true,
+        defers_reservations: true,
+        setup: vec![
+            Do(Fence(2)),
+            Settle(&[1]),
+            Do(Append(1)),
+            Settle(&[1]),
+            Do(Fence(1)),
+            Do(Reconcile(2)),
+            Do(Unfence(2)),
+            Do(ElectUnclean(2)),
+        ],
+        script: vec![Fence(2), ElectUnclean(1)],
+        appends_max: by_size(size, 0, 1),
+        goals: vec![
+            ("the record returns", |_, it| {
+                has_recovered_twice(it) && has_old_record(it)
+            }),
+            ("the record stays lost", |_, it| {
+                has_recovered_twice(it) && it.broker(1).records().count() == 0
+            }),
+        ],
+        ..Scenario::new(2, 1)
+    }
+}
+
+/// With `replicated`, the only replica loses power, also while it recovers from an earlier power loss.
+pub(super) fn only_replica(size: Size) -> Scenario {
+    Scenario {
+        durability: Durability::Replicated,
+        defers_syncs: true,
+        allows_loss: true,
+        defers_reservations: true,
+        appends_max: by_size(size, 2, 3),
+        faults_max: by_size(size, 2, 3),
+        faults: vec![Fault::Restart(PowerLoss), Fault::Restart(Kill)],
+        goals: vec![("a record follows a lost one", |_, it| {
+            let history = &it.history;
+            has_continued_after_gap(it) && !history.committed.includes(&history.ever_committed)
+        })],
+        ..Scenario::new(1, 1)
     }
 }

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use headwater_core::ids::Peer;
-use headwater_core::metadata::{Image, LogEnd, ReplicaHealth};
+use headwater_core::metadata::{Image, LogEnd, OffsetBounds, ReplicaHealth};
 use headwater_core::node::{
     FetchResponse, FetchSession, FetchUpdate, LeaderPartition, MoveThrottle, PublishedState,
 };
 use headwater_core::replica::{Fetch, LogMatch, Replica};
+use headwater_log::Epochs;
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::broker::Broker;
@@ -36,7 +37,11 @@ pub(super) struct LogSnapshot {
     pub(super) durable_log_start: Offset,
     pub(super) local_start: Offset,
     pub(super) high_watermark: Offset,
+    pub(super) commit_mark: Offset,
     pub(super) end: LogEnd,
+    pub(super) epochs: Epochs,
+    /// The log start, if this replica leads and serves reads.
+    pub(super) served_start: Option<Offset>,
     pub(super) log_match: LogMatch,
     /// The leader epoch and the end of the segments that a leader may upload.
     pub(super) uploadable: Option<(LeaderEpoch, Offset)>,
@@ -74,9 +79,28 @@ impl Snapshot {
     pub(super) fn records(&self) -> Records {
         self.log.as_ref().map(|log| log.records).unwrap_or_default()
     }
+
+    /// Returns the local records below the high watermark.
+    pub(super) fn committed_records(&self) -> Records {
+        let below = |log: &LogSnapshot| log.records.filter(|it, _| it < log.high_watermark);
+        self.log.as_ref().map(below).unwrap_or_default()
+    }
 }
 
 impl LogSnapshot {
+    /// Returns the end that the replica reports in an election. See `Partition::agreed_end`, which
+    /// needs the open log.
+    pub(super) fn candidate_end(&self, bounds: &OffsetBounds) -> LogEnd {
+        if bounds.epochs.last().is_none() {
+            return self.end;
+        }
+        let committed = self.commit_mark.max(self.local_start);
+        LogEnd {
+            leader_epoch: None,
+            offset: bounds.agreed_end(&self.epochs, self.end.offset, committed),
+        }
+    }
+
     fn of(replica: &Replica) -> LogSnapshot {
         let (log, tier_view) = (replica.log(), replica.tier_view());
         let sealed_end = tier_view.sealed.last().map(|segment| segment.end_offset);
@@ -85,7 +109,10 @@ impl LogSnapshot {
             durable_log_start: log.durable_log_start(),
             local_start: log.local_start(),
             high_watermark: replica.high_watermark(),
+            commit_mark: replica.commit_mark(),
             end: LogEnd::of(log),
+            epochs: log.epochs().clone(),
+            served_start: replica.leader_epoch().map(|_| log.log_start()),
             log_match: replica.log_match(),
             uploadable: tier_view.leader_epoch.zip(sealed_end),
             sealed_epoch: sealed_end.and_then(|end| records::epoch_before(&tier_view.view, end)),

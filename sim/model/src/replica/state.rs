@@ -3,7 +3,7 @@
 use std::fmt;
 
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{Command, Image, Partition};
+use headwater_core::metadata::{Command, Image, OffsetBounds, Partition};
 use headwater_record::Offset;
 
 use super::broker::Event;
@@ -39,6 +39,10 @@ pub(super) struct History {
     pub(super) deletable_before: Offset,
     /// The deletion of the records below this offset has succeeded.
     pub(super) deleted_before: Offset,
+    /// Like `committed`, but a loss withdraws nothing, and brokers count that have not seen a loss.
+    pub(super) ever_committed: Records,
+    /// Like `deleted_before`, but a loss does not lower it.
+    pub(super) ever_deleted_before: Offset,
 }
 
 /// The remaining numbers of actions that are not part of the protocol.
@@ -52,6 +56,11 @@ pub(super) struct Budget {
 impl State {
     pub(super) fn partition(&self) -> &Partition {
         metadata::partition(&self.image)
+    }
+
+    pub(super) fn bounds(&self) -> &OffsetBounds {
+        let bounds = self.partition().bounds.as_deref();
+        bounds.expect("the partition was created at the newest feature level")
     }
 
     pub(super) fn broker(&self, id: u32) -> &Interned<Snapshot> {
@@ -85,18 +94,17 @@ impl State {
         let local = self.broker(id).records();
         records.iter().all(|(offset, record)| {
             offset < self.history.deletable_before
-                || [local[offset], self.tier[offset]].contains(&Some(record))
+                || [local.get(offset), self.tier.get(offset)].contains(&Some(record))
         })
     }
 
-    /// Returns the local records below the broker's high watermark.
+    /// Returns the local records below the broker's high watermark, if it has seen the last loss.
     pub(super) fn readable(&self, id: u32) -> Records {
-        let Some(log) = self.log(id).filter(|_| self.has_seen_loss(id)) else {
-            return Records::default();
-        };
-        let mut records = log.records;
-        records.retain(|offset, _| offset < log.high_watermark);
-        records
+        if self.has_seen_loss(id) {
+            self.broker(id).committed_records()
+        } else {
+            Records::default()
+        }
     }
 
     /// Withdraws the promises for the records that neither the leader nor the tier has.
@@ -107,10 +115,11 @@ impl State {
             .log
             .as_ref()
             .map_or(Offset::ZERO, |log| log.durable_log_start);
-        let survives = |offset, record| [local[offset], tier[offset]].contains(&Some(record));
+        let survives =
+            |offset, record| [local.get(offset), tier.get(offset)].contains(&Some(record));
         let history = &mut self.history;
-        history.acknowledged.retain(survives);
-        history.committed.retain(survives);
+        history.acknowledged = history.acknowledged.filter(survives);
+        history.committed = history.committed.filter(survives);
         history.deleted_before = history.deleted_before.min(log_start);
     }
 }

@@ -2,7 +2,7 @@
 
 use headwater_log::planted::Bug;
 
-use super::properties::{AGREEMENT, COMPLETENESS, DELETION};
+use super::properties::{AGREEMENT, COMPLETENESS, DELETION, LASTING_DELETION, NO_REUSE};
 use super::recovery::RECOVERY;
 use super::scenarios::{self, Constructor};
 use super::search;
@@ -89,5 +89,37 @@ fn an_ignored_truncation_below_the_start_is_found() {
         scenarios::unclean,
         Bug::TruncationBelowStartIgnored,
         RECOVERY,
+    );
+}
+
+#[test]
+fn an_append_beyond_the_limit_is_found() {
+    assert_found(
+        scenarios::unclean_with_conflict,
+        Bug::OffsetLimitIgnored,
+        NO_REUSE,
+    );
+}
+
+#[test]
+fn a_conflicting_log_that_leads_is_found() {
+    assert_found(
+        scenarios::unclean_with_conflict,
+        Bug::ConflictingLogLeads,
+        NO_REUSE,
+    );
+}
+
+#[test]
+fn a_loss_without_a_gap_is_found() {
+    assert_found(scenarios::only_replica, Bug::LossLeavesNoGap, NO_REUSE);
+}
+
+#[test]
+fn an_unrecorded_deletion_is_found() {
+    assert_found(
+        scenarios::unclean,
+        Bug::DeletionUnrecorded,
+        LASTING_DELETION,
     );
 }
