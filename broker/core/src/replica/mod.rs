@@ -208,6 +208,9 @@ impl Replica {
                     let epochs = (epoch, partition_epoch);
                     leader.update_role(local, context, epochs, replicas, successors);
                     if leader.must_truncate(local) {
+                        // This replica may not have learned of the leaders since its last epoch. Its
+                        // waiting appends must not succeed once fillers are committed at their offsets.
+                        leader.fail_pending(&Rejection::NotLeader, outputs);
                         outputs.push(Output::NeedTruncate);
                     }
                     leader.resume_appends(local, context, outputs);

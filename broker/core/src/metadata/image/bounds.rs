@@ -179,18 +179,19 @@ impl OffsetBounds {
     }
 
     /// Replaces the recorded epochs with a leader's. A log that was copied from a tiered one knows
-    /// only the epochs of its local records, so the recorded epochs before those stay.
+    /// only the epochs of its local records, and not where the first of them starts. So the entries
+    /// that were recorded for earlier offsets stay.
     fn record_epochs(&mut self, reported: &Epochs) {
-        let Some(start) = reported.start() else {
+        let Some(&(first_epoch, start)) = reported.entries().first() else {
             return;
         };
         if self.epochs.last() == reported.last() {
             return;
         }
-        let first_epoch = reported.at(start);
         let earlier = self.epochs.entries().iter().copied();
-        let earlier = earlier.take_while(|&(epoch, at)| Some(epoch) < first_epoch && at < start);
-        let entries: Vec<_> = earlier.chain(reported.entries().iter().copied()).collect();
+        let earlier = earlier.take_while(|&(epoch, at)| epoch <= first_epoch && at < start);
+        let mut entries: Vec<_> = earlier.chain(reported.entries().iter().copied()).collect();
+        entries.dedup_by_key(|(epoch, _)| *epoch);
         let merged = Epochs::from_entries(&entries).expect("both parts are in order");
         self.epochs = merged.newest(RECORDED_EPOCHS_MAX);
     }
