@@ -3,6 +3,7 @@
 
 mod age;
 mod append_time;
+mod cluster;
 mod commit_mark;
 mod committed;
 mod compaction;
@@ -13,13 +14,16 @@ mod duplicate;
 mod empty_logs;
 mod fetch;
 mod follower;
+mod gaps;
 mod in_sync;
 mod lag;
 mod leadership;
 mod mirrored;
 mod produce;
 mod readers;
+mod recorded_deletions;
 mod rejection;
+mod reservations;
 mod storage;
 mod support;
 mod tier;

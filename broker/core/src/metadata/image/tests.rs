@@ -1,6 +1,7 @@
 //! Effects and rejections of metadata commands.
 
 mod admin_state;
+mod bounds;
 mod cleanup;
 mod compaction;
 mod defaults;

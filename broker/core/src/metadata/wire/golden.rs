@@ -1,5 +1,6 @@
 //! Commands and images with every field set keep their bytes.
 
+mod bounds;
 mod cleanup;
 mod group_settings;
 mod mirrors;

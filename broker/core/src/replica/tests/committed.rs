@@ -321,16 +321,17 @@ fn rejoin_after_loss(starts_at_snapshot: bool, leader_start: u64) -> (Fetch, Log
 
 #[test]
 fn a_log_that_starts_at_a_lost_snapshot_is_copied_again_before_it_counts() {
-    let (fetch, log_match) = rejoin_after_loss(true, 0);
-    assert_eq!(log_match, LogMatch::MustCopyAgain);
-    assert!(fetch.is_leaving && fetch.stored_end == Offset::ZERO);
+    // The follower cannot tell whether the leader's snapshot at the same offset is the same one.
+    for leader_start in [0, 3] {
+        let (fetch, log_match) = rejoin_after_loss(true, leader_start);
+        assert_eq!(log_match, LogMatch::MustCopyAgain);
+        assert!(fetch.is_leaving && fetch.stored_end == Offset::ZERO);
+    }
 }
 
 #[test]
-fn a_loss_keeps_a_log_with_the_leaders_snapshot_or_with_deleted_records() {
-    for (starts_at_snapshot, leader_start) in [(true, 3), (false, 0)] {
-        let (fetch, log_match) = rejoin_after_loss(starts_at_snapshot, leader_start);
-        assert_eq!(log_match, LogMatch::Confirmed);
-        assert!(!fetch.is_leaving && fetch.stored_end == Offset::new(4));
-    }
+fn a_loss_keeps_a_log_with_deleted_records() {
+    let (fetch, log_match) = rejoin_after_loss(false, 0);
+    assert_eq!(log_match, LogMatch::Confirmed);
+    assert!(!fetch.is_leaving && fetch.stored_end == Offset::new(4));
 }

@@ -7,6 +7,7 @@ use headwater_record::batches;
 use super::follower::{FOLLOWER, catch_up, fetch_response};
 use super::support::at;
 use super::*;
+use crate::limits::COMMIT_MARK_INTERVAL_MS;
 use crate::transaction::TransactionOutcome;
 
 const DELETE_RETENTION_MS: u64 = 60_000;
@@ -343,19 +344,29 @@ fn rejoin(follower: &mut Harness, epoch: u32) -> Fetch {
     follower.run(follow).0.unwrap()
 }
 
+/// Returns the replica that replaces a discarded one, once it has caught up with the leader of epoch 2.
+fn copy_after_loss(leader: &mut Harness) -> Harness {
+    let mut copy = compacted_replica();
+    let fetch = rejoin(&mut copy, 2);
+    catch_up(leader, &mut copy, fetch);
+    assert_eq!(copy.replica.log_match(), LogMatch::Confirmed);
+    copy
+}
+
 #[test]
 fn a_transaction_that_is_open_at_a_loss_is_copied_from_the_leader() {
     let (mut former, mut follower) = aborted_while_away();
     let mut elected = unfinished_copy(&mut former);
     elected.lead(2, &[]);
-    let first = rejoin(&mut follower, 2);
-    let confirmation = fetch_response(&elected, first, 100).unwrap();
-    let next = follower.run(Input::Replicate(confirmation)).0;
-    catch_up(&mut elected, &mut follower, next.unwrap_or(first));
-    assert_eq!((follower.record_offsets(), follower.end()), (vec![0], 2));
-    assert_eq!(follower.replica.log().transactions().open_count(), 0);
-    // The follower must not join the ISR with records that it then truncates.
-    assert!(first.stored_end == at(0) && first.is_leaving);
+    let fetch = rejoin(&mut follower, 2);
+    // The follower must not join the ISR with records that it then discards.
+    assert!(fetch.stored_end == at(0) && fetch.is_leaving);
+    catch_up(&mut elected, &mut follower, fetch);
+    assert_eq!(follower.replica.log_match(), LogMatch::MustCopyAgain);
+
+    let copy = copy_after_loss(&mut elected);
+    assert_eq!((copy.record_offsets(), copy.end()), (vec![0], 2));
+    assert_eq!(copy.replica.log().transactions().open_count(), 0);
 }
 
 #[test]
@@ -517,30 +528,48 @@ fn a_follower_with_a_transaction_in_doubt_fetches_again_when_it_is_removed() {
 }
 
 #[test]
-fn a_leader_that_resigns_after_a_loss_copies_its_open_transaction_again() {
-    let (mut former, mut resigned) = aborted_while_away();
+fn a_leader_does_not_resign_for_a_compacted_log_from_before_a_loss() {
+    let (mut former, mut elected) = aborted_while_away();
     let mut successor = unfinished_copy(&mut former);
-    resigned.lead(2, &[]);
+    elected.lead_with(2, &[], &[FOLLOWER]);
+    let fetch = rejoin(&mut successor, 2);
+    catch_up(&mut elected, &mut successor, fetch);
+    assert_eq!(elected.proposed, None);
+    assert_eq!(successor.replica.log_match(), LogMatch::MustCopyAgain);
+
+    // That log can only lead after another loss, and the open transaction is then copied again.
     successor.lead(3, &[]);
-    let fetch = rejoin(&mut resigned, 3);
-    let confirmation = fetch_response(&successor, fetch, 100).unwrap();
-    resigned.run(Input::Replicate(confirmation));
+    let (fetch, _) = elected.run(Input::Follow {
+        epoch: LeaderEpoch(3),
+        loss_epoch: LeaderEpoch(3),
+        is_leaving: false,
+        is_electable: false,
+    });
+    let fetch = fetch.unwrap();
+    catch_up(&mut successor, &mut elected, fetch);
     assert_eq!(
-        (resigned.replica.log_match(), fetch.stored_end),
+        (elected.replica.log_match(), fetch.stored_end),
         (LogMatch::MustCopyAgain, at(0))
     );
 }
 
 #[test]
-fn a_follower_keeps_its_compacted_records_before_an_open_transaction() {
+fn a_follower_that_has_compacted_is_copied_again_once_after_a_loss() {
     let (mut leader, mut follower) = aborted_while_away();
     follower.compact();
     leader.lead(2, &[]);
     let fetch = rejoin(&mut follower, 2);
-    let confirmation = fetch_response(&leader, fetch, 100).unwrap();
-    follower.run(Input::Replicate(confirmation));
-    assert_ne!(follower.replica.log_match(), LogMatch::MustCopyAgain);
-    assert_eq!((follower.record_offsets(), follower.end()), (vec![0], 1));
+    catch_up(&mut leader, &mut follower, fetch);
+    assert_eq!(follower.replica.log_match(), LogMatch::MustCopyAgain);
+
+    // The copy has no batch from after the loss, so only its commit mark shows that it is current.
+    let mut copy = copy_after_loss(&mut leader);
+    copy.compact();
+    copy.tick_after(COMMIT_MARK_INTERVAL_MS);
+    let mut copy = Harness::open(copy.disk, compacted_config());
+    let fetch = rejoin(&mut copy, 2);
+    catch_up(&mut leader, &mut copy, fetch);
+    assert_eq!(copy.replica.log_match(), LogMatch::Confirmed);
 }
 
 #[test]
@@ -591,4 +620,15 @@ fn local_copies_go_up_to_the_first_dirty_offset_of_the_tier_even_in_the_active_s
         eager_local_deletion: false,
     });
     assert_eq!(leader.record_offsets(), [2]);
+}
+
+#[cfg(feature = "planted")]
+#[test]
+fn each_planted_bug_is_found() {
+    use headwater_log::planted::{self, Bug};
+
+    planted::assert_found(
+        Bug::FollowerIgnoresLoss,
+        a_transaction_that_is_open_at_a_loss_is_copied_from_the_leader,
+    );
 }

@@ -76,11 +76,29 @@ fn a_new_leader_resigns_once_for_an_epoch_without_records() {
     assert_eq!(handovers_until_moved(0), Some(2));
 }
 
-/// This test documents a known bug. An empty log cannot prove that it was copied after a loss of
-/// records, so it is discarded whenever it follows a new epoch from outside the ISR. The replica
-/// then forgets that it has resigned, and resigns again. The fix is for a replica to handle each
-/// loss only once; the result will then be that of the test above.
+/// A replica that discarded its log at each handover would forget that it has resigned, and would
+/// resign again.
 #[test]
-fn after_a_loss_the_leaders_of_an_empty_log_take_turns() {
-    assert_eq!(handovers_until_moved(1), None);
+fn after_a_loss_the_leadership_of_an_empty_log_settles_too() {
+    assert_eq!(handovers_until_moved(1), Some(2));
+}
+
+#[test]
+fn an_empty_log_that_has_applied_a_loss_is_kept_after_a_restart() {
+    let (mut leader, mut follower) = (old_leader(), empty_replica());
+    join_isr(&mut leader, &mut follower, 1, 1);
+    let follow = |loss_epoch| Input::Follow {
+        epoch: LeaderEpoch(2),
+        loss_epoch: LeaderEpoch(loss_epoch),
+        is_leaving: false,
+        is_electable: false,
+    };
+    leader.lead(2, &[]);
+    for (loss_epoch, expected) in [(2, LogMatch::MustCopyAgain), (1, LogMatch::Confirmed)] {
+        let disk = Arc::new(follower.disk.snapshot());
+        let mut restarted = Harness::open(disk, config(Durability::Fsync));
+        let fetch = restarted.run(follow(loss_epoch)).0.unwrap();
+        catch_up(&mut leader, &mut restarted, fetch);
+        assert_eq!(restarted.replica.log_match(), expected);
+    }
 }

@@ -470,7 +470,7 @@ fn records_that_await_their_epoch_are_not_fetched_again() {
 
 #[test]
 fn a_reset_keeps_no_log_start_from_before_a_loss() {
-    for (leader_start, expected) in [(0, LogMatch::MustCopyAgain), (2, LogMatch::Unknown)] {
+    for leader_start in [0, 2] {
         let mut former = leader_with(&[], &[2, 2]);
         former.run(delete_before(2));
         assert_eq!(former.replica.log().log_start(), at(2));
@@ -488,6 +488,6 @@ fn a_reset_keeps_no_log_start_from_before_a_loss() {
             log_start: at(leader_start),
             producers: Default::default(),
         })]);
-        assert_eq!(former.replica.log_match(), expected);
+        assert_eq!(former.replica.log_match(), LogMatch::MustCopyAgain);
     }
 }

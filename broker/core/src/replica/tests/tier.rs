@@ -401,7 +401,10 @@ fn a_leader_that_lost_tiered_records_continues_after_them() {
 fn lead_after_loss(epoch: u32, tier_epoch: u32, record_epoch: Option<u32>) -> Input {
     Input::Lead {
         has_intact_peer: false,
-        offsets: Default::default(),
+        offsets: OffsetRules {
+            loss_epoch: LeaderEpoch(5),
+            ..OffsetRules::default()
+        },
         successors: Some(Vec::new()),
         unclean: Some(crate::replica::UncleanElection {
             loss_epoch: LeaderEpoch(5),

@@ -476,14 +476,16 @@ fn a_late_copy_of_a_lost_marker_does_not_end_the_next_transaction() {
 }
 
 #[test]
-fn a_new_leader_leaves_a_transaction_to_the_tier_if_it_lacks_the_marker() {
+fn a_new_leader_leaves_a_transaction_to_the_tier_after_a_loss_or_if_it_lacks_the_marker() {
     let cases = [
-        (true, true, 0),
-        (true, false, 2),
-        (false, true, 0),
-        (false, false, 2),
+        (5, true, true, 2),
+        (5, true, false, 2),
+        (5, false, true, 2),
+        (5, false, false, 2),
+        (0, false, true, 0),
+        (0, false, false, 2),
     ];
-    for (is_unclean, has_marker, local_start) in cases {
+    for (loss_epoch, is_unclean, has_marker, local_start) in cases {
         let mut harness = leader();
         harness.run(Input::Configure(ReplicaConfig {
             tiering: true,
@@ -493,7 +495,7 @@ fn a_new_leader_leaves_a_transaction_to_the_tier_if_it_lacks_the_marker() {
         if has_marker {
             end(&mut harness, 1, Commit, None);
         }
-        harness.run(support::follow_after_loss(5, 5));
+        harness.run(support::follow_after_loss(5, loss_epoch));
         harness.run(Input::Tiered {
             start: Offset::ZERO,
             end: Offset::new(2),
@@ -502,7 +504,10 @@ fn a_new_leader_leaves_a_transaction_to_the_tier_if_it_lacks_the_marker() {
         });
         harness.run(Input::Lead {
             has_intact_peer: false,
-            offsets: Default::default(),
+            offsets: OffsetRules {
+                loss_epoch: LeaderEpoch(loss_epoch),
+                ..OffsetRules::default()
+            },
             unclean: is_unclean.then_some(UncleanElection {
                 loss_epoch: LeaderEpoch(5),
                 tier_epoch: LeaderEpoch(1),

@@ -37,8 +37,9 @@ fn the_only_replica_leads_again_after_losing_writes() {
     unfence(&mut image, 1);
     assert_eq!(
         partition_state(&image),
-        "led by 1 under 2, in sync [1], eligible []"
+        "led by 1 under 3, in sync [1], eligible []"
     );
+    assert_eq!(image.partition(KEY).unwrap().loss_epoch, LeaderEpoch(1));
 }
 
 #[test]

@@ -430,11 +430,11 @@ fn a_pre_tier_image_rejects_tier_commands_until_its_level_is_raised() {
 fn a_level_is_raised_only_as_far_as_all_brokers_support() {
     let mut image = cluster(2);
     let message =
-        "feature level 14 is above 13, the highest that all brokers support; upgrade them";
-    let raise = Command::RaiseFeatureLevel { level: 14 };
+        "feature level 15 is above 14, the highest that all brokers support; upgrade them";
+    let raise = Command::RaiseFeatureLevel { level: 15 };
     assert_rejected(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
     let mut newer = registration(1, &[1, 2]);
-    newer.feature_level_max = 14;
+    newer.feature_level_max = 15;
     image.apply(&Command::RegisterBroker(newer)).unwrap();
     assert_rejected(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
     let mut empty = Image::default();
