@@ -1,4 +1,4 @@
-//! Runs the replication tasks: followers, ISR proposals and the monitor.
+//! Runs the replication tasks: followers and the monitor.
 
 use std::sync::Arc;
 
@@ -7,7 +7,6 @@ use futures::future::BoxFuture;
 use super::data::OpenData;
 use crate::background::monitor::{self, MonitorParts};
 use crate::config::Settings;
-use crate::metadata::leader_proposals;
 use crate::peer::replication::{Followers, Transfers};
 use crate::peer::{Peers, TrafficClass};
 use crate::runtime::memory::FollowerMemory;
@@ -51,12 +50,10 @@ pub(super) fn run(
             peers.channel_for(image, broker, TrafficClass::Replication)
         }),
     };
-    let (metadata, proposals) = (data.metadata.clone(), data.replication.proposals.clone());
     let followers = followers.start(stopped)?;
     Ok(async move {
         tokio::select! {
             () = followers => {}
-            () = leader_proposals::run(&proposals, &metadata) => {}
             () = monitor => {}
         }
     })

@@ -24,6 +24,7 @@ use crate::background::scrub::{self, ScrubParts};
 use crate::background::{cleanup, retirement, unfence};
 use crate::facade::{Broker, BrokerParts, CLIENT_LISTENER};
 use crate::group::{self, Groups};
+use crate::metadata::leader_proposals;
 use crate::peer::contact::{self, QuorumConnectivity};
 use crate::peer::forward::Forwarding;
 use crate::peer::replication::{Leaders, TransferParts, Transfers};
@@ -62,6 +63,7 @@ impl LogsOpen {
             .clone()
             .map(|peers| Arc::new(Forwarding::new(peers, self.data.image_source())));
         let transfers = self.start_transfers(&memory);
+        self.start_leader_proposals();
         self.start_peer_tasks(&memory, transfers.clone())?;
         let metadata = self.data.metadata.clone();
         let clock = self.data.clock.clone();
@@ -140,6 +142,20 @@ impl LogsOpen {
         let task = transfers.clone().run(base.process.serving_stopped());
         base.process.tasks.push(spawn(task));
         Some(transfers)
+    }
+
+    /// Starts the task that proposes the leaders' ISR changes and reservations. Even a broker without
+    /// peers needs it, and in-flight appends wait for it until the last client has been served.
+    fn start_leader_proposals(&mut self) {
+        let LogsOpen { base, data, .. } = self;
+        let (proposals, metadata) = (data.replication.proposals.clone(), data.metadata.clone());
+        let stopped = base.process.serving_stopped();
+        base.process.tasks.push(spawn(async move {
+            tokio::select! {
+                () = stopped => {}
+                () = leader_proposals::run(&proposals, &metadata) => {}
+            }
+        }));
     }
 
     /// Starts the tasks that communicate with other brokers. Does nothing without an internal
