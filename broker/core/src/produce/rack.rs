@@ -2,7 +2,7 @@
 //! rack-aware producer, it prefers those whose leader is in that rack (KIP-1123, ADR 58).
 
 use crate::ids::BrokerId;
-use crate::metadata::{Image, Topic};
+use crate::metadata::{Image, Partition, Topic};
 
 /// Returns a partition with a leader for records without a key, in the producer's `rack` if possible.
 pub fn keyless_partition(
@@ -15,8 +15,8 @@ pub fn keyless_partition(
         return rack_partition(image, topic, rack, turn);
     }
     let is_online = |index: &usize| {
-        let leader = topic.partitions.get(*index).and_then(|it| it.leader);
-        leader.is_some_and(|id| image.broker(id).is_some_and(|it| !it.fenced))
+        let partition = topic.partitions.get(*index);
+        partition.is_some_and(|it| live_leader_rack(image, it).is_some())
     };
     let count = topic.partitions.len();
     let usual = turn.checked_rem(count as u64)? as usize;
@@ -33,14 +33,19 @@ fn rack_partition(image: &Image, topic: &Topic, rack: &str, turn: u64) -> Option
     let mut local = Vec::new();
     let mut remote = Vec::new();
     for (index, partition) in (0..).zip(&topic.partitions) {
-        let leader = partition.leader.and_then(|id| image.broker(id));
-        match leader.filter(|it| !it.fenced) {
-            Some(leader) if leader.rack == rack => local.push(index),
+        match live_leader_rack(image, partition) {
+            Some(leader_rack) if leader_rack == rack => local.push(index),
             Some(_) => remote.push(index),
             None => {}
         }
     }
     rotate(&local, turn).or_else(|| rotate(&remote, turn))
+}
+
+/// Returns `None` if the partition has no leader, or a fenced one.
+fn live_leader_rack<'a>(image: &'a Image, partition: &Partition) -> Option<&'a str> {
+    let leader = image.broker(partition.leader?)?;
+    (!leader.fenced).then_some(&leader.rack)
 }
 
 /// Returns a broker in `rack` that a client should use instead of `current`. Returns `None` if
