@@ -40,7 +40,8 @@ impl LogCopy {
         }
     }
 
-    /// Below feature level 14, the commit marks are the only evidence of which log was committed.
+    /// Describes a log whose partition has no leader epochs in the metadata, as below feature level
+    /// 14. Such logs are ranked by the last record that each replica knows to be committed.
     pub(crate) fn without_recorded_epochs(view: &LogView, commit_mark: Offset) -> LogCopy {
         let epoch_before =
             |end: Offset| view.epoch_entry_at(Offset::new(end.get().checked_sub(1)?));

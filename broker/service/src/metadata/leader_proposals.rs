@@ -1,4 +1,5 @@
-//! Proposes the ISR changes and the reservations of this broker's leaders.
+//! Sends the requests of this broker's partition leaders to the quorum: ISR changes, and
+//! reservations of offsets for new records.
 
 use futures::future::BoxFuture;
 use headwater_core::metadata::Applied;

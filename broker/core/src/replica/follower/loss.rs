@@ -18,8 +18,11 @@ use crate::replica::local::LocalLog;
 /// eligible, or if it has an epoch from after the loss.
 pub(super) fn is_unapplied(local: &LocalLog, is_electable: bool) -> bool {
     let log = &local.log;
-    local.committed.is_outdated()
-        && !is_electable
+    planted::substitute(
+        Bug::FollowerIgnoresLoss,
+        local.committed.is_outdated(),
+        false,
+    ) && !is_electable
         && log.last_epoch().unwrap_or_default() < local.loss_epoch
         && log.end() > Offset::ZERO
 }
@@ -36,6 +39,5 @@ pub(super) fn may_keep_log(local: &LocalLog, leader: &FetchedRecords) -> bool {
     let starts_at_snapshot = local.config.starts_at_snapshot && log.log_start() > Offset::ZERO;
     // Without an epoch, the log is empty and has got its producer state from an earlier leader.
     let is_reset = log.last_epoch().is_none();
-    let has_derived_state = is_compacted || starts_at_snapshot || is_reset;
-    planted::substitute(Bug::FollowerIgnoresLoss, !has_derived_state, true)
+    !is_compacted && !starts_at_snapshot && !is_reset
 }

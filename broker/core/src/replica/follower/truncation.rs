@@ -63,7 +63,11 @@ pub(super) fn plan(local: &LocalLog, from: Offset) -> Result<Offset, LogMatch> {
             LogMatch::Unknown,
         ))
     } else if from < local.log.referenced_end().min(local.log.end()) {
-        Err(LogMatch::MustCopyAgain)
+        planted::substitute(
+            Bug::FollowerIgnoresLoss,
+            Err(LogMatch::MustCopyAgain),
+            Ok(from),
+        )
     } else {
         Ok(from)
     }
