@@ -16,6 +16,7 @@ pub mod job_history;
 pub mod kubernetes;
 mod load;
 mod postgres;
+mod power_cut;
 mod program;
 pub mod remedy;
 mod require;
@@ -30,6 +31,7 @@ pub use headwater_test_support::{BrokerOptions, Process, Proxy, free_port, repos
 pub use history::{History, read_all};
 pub use load::Load;
 pub use postgres::Postgres;
+pub use power_cut::{NO_BACKGROUND_SYNC, change_boot_id, cut_power, truncate_log};
 pub use program::{
     Program, all_flights, dist_directory, headwater, headwater_with_home, sample_day,
 };

@@ -1,6 +1,6 @@
 //! Faults that lose no data raise no finding that claims a loss.
 
-use headwater_e2e::{Broker, headwater};
+use headwater_e2e::{Broker, change_boot_id, headwater};
 use headwater_wait::observe;
 use serde_json::json;
 
@@ -60,19 +60,6 @@ fn a_damaged_journal_reports_no_loss_once_the_replicas_have_caught_up() {
         brokers[2].log()
     );
     assert_nothing_is_lost(&brokers, 5);
-}
-
-/// Changes the boot id in the identity file of a killed broker, so that its next start assumes a power cut.
-fn change_boot_id(broker: &Broker) {
-    let boot_id = std::fs::read("/proc/sys/kernel/random/boot_id").unwrap();
-    let boot_id = boot_id.trim_ascii();
-    let path = broker.data_dir().join("identity");
-    let mut bytes = std::fs::read(&path).unwrap();
-    let position = bytes.windows(boot_id.len()).position(|it| it == boot_id);
-    bytes[position.unwrap()] ^= 1;
-    let checksum = crc32c::crc32c_append(crc32c::crc32c(&bytes[..16]), &bytes[20..]);
-    bytes[16..20].copy_from_slice(&checksum.to_le_bytes());
-    std::fs::write(path, bytes).unwrap();
 }
 
 #[test]

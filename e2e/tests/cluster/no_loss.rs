@@ -9,6 +9,7 @@ use headwater_wait::observe;
 use serde_json::Value;
 
 use crate::fixture::{WAIT, health, json, run, start, wait_until_live};
+use crate::gaps::read;
 
 /// Produces numbered lines of 1,000 bytes that start with `prefix`.
 pub(crate) fn produce(broker: &Broker, prefix: &str, count: usize, flags: &str) {
@@ -143,7 +144,10 @@ fn a_former_leader_rejoins_after_an_unclean_election_below_its_log_start() {
     brokers[3].restart();
     wait_for_isr(&brokers[0], &[4, 5]);
     run(&brokers[0], "cluster move t 0 --to 4,5 --yes --wait");
-    assert_eq!(consume(&brokers[0]), ["one"; 10]);
+    // The elected replica had missed the deletion, but its ten records do not return.
+    produce(&brokers[0], "new", 5, "");
+    assert_eq!(consume(&brokers[0]), ["new"; 5]);
+    assert_eq!(read(&brokers[0], "consume t --from 310").len(), 5);
 }
 
 #[test]

@@ -5,6 +5,7 @@
 mod classic_member;
 mod compacted;
 mod forwarded;
+mod loss;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -45,6 +46,12 @@ mod long {
     #[ignore = "needs the programs of a release in HEADWATER_RELEASED"]
     async fn no_forwarded_request_fails_during_an_upgrade_or_a_rollback() {
         super::forwarded::upgrade(super::released_programs_dir().join("headwater-broker")).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[ignore = "needs the programs of a release in HEADWATER_RELEASED"]
+    async fn a_partition_loses_records_during_an_upgrade_and_after_it() {
+        super::loss::upgrade(super::released_programs_dir().join("headwater-broker")).await;
     }
 }
 

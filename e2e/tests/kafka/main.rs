@@ -9,6 +9,7 @@ mod delivery;
 mod external;
 mod failover;
 mod fixture;
+mod gap;
 mod jobs;
 mod kafkajs_offsets;
 mod login;
@@ -44,6 +45,7 @@ macro_rules! matrix {
 
             matrix!(@tests login: logs_in_with_each_mechanism);
             matrix!(@tests compacted: reads_a_compacted_tiered_topic);
+            matrix!(@tests gap: reads_across_a_gap);
             matrix!(@tests transactions: $transactions);
 
             mod failover {

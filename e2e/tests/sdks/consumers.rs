@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use headwater_client::{ProducerConfig, ProducerRecord};
+use headwater_client::{Position, ProducerConfig, ProducerRecord, ResetTo};
+use headwater_e2e::{AuthenticatedCluster, NO_BACKGROUND_SYNC, cut_power};
 use headwater_wait::observe;
 
 use crate::driver::{Driver, Events, Sdk};
+use crate::workload::read_log;
 use crate::{Site, WAIT};
 
 /// A group member, which is a running driver process. Its group and its topic are named after the
@@ -160,5 +162,62 @@ async fn a_killed_member_is_replaced_after_a_session_of_ten_seconds() {
     for member in Member::start_all(&site, "each", "") {
         member.wait_for("record later", 1).await;
         member.finish();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs Python, Go and Node.js, after each SDK's `check`"]
+async fn groups_and_readers_cross_a_gap_and_skip_no_later_record() {
+    /// The groups' offsets. The power cut loses the records 10 to 19, so the second is in the gap.
+    const COMMITTED: [u64; 2] = [7, 15];
+    let settings = vec![vec![NO_BACKGROUND_SYNC.to_owned()]; 3];
+    let mut site = Site::on(AuthenticatedCluster::start(settings), None);
+    site.create_topics("--partitions 2 --durability replicated");
+    site.wait_until_in_sync().await;
+    let produce_to_both = async |site: &Site, value: &str| {
+        for partition in 0..2 {
+            produce(site, partition, &vec![value.to_owned(); 10]).await;
+        }
+    };
+    produce_to_both(&site, "kept").await;
+    produce_to_both(&site, "lost").await;
+    let (admin, mut partitions) = (site.client().await.admin(), Vec::new());
+    for name in Sdk::selected().into_iter().map(Sdk::name) {
+        let topic_id = admin.get_topic(&name).await.unwrap().topic_id;
+        for (partition, offset) in (0..).zip(COMMITTED) {
+            let topics = [(name.clone(), vec![partition])];
+            let to = ResetTo::Position(Position::Offset(offset));
+            let reset = admin.reset_offsets(&name, &topics, to, false);
+            reset.await.unwrap();
+            partitions.push((topic_id.clone(), partition));
+        }
+    }
+    cut_power(&mut site.cluster.brokers, &partitions, 10);
+    site.wait_until_in_sync().await;
+
+    // Members and readers reach the gap while no record follows it.
+    let members = Member::start_all(&site, "each", "");
+    let read = |sdk: Sdk, partition: u32, offset: u64| {
+        let arguments = format!("read {} offset {partition} {offset}", sdk.name());
+        Driver::run(sdk, &site, &arguments).records("record")
+    };
+    for member in &members {
+        member.wait_for("record kept", 3).await;
+        assert_eq!(read(member.sdk, 0, 7).len(), 3, "{:?}", member.sdk);
+    }
+    produce_to_both(&site, "new").await;
+    for member in members {
+        let sdk = member.sdk;
+        let mut expected = Vec::from_iter(read_log(&site.client().await, sdk).await.into_keys());
+        expected.retain(|it| it.offset >= COMMITTED[it.partition as usize]);
+        let new_count = expected.iter().filter(|it| it.value == "new").count();
+        assert_eq!((expected.len(), new_count), (23, 20), "{sdk:?}");
+        member.wait_for("record", expected.len()).await;
+        let mut consumed = member.events.records("record");
+        consumed.sort();
+        assert_eq!(consumed, expected, "{sdk:?}");
+        member.finish();
+        let from_offsets = [read(sdk, 0, COMMITTED[0]), read(sdk, 1, COMMITTED[1])];
+        assert_eq!(from_offsets.concat(), expected, "{sdk:?}");
     }
 }

@@ -11,7 +11,7 @@ use crate::{execute, programs};
 /// Commit of the last release.
 const RELEASED_COMMIT: &str = "7ea6e5f8";
 /// The releases with clusters of several brokers, which must upgrade one broker at a time.
-pub(super) const UPGRADED_COMMITS: [&str; 2] = ["cef6a7d", RELEASED_COMMIT];
+pub(super) const UPGRADED_COMMITS: [&str; 3] = ["cef6a7d", RELEASED_COMMIT, "17bcac56"];
 const PROGRAMS_VARIABLE: &str = "HEADWATER_RELEASED";
 const CHECKOUT_VARIABLE: &str = "HEADWATER_E2E_EARLIER";
 

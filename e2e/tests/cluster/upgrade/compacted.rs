@@ -60,7 +60,7 @@ fn an_old_topic_keeps_every_record_until_the_cluster_is_upgraded() {
 
     let plan: Value =
         serde_json::from_str(&broker.run("cluster upgrade --dry-run -o json")).unwrap();
-    assert_eq!(plan["target_level"], 13);
+    assert_eq!(plan["target_level"], 14);
     let kept = &plan["compacted_topics"][0];
     assert_eq!(kept["name"], "default/kept");
     assert!(kept["local_bytes"].as_u64() > Some(8_000), "{plan}");
@@ -80,6 +80,6 @@ fn an_old_topic_keeps_every_record_until_the_cluster_is_upgraded() {
     assert!(
         broker
             .run("cluster upgrade")
-            .contains("already at feature level 13")
+            .contains("already at feature level 14")
     );
 }

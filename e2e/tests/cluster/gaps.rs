@@ -1,0 +1,282 @@
+//! A loss leaves a gap in the offsets. Readers skip no later record, deleted records stay deleted,
+//! and producers continue.
+
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::os::unix::fs::MetadataExt as _;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use headwater_e2e::{
+    Broker, NO_BACKGROUND_SYNC, Process, Tool, cut_power, headwater, require, truncate_log,
+};
+use headwater_wait::observe;
+use serde_json::Value;
+use tempfile::NamedTempFile;
+use uuid::Uuid;
+
+use crate::fixture::{WAIT, json, restart, run, start};
+use crate::kafka;
+use crate::no_loss::{consume, directory, partition, produce, wait_for_isr};
+
+const READ_AS_GROUP: &str = "consume t -g readers --exit";
+
+/// Creates the topic `t`, which broker 3 leads and broker 2 follows.
+pub(crate) fn create_pair(broker: &Broker, min_in_sync: usize) {
+    let flags = format!("--replication-factor 2 --min-in-sync-replicas {min_in_sync}");
+    run(broker, &format!("topic create t --partitions 1 {flags}"));
+    run(broker, "cluster move t 0 --to 3,2 --yes --wait");
+    wait_for_isr(broker, &[2, 3]);
+}
+
+fn stop_follower(brokers: &mut [Broker]) {
+    brokers[1].stop();
+    wait_for_isr(&brokers[0], &[3]);
+}
+
+/// Kills broker 3, and elects the stopped broker 2 in its place.
+fn elect_follower(brokers: &mut [Broker]) {
+    brokers[2].kill();
+    brokers[1].restart();
+    accept_loss(&brokers[0]);
+}
+
+/// Elects broker 2, once it is live and broker 3 is fenced.
+pub(crate) fn accept_loss(broker: &Broker) {
+    WAIT.until_blocking("broker 2 is live, and broker 3 is not", || {
+        observe(json(broker, "cluster brokers"), |list| {
+            list["brokers"][1]["state"] == "live" && list["brokers"][2]["state"] != "live"
+        })
+    });
+    run(
+        broker,
+        "cluster elect-leader t 0 --broker 2 --accept-loss --yes",
+    );
+}
+
+/// Repeats a command until it succeeds, and returns its lines.
+pub(crate) fn read(broker: &Broker, line: &str) -> Vec<String> {
+    let arguments = Vec::from_iter(line.split(' '));
+    let output = WAIT.until_blocking(line, || {
+        let output = headwater(&broker.endpoint(), &arguments);
+        observe(output, |output| output.status.success())
+    });
+    let text = String::from_utf8(output.stdout).unwrap();
+    text.lines().map(str::to_owned).collect()
+}
+
+fn topic_id(broker: &Broker) -> String {
+    let topic = json(broker, "topic describe t");
+    topic["topic"]["topic_id"].as_str().unwrap().to_owned()
+}
+
+/// Adds the records 100 to 199, and lets a group read up to there.
+fn produce_and_read_lost_records(broker: &Broker) {
+    produce(broker, "two", 100, "");
+    assert_eq!(read(broker, READ_AS_GROUP).len(), 200);
+}
+
+/// Adds 150 records after the records 100 to 199 were lost. Both kinds of reader are at offset 200.
+fn assert_readers_get_all_new_records(broker: &Broker) {
+    produce(broker, "new", 150, "");
+    for line in [READ_AS_GROUP, "consume t --from 200"] {
+        let records = read(broker, line);
+        assert_eq!(records.len(), 150, "{line}");
+        assert!(records.iter().all(|it| it.starts_with("new")), "{line}");
+    }
+    assert_eq!(consume(broker), [&["one"; 100][..], &["new"; 150]].concat());
+}
+
+#[test]
+#[ignore = "needs three broker processes, and is slow"]
+fn readers_get_all_new_records_after_an_election_with_loss() {
+    let (mut brokers, _secret) = start(3, &[]);
+    create_pair(&brokers[0], 1);
+    produce(&brokers[0], "one", 100, "");
+    stop_follower(&mut brokers);
+    produce_and_read_lost_records(&brokers[0]);
+    elect_follower(&mut brokers);
+    assert_readers_get_all_new_records(&brokers[0]);
+}
+
+fn readers_get_all_new_records_after_a_power_cut(broker_count: usize) {
+    let (mut brokers, _secret) = start(broker_count, &[NO_BACKGROUND_SYNC]);
+    run(
+        &brokers[0],
+        "topic create t --partitions 1 --durability replicated",
+    );
+    wait_for_isr(&brokers[0], &[1, 2, 3][..broker_count]);
+    produce(&brokers[0], "one", 100, "");
+    produce_and_read_lost_records(&brokers[0]);
+    let partitions = [(topic_id(&brokers[0]), 0)];
+    cut_power(&mut brokers, &partitions, 100);
+    assert_readers_get_all_new_records(&brokers[0]);
+}
+
+#[test]
+fn readers_get_all_new_records_after_a_power_cut_of_the_only_broker() {
+    readers_get_all_new_records_after_a_power_cut(1);
+}
+
+#[test]
+#[ignore = "needs three broker processes, and is slow"]
+fn readers_get_all_new_records_after_a_power_cut_of_three_brokers() {
+    readers_get_all_new_records_after_a_power_cut(3);
+}
+
+/// Whether a sync mark of the topic has this high watermark. `docs/internals/format/marks.md` has the
+/// layout.
+fn has_stored_high_watermark(broker: &Broker, topic: Uuid, offset: u64) -> bool {
+    let files = fs::read_dir(broker.data_dir().join("marks")).unwrap();
+    let mut files = files.map(|file| fs::read(file.unwrap().path()).unwrap());
+    files.any(|bytes| {
+        let mut slots = bytes.chunks_exact(64);
+        slots.any(|slot| slot[8..24] == *topic.as_bytes() && slot[48..56] == offset.to_le_bytes())
+    })
+}
+
+#[test]
+fn readers_get_all_new_records_after_a_volume_drops_unsynced_writes_without_a_reboot() {
+    let (mut brokers, _secret) = start(1, &[NO_BACKGROUND_SYNC]);
+    let broker = &mut brokers[0];
+    run(
+        broker,
+        "topic create t --partitions 1 --durability replicated",
+    );
+    produce(broker, "one", 100, "");
+    // A log gets its first mark when it is synced, which a clean stop does.
+    restart(broker);
+    produce_and_read_lost_records(broker);
+    let (topic, replica) = (topic_id(broker).parse().unwrap(), directory(broker));
+    WAIT.until_blocking("the high watermark is stored", || {
+        has_stored_high_watermark(broker, topic, 200)
+    });
+    broker.kill();
+    truncate_log(&replica, 100);
+    broker.restart();
+    assert_readers_get_all_new_records(broker);
+}
+
+#[test]
+#[ignore = "needs three broker processes, and is slow"]
+fn a_deletion_holds_when_an_eligible_replica_that_has_missed_it_leads() {
+    let (mut brokers, _secret) = start(3, &[]);
+    create_pair(&brokers[0], 2);
+    produce(&brokers[0], "one", 100, "");
+    stop_follower(&mut brokers);
+    run(&brokers[0], "topic delete-records t --before 80 --yes");
+    brokers[2].kill();
+    brokers[1].restart();
+    wait_for_isr(&brokers[0], &[2]);
+    brokers[2].restart();
+    assert_eq!(consume(&brokers[0]).len(), 20);
+
+    // No record was lost, so there is no gap.
+    wait_for_isr(&brokers[0], &[2, 3]);
+    produce(&brokers[0], "new", 1, "");
+    let last = read(&brokers[0], "consume t --from 100 -o template={offset}");
+    assert_eq!(last, ["100"]);
+}
+
+#[test]
+#[ignore = "needs three broker processes, and is slow"]
+fn a_deletion_holds_after_an_election_with_loss() {
+    let (mut brokers, _secret) = start(3, &[]);
+    create_pair(&brokers[0], 1);
+    produce(&brokers[0], "one", 100, "");
+    stop_follower(&mut brokers);
+    produce(&brokers[0], "two", 100, "");
+    run(&brokers[0], "topic delete-records t --before 80 --yes");
+    elect_follower(&mut brokers);
+    assert_eq!(consume(&brokers[0]), ["one"; 20]);
+
+    brokers[2].restart();
+    wait_for_isr(&brokers[0], &[2, 3]);
+    run(&brokers[0], "cluster move t 0 --to 3,2 --yes --wait");
+    assert_eq!(consume(&brokers[0]), ["one"; 20]);
+}
+
+#[test]
+#[ignore = "needs three broker processes and kcat, and is slow"]
+fn an_idempotent_librdkafka_producer_continues_after_its_last_batch_is_lost() {
+    require(&[Tool::Kcat]);
+    let (mut brokers, _secret) = kafka::start(3, &[]);
+    create_pair(&brokers[0], 1);
+    let log = NamedTempFile::new().unwrap();
+    let mut kcat = Command::new("kcat");
+    kcat.args(["-P", "-E", "-v", "-v", "-v", "-t", "t"])
+        .args(["-b", brokers[0].setting("listen.kafka")])
+        .args(["-X", "enable.idempotence=true"])
+        .args(["-X", "reconnect.backoff.max.ms=200"])
+        .stdin(Stdio::piped())
+        .stderr(log.reopen().unwrap());
+    let mut kcat = Process::start(&mut kcat).unwrap();
+    let mut input = kcat.take_stdin().unwrap();
+    // kcat reads its input in blocks of 1,024 bytes, so a shorter line would not be sent yet.
+    let mut send = |prefix: &str| writeln!(input, "{prefix:0<1023}").unwrap();
+    let wait_for_end = |broker: &Broker, end: u64| {
+        WAIT.until_blocking("kcat's record is committed", || {
+            observe(partition(broker), |it| it["high_watermark"] == end)
+        });
+    };
+
+    send("one");
+    wait_for_end(&brokers[0], 1);
+    stop_follower(&mut brokers);
+    send("two");
+    wait_for_end(&brokers[0], 2);
+    elect_follower(&mut brokers);
+    send("new");
+    drop(input);
+
+    let status = kcat.wait(Duration::from_secs(90));
+    let log = fs::read_to_string(&log).unwrap();
+    assert!(status.is_some_and(|it| it.success()), "{status:?}\n{log}");
+    assert_eq!(consume(&brokers[0]), ["one", "new"], "{log}");
+}
+
+#[test]
+#[ignore = "needs three broker processes, and is slow"]
+fn a_replica_that_has_applied_a_loss_keeps_its_log_in_a_restart() {
+    let tier = tempfile::tempdir().unwrap();
+    let url = format!("tier.url=fs://{}", tier.path().display());
+    let settings = [
+        &url,
+        "tier.commit_interval=250ms",
+        "tier.recovery_point=10s",
+    ];
+    let (mut brokers, _secret) = start(3, &settings);
+    create_pair(&brokers[0], 1);
+    produce(&brokers[0], "one", 100, "");
+    stop_follower(&mut brokers);
+    produce(&brokers[0], "two", 100, "");
+    let tier_status = |broker: &Broker| json(broker, "tier status t")["partitions"][0].clone();
+    WAIT.until_blocking("all records are tiered", || {
+        observe(tier_status(&brokers[0]), |it| it["tier_end_offset"] == 200)
+    });
+    // The new leader's log ends below the tier's end, so it is reset to that offset.
+    elect_follower(&mut brokers);
+    assert_eq!(consume(&brokers[0]).len(), 200);
+    // A new replica starts there too, without any record.
+    run(&brokers[0], "cluster move t 0 --to 2,1 --yes");
+    wait_for_isr(&brokers[0], &[1, 2]);
+    brokers[2].restart();
+    WAIT.until_blocking("the move is complete", || {
+        observe(partition(&brokers[0]), |it| {
+            it["replicas"] == Value::from([2, 1])
+        })
+    });
+
+    // While the directory is open, no other one can get its inode.
+    let replica = directory(&brokers[0]);
+    let opened = File::open(&replica).unwrap();
+    brokers[0].stop();
+    wait_for_isr(&brokers[1], &[2]);
+    brokers[0].restart();
+    wait_for_isr(&brokers[1], &[1, 2]);
+    assert_eq!(
+        replica.metadata().unwrap().ino(),
+        opened.metadata().unwrap().ino(),
+        "the log was copied again"
+    );
+}
