@@ -3,8 +3,9 @@
 //! A deleted topic's directory is first renamed to `topics/<uuid>.deleted`, which is fast and
 //! durable, and then unlinked in bounded steps. After a crash, the deletion resumes at the next
 //! startup. The same applies to a replica that was moved to other brokers, under the name
-//! `topics/<uuid>.<partition>.deleted`. An unknown directory is moved to `quarantine/` and never
-//! deleted by the broker: it may be the last copy of a user's data.
+//! `topics/<uuid>.<partition>.deleted`. The caller can [postpone](Trash::keep) the unlinking of such a
+//! directory. An unknown directory is moved to `quarantine/` and never deleted by the broker: it may
+//! be the last copy of a user's data.
 //!
 //! Files are unlinked only after this process has synced the rename, because an earlier process may
 //! have been killed before its own sync. A power loss could otherwise undo the rename, and keep
@@ -48,6 +49,8 @@ pub struct Trash {
     topics: VecDeque<Uuid>,
     /// Replicas whose directory has been renamed. They are deleted before topics.
     replicas: VecDeque<PartitionKey>,
+    /// Replicas whose directory has been renamed, and stays until it is released.
+    kept: Vec<PartitionKey>,
 }
 
 impl Trash {
@@ -64,6 +67,7 @@ impl Trash {
             env,
             topics: VecDeque::new(),
             replicas: VecDeque::new(),
+            kept: Vec::new(),
         };
         let mut quarantined = Vec::new();
         let names = trash
@@ -126,8 +130,18 @@ impl Trash {
             remove_dir(disk, &deleted, &mut { usize::MAX })?;
             self.replicas.retain(|it| *it != key);
         }
-        disk.rename(&dir, &deleted)
-            .map_err(io_error("rename", &dir))?;
+        if self.kept.contains(&key) {
+            // The kept log may have more records than this one, so both stay.
+            let name = unused_name(disk, &deleted, "later")?;
+            disk.rename(&dir, &deleted.join(name))
+                .map_err(io_error("rename", &dir))?;
+            disk.sync_dir(&deleted)
+                .map_err(io_error("sync", &deleted))?;
+            self.kept.retain(|it| *it != key);
+        } else {
+            disk.rename(&dir, &deleted)
+                .map_err(io_error("rename", &dir))?;
+        }
         self.queue_replica(key)?;
         self.remove_topic_dir_if_empty(key.topic)
     }
@@ -147,6 +161,29 @@ impl Trash {
         }
         self.replicas.push_back(key);
         Ok(())
+    }
+
+    /// Makes `step` skip the deleted replicas that `is_needed` selects. This is not stored, so the
+    /// caller repeats it after [`Trash::open`].
+    pub fn keep(&mut self, is_needed: impl Fn(PartitionKey) -> bool) {
+        let (kept, others): (Vec<_>, Vec<_>) =
+            self.replicas.drain(..).partition(|it| is_needed(*it));
+        self.kept.extend(kept);
+        self.replicas = others.into();
+    }
+
+    /// Whether any replica waits for [`Trash::release`].
+    pub fn has_kept(&self) -> bool {
+        !self.kept.is_empty()
+    }
+
+    /// Lets `step` unlink the kept replicas that `is_needed` no longer selects. Returns whether there
+    /// were any.
+    pub fn release(&mut self, is_needed: impl Fn(PartitionKey) -> bool) -> bool {
+        let count = self.replicas.len();
+        let released = self.kept.extract_if(.., |key| !is_needed(*key));
+        self.replicas.extend(released);
+        self.replicas.len() > count
     }
 
     /// Moves a partition's directory to quarantine, and returns its name there. Its log must not be
@@ -255,15 +292,7 @@ impl Trash {
         let disk = &*self.env.disk;
         let quarantine = Path::new(QUARANTINE_DIR);
         create_dir_all_synced(disk, quarantine).map_err(io_error("create", quarantine))?;
-        let mut unique = name.to_owned();
-        let mut number = 1;
-        while disk
-            .exists(&quarantine.join(&unique))
-            .map_err(io_error("stat", quarantine))?
-        {
-            number += 1;
-            unique = format!("{name}.{number}");
-        }
+        let unique = unused_name(disk, quarantine, name)?;
         disk.rename(from, &quarantine.join(&unique))
             .map_err(io_error("rename", from))?;
         // Sync the directory that holds the new name first, so that a crash may leave both names,
@@ -349,6 +378,20 @@ fn deleted_dir(topic: Uuid) -> PathBuf {
 fn deleted_replica_dir(key: PartitionKey) -> PathBuf {
     let PartitionKey { topic, index } = key;
     Path::new(TOPICS_DIR).join(format!("{topic}.{index}{DELETED_SUFFIX}"))
+}
+
+/// Returns `name`, with a number appended if `dir` already has such an entry.
+fn unused_name(disk: &dyn Disk, dir: &Path, name: &str) -> Result<String, LogError> {
+    let mut unique = name.to_owned();
+    let mut number = 1;
+    while disk
+        .exists(&dir.join(&unique))
+        .map_err(io_error("stat", dir))?
+    {
+        number += 1;
+        unique = format!("{name}.{number}");
+    }
+    Ok(unique)
 }
 
 /// Recursively removes a directory, if it exists, and returns whether it is gone. Each removed
@@ -684,6 +727,26 @@ mod tests {
             .map(|(name, _)| name)
             .collect();
         assert_eq!(remaining, [DELETED.to_string(), UNKNOWN.to_string()]);
+    }
+
+    #[test]
+    fn a_kept_replica_outlasts_a_later_deletion_until_it_is_released() {
+        let disk = setup();
+        let (mut trash, _) = Trash::open(env(&disk), |_| TopicDisposition::Keep).unwrap();
+        let is_needed = |it| it == key(KEPT, 1);
+        let count = |index| files_below(&disk, &deleted_replica_dir(key(KEPT, index)));
+        trash.delete_replica(key(KEPT, 0)).unwrap();
+        for expected in 3..6 {
+            trash.delete_replica(key(KEPT, 1)).unwrap();
+            trash.keep(is_needed);
+            assert!(!trash.release(is_needed));
+            finish(&mut trash, 2);
+            assert_eq!([count(0), count(1)], [0, expected]);
+            disk.put(&topic_dir(KEPT).join("1/a.log"), b"again");
+        }
+        assert!(trash.release(|_| false));
+        finish(&mut trash, 2);
+        assert!(!disk.exists(&deleted_replica_dir(key(KEPT, 1))).unwrap());
     }
 
     #[test]

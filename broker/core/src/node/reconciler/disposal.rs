@@ -2,11 +2,13 @@
 //! leader has confirmed the records.
 
 use headwater_log::PartitionKey;
+use headwater_record::LeaderEpoch;
 
 use super::Reconciler;
 use super::host::{Conflict, ReconcileEvent, ReplicaHost};
 use super::scan::ScannedReplicas;
-use crate::metadata::{RepairAction, ReplicaHealth};
+use crate::ids::BrokerId;
+use crate::metadata::{Image, RepairAction, ReplicaHealth};
 use crate::node::PublishedState;
 use crate::replica::{Disposal, LogMatch};
 
@@ -123,15 +125,39 @@ impl Reconciler {
     }
 
     /// Replaces a replica's log with an empty one. Returns whether the old one is gone.
-    fn reopen_empty(&mut self, host: &mut impl ReplicaHost, key: PartitionKey) -> bool {
+    pub(super) fn reopen_empty(&mut self, host: &mut impl ReplicaHost, key: PartitionKey) -> bool {
         self.close(host, vec![key]);
         self.has_trash = true;
         if let Err(error) = self.trash.delete_replica(key) {
             self.mark_offline(host, key, error);
             return false;
         }
+        self.keep_old_logs();
         self.open(host, &[key], false);
         true
+    }
+
+    /// Keeps the discarded logs of replicas that are being copied again after a loss. If the leader
+    /// fails before the copy is complete, they may be the last ones with the partition's records.
+    pub(super) fn keep_old_logs(&mut self) {
+        self.trash
+            .keep(|key| is_copying_after_loss(&self.image, key, self.own_id));
+    }
+
+    /// Deletes the kept logs whose replicas are in sync again. Deletes all of them if the disk is
+    /// nearly full, because the copy could otherwise never complete.
+    pub(super) fn release_old_logs(&mut self) {
+        if !self.trash.has_kept() {
+            return;
+        }
+        let needs_space = self.storage.as_ref().is_some_and(|storage| {
+            storage.is_full() || storage.space().free_bytes < storage.limits().high_bytes
+        });
+        if needs_space {
+            tracing::warn!("the disk is nearly full; deleting the logs that a loss has outdated");
+        }
+        let is_needed = |key| !needs_space && is_copying_after_loss(&self.image, key, self.own_id);
+        self.has_trash |= self.trash.release(is_needed);
     }
 
     fn quarantine_removed(&mut self, host: &mut impl ReplicaHost, key: PartitionKey) {
@@ -151,4 +177,13 @@ impl Reconciler {
             tracing::error!(?key, %error, "cannot delete the files of a removed replica");
         }
     }
+}
+
+/// Whether the partition has had a loss, and `broker` has a replica of it that is not in sync.
+fn is_copying_after_loss(image: &Image, key: PartitionKey, broker: BrokerId) -> bool {
+    image.partition(key).is_some_and(|partition| {
+        partition.loss_epoch > LeaderEpoch::default()
+            && partition.replicas.contains(&broker)
+            && !partition.isr.contains(&broker)
+    })
 }

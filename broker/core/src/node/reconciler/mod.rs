@@ -42,6 +42,8 @@ pub struct Reconciler {
     /// Deleted topics and replicas whose files still exist.
     trash: Trash,
     has_trash: bool,
+    /// Set by [`Reconciler::start`].
+    storage: Option<Arc<Storage>>,
     /// Deleted topics whose directories could not be moved to the trash.
     undeleted_topics: BTreeSet<TopicId>,
     /// Whether the last attempt to remove files has failed. Repeated failures are not logged.
@@ -65,6 +67,7 @@ impl Reconciler {
             leader_count: 0,
             trash,
             has_trash: true,
+            storage: None,
             undeleted_topics: BTreeSet::new(),
             has_trash_failed: false,
             unopened_replicas: BTreeSet::new(),
@@ -94,11 +97,13 @@ impl Reconciler {
     pub fn start(
         &mut self,
         host: &mut impl ReplicaHost,
-        storage: &Storage,
+        storage: &Arc<Storage>,
         image: Arc<Image>,
         was_clean_shutdown: bool,
     ) -> Result<(), LogError> {
+        self.storage = Some(Arc::clone(storage));
         self.apply(host, image, was_clean_shutdown);
+        self.keep_old_logs();
         let mut removed = self.trash.stored_replicas()?;
         removed.retain(|key| {
             let partition = self.image.partition(*key);
@@ -192,6 +197,7 @@ impl Reconciler {
             self.repair(host, &mut replicas);
             self.dispose(host, replicas);
         }
+        self.release_old_logs();
         for topic in std::mem::take(&mut self.undeleted_topics) {
             self.move_to_trash(topic);
         }

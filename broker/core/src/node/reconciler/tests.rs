@@ -1,20 +1,21 @@
 //! The order in which the reconciler passes changes to a replica, and when it passes none.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 
-use headwater_log::sim::SimDisk;
+use headwater_log::sim::{SimDisk, Survival};
 use headwater_log::{
-    FileCache, Journal, JournalLimits, LogEnv, LogError, MarkStore, PartitionKey, RecoveryReport,
-    TopicDisposition, Trash,
+    DiskGuard, FileCache, GuardLimits, Journal, JournalLimits, LogEnv, LogError, MarkStore,
+    PartitionKey, RecoveryReport, TopicDisposition, Trash,
 };
 
 use super::{ReconcileEvent, Reconciler, ReconcilerConfig, ReplicaHost};
 use crate::ids::BrokerId;
 use crate::limits::RESERVED_OFFSETS_MIN;
 use crate::metadata::testing::{cluster, create, peer, topic_id, update};
-use crate::metadata::{Command, DeleteTopic, EffectiveConfig, Image, LogEnd};
-use crate::node::{OpenReplica, PublishedState};
+use crate::metadata::{AlterIsr, Command, DeleteTopic, EffectiveConfig, Image, IsrChange, LogEnd};
+use crate::node::{OpenReplica, PublishedState, Storage};
 use crate::replica::Input;
 use crate::role::Role;
 
@@ -60,16 +61,23 @@ impl ReplicaHost for Vec<Call> {
     fn report(&mut self, _: &Image, _: ReconcileEvent) {}
 }
 
-fn reconciler() -> Reconciler {
-    let disk = Arc::new(SimDisk::new(1));
+fn log_env(disk: &SimDisk) -> LogEnv {
+    let disk = Arc::new(disk.clone());
     let marks = Arc::new(MarkStore::open(disk.clone(), 1).unwrap());
     let (journal, _) = Journal::open(disk.clone(), &marks, 1, JournalLimits::SMALL, 1).unwrap();
-    let env = LogEnv {
+    LogEnv {
         disk,
         marks,
         journal: Arc::new(journal),
         files: Arc::new(FileCache::new(1)),
-    };
+    }
+}
+
+fn reconciler() -> Reconciler {
+    reconciler_on(log_env(&SimDisk::new(1)))
+}
+
+fn reconciler_on(env: LogEnv) -> Reconciler {
     let (trash, _) = Trash::open(env, |_| TopicDisposition::Keep).unwrap();
     let config = ReconcilerConfig {
         producer_memory: headwater_log::ProducerMemory::new(96 << 20),
@@ -173,4 +181,111 @@ fn nothing_is_deleted_while_the_image_has_diverged() {
     diverged.mark_diverged();
     assert_eq!(reconcile(&diverged), (2, 2, 1));
     assert_eq!(reconcile(&image), (0, 0, 2));
+}
+
+const KEY: PartitionKey = PartitionKey {
+    topic: topic_id(1).0,
+    index: 0,
+};
+
+/// Broker 1, whose replica is out of sync after a loss.
+struct OutdatedReplica {
+    disk: SimDisk,
+    image: Image,
+    storage: Arc<Storage>,
+    reconciler: Reconciler,
+}
+
+impl OutdatedReplica {
+    /// Returns the broker after it has discarded its log.
+    fn discarded() -> OutdatedReplica {
+        let mut image = cluster(2);
+        let create = create("orders", 1, 1);
+        image.apply(&Command::CreateTopic(create)).unwrap();
+        image.apply(&Command::FenceBroker(peer(&image, 1))).unwrap();
+        let loss = Command::ElectUncleanLeader {
+            partition: KEY,
+            broker: BrokerId(2),
+        };
+        image.apply(&loss).unwrap();
+        image
+            .apply(&Command::UnfenceBroker(peer(&image, 1)))
+            .unwrap();
+        let disk = SimDisk::new(1);
+        disk.put(
+            Path::new(&format!("topics/{}/0/old.log", KEY.topic)),
+            b"records",
+        );
+        let mut broker = OutdatedReplica::start(disk, image);
+        assert!(broker.reconciler.reopen_empty(&mut Host::default(), KEY));
+        broker
+    }
+
+    fn start(disk: SimDisk, image: Image) -> OutdatedReplica {
+        let env = log_env(&disk);
+        let limits = GuardLimits {
+            reserve_bytes: 1_024,
+            low_bytes: 1_024,
+            high_bytes: 2_048,
+        };
+        let guard = DiskGuard::open(env.disk.clone(), limits).unwrap();
+        let storage = Storage::new(env.clone(), guard, limits);
+        let mut reconciler = reconciler_on(env);
+        let started = reconciler.start(&mut Host::default(), &storage, image.clone().into(), false);
+        started.unwrap();
+        OutdatedReplica {
+            disk,
+            image,
+            storage,
+            reconciler,
+        }
+    }
+
+    /// Runs all due maintenance, and returns whether the discarded log is still there.
+    fn keeps_old_log(&mut self) -> bool {
+        let mut host = Host::default();
+        self.reconciler
+            .reconcile(&mut host, self.image.clone().into());
+        self.reconciler.maintain(&mut host);
+        while self.reconciler.has_trash() {
+            self.reconciler.empty_trash();
+        }
+        let files = self.disk.files();
+        files.iter().any(|(path, _)| path.ends_with("old.log"))
+    }
+}
+
+#[test]
+fn a_discarded_log_stays_across_a_restart_until_its_replica_is_in_sync() {
+    let mut broker = OutdatedReplica::discarded();
+    assert!(broker.keeps_old_log());
+    let mut broker = OutdatedReplica::start(broker.disk.crash(Survival::Nothing), broker.image);
+    assert!(broker.keeps_old_log());
+    let partition = broker.image.partition(KEY).unwrap();
+    let change = IsrChange {
+        partition: KEY,
+        leader_epoch: partition.leader_epoch,
+        partition_epoch: partition.epoch,
+        in_sync_followers: vec![peer(&broker.image, 1)],
+        resign_in_favor_of: None,
+    };
+    let join = AlterIsr {
+        broker: BrokerId(2),
+        changes: vec![change],
+    };
+    broker.image.apply(&join.into()).unwrap();
+    assert!(!broker.keeps_old_log());
+}
+
+#[test]
+fn a_discarded_log_goes_when_the_disk_is_full_or_its_topic_is_deleted() {
+    let mut broker = OutdatedReplica::discarded();
+    broker.storage.mark_full();
+    assert!(!broker.keeps_old_log());
+
+    let mut broker = OutdatedReplica::discarded();
+    let (id, tiered) = (topic_id(1), false);
+    let delete = Command::DeleteTopic(DeleteTopic { id, tiered });
+    broker.image.apply(&delete).unwrap();
+    assert!(!broker.keeps_old_log());
 }
