@@ -170,6 +170,9 @@ pub const PRODUCER_ID_BLOCK_MAX: u32 = 1_000_000;
 /// Number of terms, indexes, revisions and producer ids that a quorum recovery skips, because the
 /// lost majority may have used them.
 pub const RECOVERY_GAP: u64 = 1_000_000_000;
+/// An operator can make a restore or a recovery skip up to this many offsets. The gap of each
+/// partition then takes about 24 segments.
+pub const OFFSET_MARGIN_MAX: u64 = 100 * RECOVERY_GAP;
 /// The recovery gap for leader epochs, which have 31 bits.
 pub const RECOVERY_LEADER_EPOCH_GAP: u32 = 100_000;
 /// The recovery gap for broker ids.

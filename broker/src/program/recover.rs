@@ -11,7 +11,8 @@ use headwater_core::quorum::{Survivor, Voters};
 use headwater_log::{Disk, OsDisk};
 pub use headwater_tier::recovery::LocalCopy;
 use headwater_tier::recovery::{
-    LoweredOffset, OffsetChoice, ProblemReport, QuorumRecovery, UnreadableObject, VanishedTopic,
+    LoweredOffset, OffsetChoice, OffsetMargin, ProblemReport, QuorumRecovery, UnreadableObject,
+    VanishedTopic,
 };
 use headwater_tier::{Tier, bucket};
 use serde::Serialize;
@@ -31,6 +32,9 @@ pub struct PartitionPlan {
     pub local_copy: LocalCopy,
     /// The offset after the last record in the tier.
     pub tier_end_offset: Option<u64>,
+    /// New records get no offset below this one. It is exact unless the local log ends beyond the
+    /// offsets that the metadata knows. `None` if the partition gets no gap.
+    pub next_offset_min: Option<u64>,
 }
 
 /// The effects of a recovery.
@@ -150,9 +154,15 @@ impl Recovery {
             store::redacted(url)
         );
         let tier = Tier::new(store, cluster.0, CACHE);
+        let margin = self.planned.margin;
         self.planned = QuorumRecovery::plan(image, digests, self.own_id, &tier, offsets).await?;
+        self.planned.margin = margin;
         self.is_tier_read = true;
         Ok(())
+    }
+
+    pub fn set_offset_margin(&mut self, margin: OffsetMargin) {
+        self.planned.margin = margin;
     }
 
     /// Computes the effects of the recovery without changing anything.
@@ -162,14 +172,19 @@ impl Recovery {
         let image = &planned.image;
         let others = image.brokers().filter(|broker| broker.id != self.own_id);
         let brokers_given_up: Vec<u32> = others.map(|broker| broker.id.0).collect();
+        // If the image cannot be recovered, `apply` reports that.
+        let recovered = planned.recovered_image().unwrap_or_default();
         let mut partitions = Vec::new();
         for topic in image.all_topics() {
             for (key, partition) in topic.keyed_partitions() {
+                let tier_end = partition.tier.map(|head| head.end).unwrap_or_default();
+                let next = recovered.offset_after_loss(key, tier_end);
                 partitions.push(PartitionPlan {
                     topic: topic.name.to_string(),
                     partition: key.index,
                     local_copy: planned.local_copy(key),
                     tier_end_offset: partition.tier.map(|head| head.end.get()),
+                    next_offset_min: (next > tier_end).then_some(next.get()),
                 });
             }
         }

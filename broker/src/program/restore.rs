@@ -34,8 +34,8 @@ use uuid::Uuid;
 
 pub(crate) use directory::{check_finished, is_unfinished};
 pub use headwater_tier::recovery::{
-    LoweredOffset, OffsetChoice, PartitionReport, ProblemReport, RepeatedRecords, UnreadableObject,
-    VanishedTopic,
+    LoweredOffset, OffsetChoice, OffsetMargin, PartitionReport, ProblemReport, RepeatedRecords,
+    UnreadableObject, VanishedTopic,
 };
 pub(crate) use holding::report_holds;
 pub(crate) use name::name_cluster;
@@ -71,6 +71,7 @@ pub struct RestoreOptions {
     /// Leaves out the records appended after this time, in milliseconds since the Unix epoch.
     pub until_ms: Option<i64>,
     pub offsets: OffsetChoice,
+    pub offset_margin: OffsetMargin,
     /// Whether to read every object and verify its checksums, instead of checking only its
     /// existence and length.
     pub checksums: bool,
@@ -105,6 +106,7 @@ impl RestoreOptions {
             drill: false,
             until_ms: None,
             offsets: OffsetChoice::Consistent,
+            offset_margin: OffsetMargin::default(),
             managed: None,
             checksums: false,
             dry_run: false,
@@ -312,6 +314,7 @@ impl Restore {
             adopt: self.options.adopt,
             drill: self.options.drill,
             until_ms: self.options.until_ms,
+            offset_margin: self.options.offset_margin,
             is_managed: self.options.managed.is_some(),
         }
     }
@@ -341,7 +344,9 @@ impl Restore {
             until_ms: self.options.until_ms,
             on_progress,
         };
-        Ok(RestorePlan::plan(&self.old_tier, options, self.options.offsets).await?)
+        let mut plan = RestorePlan::plan(&self.old_tier, options, self.options.offsets).await?;
+        plan.set_margin(self.options.offset_margin);
+        Ok(plan)
     }
 
     fn report(&self, plan: &RestorePlan, adopted: bool, holds: &[Uuid]) -> RestoreReport {

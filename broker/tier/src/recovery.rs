@@ -6,6 +6,7 @@
 //! recovers at least as much as a restore. Both choose the groups' offsets in the same way.
 
 mod error;
+mod margin;
 mod offsets;
 mod partition;
 mod point_in_time;
@@ -16,6 +17,7 @@ mod scan;
 mod source;
 
 pub use error::RecoveryError;
+pub use margin::OffsetMargin;
 pub use offsets::{OffsetChoice, OffsetPlan};
 pub use partition::{PartitionScan, ScanProgress};
 pub use quorum::{LocalCopy, QuorumRecovery};

@@ -36,6 +36,7 @@ pub(crate) struct Args {
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let failed = |error| Failure::new("cannot recover the quorum").why(format!("{error:#}"));
     let mut recovery = Recovery::open(&args.data_dir).map_err(failed)?;
+    recovery.set_offset_margin(args.offsets.margin());
     if let Some(url) = &args.tier {
         recovery
             .read_tier(url, args.credentials_dir.as_deref(), args.offsets.choice())
@@ -91,16 +92,24 @@ impl Printable for PlanView {
                 it.partition.to_string(),
                 copy.to_owned(),
                 tier,
+                it.next_offset_min
+                    .map_or("-".to_owned(), |next| next.to_string()),
             ]
         };
-        let header = ["topic", "partition", "local copy", "tier end"];
+        let header = [
+            "topic",
+            "partition",
+            "local copy",
+            "tier end",
+            "continues at",
+        ];
         let mut sections = vec![
             key_values(&[
                 ("survivor", plan.broker_id.to_string()),
                 ("given up", self.names().join(", ")),
                 ("metadata", metadata),
             ]),
-            columns(&header, &[1, 3], plan.partitions.iter().map(row)),
+            columns(&header, &[1, 3, 4], plan.partitions.iter().map(row)),
         ];
         let mut notes = effects::omissions(
             &plan.vanished_topics,
@@ -123,10 +132,17 @@ impl Printable for PlanView {
         if plan.rewinds_other_offsets {
             notes.push("offsets that have no backup yet return to the log start, because their output may be lost".to_owned());
         }
-        notes.push(
+        let has_gaps = plan
+            .partitions
+            .iter()
+            .any(|it| it.next_offset_min.is_some());
+        notes.push(if has_gaps {
+            "new records start at CONTINUES AT or later, and readers skip the gap before it"
+                .to_owned()
+        } else {
             "lost offsets are reused, so a committed offset beyond a log's end is lowered to it"
-                .to_owned(),
-        );
+                .to_owned()
+        });
         sections.push(notes.join("\n"));
         sections.extend(effects::sections(&plan.repeats, &plan.settings));
         for (title, commands) in [

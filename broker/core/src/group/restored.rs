@@ -66,8 +66,8 @@ impl RestoredOffsets {
     /// Returns the commits to make before any client connects. `stored` has the groups in the log
     /// on the surviving disk, and `logs` has the range of offsets of each open partition.
     ///
-    /// Each offset is clamped to its log. An offset beyond the log end would skip new records that
-    /// reuse lost offsets. An offset below the log start would make a client apply its reset
+    /// Each offset is clamped to its log. An offset beyond the log end would skip new records. An
+    /// offset below the log start would make a client apply its reset
     /// policy, which often jumps to the end.
     ///
     /// Offsets that a mirror has copied get the lowest serial, so that the mirror's next checkpoint

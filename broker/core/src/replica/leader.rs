@@ -177,6 +177,8 @@ impl Leader {
             let stored_end = self.in_sync.min_stored_end(leader_end);
             let stored_end = planted::substitute(Bug::HighWatermarkAhead, stored_end, leader_end);
             local.commit(stored_end);
+        } else if is_trusted && let Some(end) = self.committable_gap_end(local) {
+            local.commit(self.in_sync.min_stored_end(local.stored_end()).min(end));
         }
     }
 

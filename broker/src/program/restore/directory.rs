@@ -10,7 +10,7 @@ use headwater_core::group::RestoredOffsets;
 use headwater_core::ids::{ClusterId, StorageId};
 use headwater_core::metadata::{Cluster, Identity};
 use headwater_log::{Disk, OsDisk};
-use headwater_tier::recovery::RestorePlan;
+use headwater_tier::recovery::{OffsetMargin, RestorePlan};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
@@ -52,6 +52,8 @@ pub(super) struct UnfinishedRestore {
     pub(super) drill: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) until_ms: Option<i64>,
+    #[serde(default, skip_serializing_if = "OffsetMargin::is_default")]
+    pub(super) offset_margin: OffsetMargin,
     /// Whether the operator has requested it, and will request it again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_managed: bool,
@@ -131,6 +133,7 @@ impl UnfinishedRestore {
     pub(super) fn check_same(&self, url: &str, options: &RestoreOptions) -> anyhow::Result<()> {
         let same = self.from == url
             && self.drill == options.drill
+            && self.offset_margin == options.offset_margin
             && (self.adopt, self.until_ms) == (options.adopt, options.until_ms)
             && options
                 .cluster
@@ -158,8 +161,10 @@ impl UnfinishedRestore {
             .map(|ms| format!(" --until {}", format_timestamp(ms)));
         let dir = dir.display();
         let until = until.unwrap_or_default();
+        let margin = Some(self.offset_margin).filter(|it| !it.is_default());
+        let margin = margin.map_or(String::new(), |it| format!(" --offset-margin {}", it.get()));
         format!(
-            "headwater restore --from '{from}' --data-dir '{dir}' --cluster {cluster}{adopt}{drill}{until}"
+            "headwater restore --from '{from}' --data-dir '{dir}' --cluster {cluster}{adopt}{drill}{until}{margin}"
         )
     }
 }
@@ -279,6 +284,7 @@ mod tests {
             adopt: true,
             drill: false,
             until_ms: None,
+            offset_margin: "5000000000".parse().unwrap(),
             is_managed: false,
         };
         check_finished(dir.path()).unwrap();
@@ -288,7 +294,10 @@ mod tests {
             error.contains("headwater restore --from 's3://b/p'"),
             "{error}"
         );
-        assert!(error.contains("--adopt"), "{error}");
+        assert!(
+            error.contains("--adopt --offset-margin 5000000000"),
+            "{error}"
+        );
         match inspect(dir.path()) {
             Ok(DirectoryState::Unfinished(found)) => assert_eq!(found, unfinished),
             found => panic!("{found:?}"),

@@ -359,6 +359,7 @@ impl Problems {
             partition: key.index,
             log_start_offset: seed.log_start.get(),
             end_offset: seed.end.get(),
+            next_offset: seed.end.get(),
             objects: entries.len() as u64,
             bytes: entries.iter().map(|entry| entry.segment_bytes).sum(),
             newer_than_snapshot,

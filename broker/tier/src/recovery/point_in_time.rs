@@ -128,7 +128,8 @@ async fn scan(
         let slice = tier
             .read(manifest.key, manifest.number, from, end, READ_BYTES)
             .await?;
-        for header in headers(&slice.bytes) {
+        // A filler has no timestamp.
+        for header in headers(&slice.bytes).filter(|it| !it.is_filler()) {
             cut.observe(
                 header.base_offset.max(start),
                 header.max_timestamp_ms,

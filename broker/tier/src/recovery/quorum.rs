@@ -11,6 +11,7 @@ use headwater_log::{Disk, PartitionKey, link_into_quarantine};
 use serde::Serialize;
 
 use super::error::RecoveryError;
+use super::margin::OffsetMargin;
 use super::offsets::{OffsetChoice, OffsetPlan, OffsetPlanner, SurvivingCopies};
 use super::report::{ProblemReport, UnreadableObject, VanishedTopic};
 use super::scan::{BucketScan, ScanOptions};
@@ -49,6 +50,7 @@ pub struct QuorumRecovery {
     /// Whether offsets that only the survivor has, without a backup, are moved back to the log
     /// start.
     pub rewinds_other_offsets: bool,
+    pub margin: OffsetMargin,
     local_copies: BTreeMap<PartitionKey, LocalCopy>,
     /// The partitions with missing or damaged objects. The local log may be the only copy of those
     /// records, so it is saved in the quarantine.
@@ -71,6 +73,7 @@ impl QuorumRecovery {
             problems: Vec::new(),
             offsets: OffsetPlan::default(),
             rewinds_other_offsets: false,
+            margin: OffsetMargin::default(),
             local_copies: copies.collect(),
             damaged_in_tier: Vec::new(),
         }
@@ -134,10 +137,17 @@ impl QuorumRecovery {
             .unwrap_or(LocalCopy::Absent)
     }
 
+    /// Returns the metadata that [`QuorumRecovery::apply`] stores.
+    pub fn recovered_image(&self) -> Result<Image, RecoveryError> {
+        let mut image = self.image.clone().into_recovered(self.own_id)?;
+        image.skip_offsets(self.margin.get());
+        Ok(image)
+    }
+
     /// Replaces the survivor's quorum, and returns the new metadata. If a crash interrupts it, the
     /// recovery must be planned and applied again. Blocking.
     pub fn apply(self, survivor: Survivor, disk: &dyn Disk) -> Result<Image, RecoveryError> {
-        let image = self.image.into_recovered(self.own_id)?;
+        let image = self.recovered_image()?;
         let offsets = RestoredOffsets {
             groups: self.offsets.groups,
             revision: image.revision(),

@@ -10,9 +10,10 @@ pub struct PartitionReport {
     pub partition: u32,
     /// First available offset.
     pub log_start_offset: u64,
-    /// Offset after the last restored record. Later records never reached the tier, and new ones
-    /// start here.
+    /// Offset after the last restored record. Later records never reached the tier.
     pub end_offset: u64,
+    /// Offset of the first new record. The offsets from `end_offset` to here become a gap.
+    pub next_offset: u64,
     /// Number of segments in the tier.
     pub objects: u64,
     /// Bytes of records in those segments.

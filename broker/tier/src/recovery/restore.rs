@@ -5,14 +5,16 @@ use std::sync::Arc;
 
 use futures::{StreamExt as _, stream};
 use headwater_core::group::{Backup, GroupOffsets, LogEnds, PartitionEnd, RestoredOffsets};
-use headwater_core::ids::Revision;
+use headwater_core::ids::{ClusterId, Revision, StorageId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::{Cluster, Command, Image, LocalBackend};
 use headwater_log::{
     Disk, FileCache, Journal, JournalLimits, Log, LogEnv, MarkStore, PartitionKey,
 };
+use uuid::Uuid;
 
 use super::error::{RecoveryError, during};
+use super::margin::OffsetMargin;
 use super::offsets::{OffsetChoice, OffsetPlan, OffsetPlanner, SurvivingCopies};
 use super::scan::{BucketScan, PARTITION_CONCURRENCY, ScanOptions};
 use super::source::SourceMetadata;
@@ -27,6 +29,7 @@ const OPEN_FILES_MAX: usize = 16;
 pub struct RestorePlan {
     pub scan: BucketScan,
     pub offsets: OffsetPlan,
+    margin: OffsetMargin,
     /// Each partition's first manifest under the new cluster's prefix.
     heads: Vec<(PartitionKey, Head)>,
 }
@@ -48,11 +51,35 @@ impl RestorePlan {
             choice,
         };
         let offsets = planner.plan().await?;
-        Ok(RestorePlan {
+        let mut plan = RestorePlan {
             scan,
             offsets,
+            margin: OffsetMargin::default(),
             heads: Vec::new(),
-        })
+        };
+        plan.set_margin(plan.margin);
+        Ok(plan)
+    }
+
+    /// Sets the margin, and the offsets in the partitions' reports at which writing continues.
+    pub fn set_margin(&mut self, margin: OffsetMargin) {
+        self.margin = margin;
+        // The offsets do not depend on the new cluster's ids.
+        let image = self.image(Cluster {
+            id: ClusterId(Uuid::max()),
+            first_storage: StorageId(Uuid::max()),
+        });
+        for scan in &mut self.scan.partition_scans {
+            scan.report.next_offset = image.offset_after_loss(scan.key, scan.seed.end).get();
+        }
+    }
+
+    /// Returns the new cluster's metadata, without its tier heads.
+    fn image(&self, cluster: Cluster) -> Image {
+        let snapshot = self.scan.source.image.clone();
+        let mut image = Image::restored(snapshot, cluster, self.scan.next_producer_id());
+        image.skip_offsets(self.margin.get());
+        image
     }
 
     /// Writes the new cluster's first manifests and offset backups. `on_progress` gets the number of
@@ -139,8 +166,7 @@ impl RestorePlan {
         cluster: Cluster,
         adopt: bool,
     ) -> Result<Image, RecoveryError> {
-        let next_producer = self.scan.next_producer_id();
-        let mut image = Image::restored(self.scan.source.image, cluster, next_producer);
+        let mut image = self.image(cluster);
         for (key, head) in self.heads {
             if !image.set_tier_head(key, head) {
                 return Err(RecoveryError::InvalidHead(key, head));

@@ -41,6 +41,8 @@ pub(crate) struct Fixture {
     pub(crate) head: Option<Head>,
     /// The epoch in which objects and manifests are written.
     pub(crate) leader_epoch: LeaderEpoch,
+    /// Uploads have a filler in place of the batch at this offset.
+    pub(crate) filler: Option<Offset>,
     last_id: u128,
     /// Id for the next simulated broker process that takes ownership of the tier's objects.
     next_process_id: Cell<u128>,
@@ -72,6 +74,7 @@ pub(crate) fn encoded_batches(from: u64, end: u64) -> Bytes {
 
 struct Source {
     end: u64,
+    filler: Option<Offset>,
 }
 
 #[async_trait]
@@ -89,9 +92,15 @@ impl SegmentSource for Source {
     }
 
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError> {
+        let next_offset = from.plus(RECORDS_PER_BATCH);
+        let batch = if self.filler == Some(from) {
+            Batch::filler(from..next_offset, EPOCH, None)
+        } else {
+            batch(from.get())
+        };
         Ok(ReadSlice {
-            bytes: batch(from.get()).bytes().clone(),
-            next_offset: from.plus(RECORDS_PER_BATCH),
+            bytes: batch.bytes().clone(),
+            next_offset,
         })
     }
 }
@@ -108,6 +117,7 @@ impl Fixture {
             store,
             head: None,
             leader_epoch: EPOCH,
+            filler: None,
             last_id: 0,
             next_process_id: Cell::new(1),
         };
@@ -165,8 +175,11 @@ impl Fixture {
             start: at(base),
             upload_id: self.next_id(),
         };
-        let end = base + RECORDS_PER_SEGMENT;
-        block_on(self.tier.upload(&job, &mut Source { end })).unwrap()
+        let mut source = Source {
+            end: base + RECORDS_PER_SEGMENT,
+            filler: self.filler,
+        };
+        block_on(self.tier.upload(&job, &mut source)).unwrap()
     }
 
     /// Writes a manifest and makes it the head.

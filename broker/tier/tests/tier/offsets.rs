@@ -164,6 +164,22 @@ fn a_point_in_time_keeps_the_whole_batch_in_which_compaction_has_stopped() {
 }
 
 #[test]
+fn a_filler_does_not_keep_records_from_after_a_point_in_time() {
+    let mut fixture = Bucket::with_backups(&[]).fixture;
+    fixture.filler = Some(at(25));
+    let uploaded = fixture.upload(20);
+    fixture.commit(vec![uploaded], 0);
+    let options = ScanOptions {
+        until_ms: Some(19),
+        ..ScanOptions::default()
+    };
+    let plan = RestorePlan::plan(&fixture.tier, options, OffsetChoice::Consistent);
+    let scans = block_on(plan).unwrap().scan.partition_scans;
+    let scan = scans.into_iter().find(|scan| scan.key == KEY).unwrap();
+    assert_eq!((scan.seed.end, scan.exceeds_time), (at(20), false));
+}
+
+#[test]
 fn an_earlier_backup_does_not_undo_a_reset() {
     assert_eq!(
         Bucket::with_backups(&[(12, 20), (3, 21)]).restored_offset(),

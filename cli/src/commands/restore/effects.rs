@@ -1,7 +1,8 @@
-//! The option and the report sections that a restore and a quorum recovery share.
+//! The options and the report sections that a restore and a quorum recovery share.
 
 use headwater_broker::program::restore::{
-    GroupsReport, LoweredOffset, OffsetChoice, SettingsReport, UnreadableObject, VanishedTopic,
+    GroupsReport, LoweredOffset, OffsetChoice, OffsetMargin, SettingsReport, UnreadableObject,
+    VanishedTopic,
 };
 
 use crate::output::columns;
@@ -12,9 +13,16 @@ pub(crate) struct OffsetArgs {
     /// Give groups their newest offsets, even if they then skip input whose output is lost
     #[arg(long)]
     newest_offsets: bool,
+    /// Offsets that each partition skips, so that none is used twice [default: 1000000000]
+    #[arg(long, value_name = "COUNT")]
+    offset_margin: Option<OffsetMargin>,
 }
 
 impl OffsetArgs {
+    pub(crate) fn margin(&self) -> OffsetMargin {
+        self.offset_margin.unwrap_or_default()
+    }
+
     pub(crate) fn choice(&self) -> OffsetChoice {
         if self.newest_offsets {
             OffsetChoice::Newest

@@ -92,6 +92,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     options.drill = args.drill;
     options.until_ms = args.until;
     options.offsets = args.offsets.choice();
+    options.offset_margin = args.offsets.margin();
     options.checksums = args.checksums;
     options.dry_run = args.confirm.dry_run;
     let bar = RestoreProgress::new(session.ui);

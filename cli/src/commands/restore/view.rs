@@ -71,6 +71,7 @@ fn partitions(report: &RestoreReport) -> String {
         "partition",
         "log start",
         "end",
+        "continues at",
         "objects",
         "size",
         "problems",
@@ -80,6 +81,7 @@ fn partitions(report: &RestoreReport) -> String {
             format!("{}/{}", topic.topic, partition.partition),
             format_count(partition.log_start_offset),
             format_count(partition.end_offset),
+            format_count(partition.next_offset),
             format_count(partition.objects),
             format_bytes(partition.bytes),
             match partition.problems_total {
@@ -94,7 +96,7 @@ fn partitions(report: &RestoreReport) -> String {
             .iter()
             .map(move |partition| row(topic, partition))
     });
-    columns(&header, &[1, 2, 3, 4, 5], rows)
+    columns(&header, &[1, 2, 3, 4, 5, 6], rows)
 }
 
 fn problems(report: &RestoreReport) -> String {
@@ -190,6 +192,7 @@ mod tests {
             partition,
             log_start_offset: 100,
             end_offset: 12_000,
+            next_offset: 1_001_048_576,
             objects: 20,
             bytes: 5 << 30,
             newer_than_snapshot: false,
@@ -257,9 +260,9 @@ mod tests {
              snapshot      revision 17, written 2026-01-02T03:04:05Z\n\
              old objects   read only: they stay the old cluster's, which deletes none of them\n\
              \n\
-             PARTITION       LOG START      END   OBJECTS      SIZE   PROBLEMS\n\
-             shop/orders/0         100   12,000        20   5.0 GiB\n\
-             shop/orders/1         100   12,000        20   5.0 GiB          1\n\
+             PARTITION       LOG START      END    CONTINUES AT   OBJECTS      SIZE   PROBLEMS\n\
+             shop/orders/0         100   12,000   1,001,048,576        20   5.0 GiB\n\
+             shop/orders/1         100   12,000   1,001,048,576        20   5.0 GiB          1\n\
              \n\
              PARTITION       OFFSETS    PROBLEM   OBJECT        DETAIL\n\
              shop/orders/1   100..700   missing   c/t/1/0-1-u   the object is not there\n\

@@ -1,5 +1,6 @@
 //! Grants offsets to leaders, and turns each loss into a gap.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use headwater_log::planted::{self, Bug};
@@ -13,9 +14,12 @@ use crate::limits::{
     RECORDED_EPOCHS_MAX, RECORDED_GAPS_MAX, RECOVERY_GAP, RESERVATIONS_PER_COMMAND_MAX,
 };
 use crate::metadata::applied::Applied;
-use crate::metadata::bounds::{Gap, OffsetBounds, PendingLoss, Reservation, ReserveOffsets};
+use crate::metadata::bounds::{
+    Gap, OffsetBounds, PendingLoss, Reservation, ReserveOffsets, count_outside,
+};
 use crate::metadata::entities::{Partition, Topic};
 use crate::metadata::feature_level::GAPS_LEVEL;
+use crate::metadata::findings::{EventKind, FindingKey};
 use crate::metadata::rejected::Rejected;
 
 impl Image {
@@ -55,6 +59,7 @@ impl Image {
         let leaves_gaps = topic.is_some_and(|topic| self.leaves_gaps(topic));
         let before = self.partition(key).and_then(|it| it.bounds.as_deref());
         let mut bounds = before.cloned().unwrap_or_default();
+        let is_loss_pending = bounds.pending_loss.is_some();
         if let Some(loss) = bounds.pending_loss.take() {
             if planted::substitute(Bug::LossLeavesNoGap, leaves_gaps, false) {
                 bounds.add_gap(reservation, loss);
@@ -69,9 +74,25 @@ impl Image {
         if before == Some(&bounds) {
             return false;
         }
+        if is_loss_pending {
+            self.record_loss(reservation, leaves_gaps.then(|| bounds.gap_end()));
+        }
         let partition = self.partition_mut(key).expect("the caller has found it");
         partition.bounds = Some(Arc::new(bounds));
         true
+    }
+
+    /// Records the finding for a loss. `gap_end` is `None` if the topic leaves no gaps.
+    fn record_loss(&mut self, reservation: &Reservation, gap_end: Option<Offset>) {
+        // Without a new gap, the leader's log has every offset that was ever granted.
+        if gap_end.is_some_and(|end| end <= reservation.end) {
+            return;
+        }
+        let key = FindingKey {
+            partition: reservation.partition,
+            kind: EventKind::Loss,
+        };
+        self.record_event(key, reservation.end, gap_end, reservation.time_ms);
     }
 
     /// Whether a loss leaves a gap in this topic. Two kinds of topics use the lost offsets again. A
@@ -80,6 +101,31 @@ impl Image {
         self.feature_level >= GAPS_LEVEL
             && topic.unpromoted_link().is_none()
             && self.groups_topic() != Some(topic.id)
+    }
+
+    /// See [`Partition::gaps`]. An unknown partition has none.
+    pub fn gaps(&self, key: PartitionKey) -> Vec<Range<Offset>> {
+        self.partition(key)
+            .into_iter()
+            .flat_map(Partition::gaps)
+            .collect()
+    }
+
+    /// See [`Partition::count_outside_gaps`]. An unknown partition has no gaps.
+    pub fn count_outside_gaps(&self, key: PartitionKey, offsets: Range<Offset>) -> u64 {
+        count_outside(
+            offsets,
+            self.partition(key).into_iter().flat_map(Partition::gaps),
+        )
+    }
+
+    /// Returns the offset at which writing continues after a pending loss, if the log ends at `end`.
+    pub fn offset_after_loss(&self, key: PartitionKey, end: Offset) -> Offset {
+        let topic = self.topic_by_id(TopicId(key.topic));
+        let bounds = self.partition(key).and_then(|it| it.bounds.as_deref());
+        let bounds = bounds.filter(|_| topic.is_some_and(|topic| self.leaves_gaps(topic)));
+        let gap_end = bounds.and_then(|it| Some(it.limit.max(end).plus(it.pending_loss?.margin)));
+        gap_end.unwrap_or(end)
     }
 
     fn replace_incomplete_leader(&mut self, key: PartitionKey) {
@@ -145,6 +191,25 @@ impl Image {
 }
 
 impl Partition {
+    /// Raises the limit by the margin of a pending loss. A restore or a recovery starts from an old
+    /// image, so a leader may have recorded that gap since, and written beyond it.
+    pub(super) fn assume_pending_gap(&mut self) {
+        if let Some(bounds) = self.bounds.as_mut().map(Arc::make_mut)
+            && let Some(loss) = &mut bounds.pending_loss
+        {
+            bounds.limit = bounds.limit.plus(std::mem::take(&mut loss.margin));
+        }
+    }
+
+    /// Raises the limit to that of the same partition in another image, with its pending gap.
+    pub(super) fn catch_up_limit(&mut self, other: &Partition) {
+        if let Some(other) = &other.bounds {
+            let bounds = Arc::make_mut(self.bounds.get_or_insert_default());
+            let margin = other.pending_loss.unwrap_or_default().margin;
+            bounds.limit = bounds.limit.max(other.limit.plus(margin));
+        }
+    }
+
     /// Makes the next leader record a gap before it serves.
     fn await_gap(&mut self, margin: u64) {
         let bounds = Arc::make_mut(self.bounds.get_or_insert_default());

@@ -44,6 +44,7 @@ impl Image {
         for (key, newer) in other.all_partitions() {
             if let Some(partition) = self.partition_mut(key) {
                 partition.leader_epoch = partition.leader_epoch.max(newer.leader_epoch);
+                partition.catch_up_limit(newer);
                 if partition.tier.map(|head| head.number) < newer.tier.map(|head| head.number) {
                     partition.tier = newer.tier;
                 }
@@ -87,6 +88,7 @@ impl Image {
                 partition.leader_epoch.0 += RECOVERY_LEADER_EPOCH_GAP;
                 partition.epoch += 1;
                 partition.elect_unclean(survivor);
+                partition.assume_pending_gap();
             }
         }
         let surviving = self

@@ -40,6 +40,7 @@ impl Image {
             adopted: false,
         });
         let revision = snapshot.next_revision();
+        let groups_topic = snapshot.groups_topic();
         // Like an upgrade, a restore alone must not start compaction. A topic that is newer than the
         // snapshot can show that the old cluster had reached the level.
         let keeps_waiting = snapshot.topics_awaiting_compaction().next().is_some()
@@ -71,8 +72,12 @@ impl Image {
             security: snapshot.security,
             group_settings: snapshot.group_settings,
             mirrors: snapshot.mirrors,
+            findings: snapshot.findings,
             ..Image::default()
         };
+        if let Some(id) = groups_topic {
+            image.remove_findings_of(id);
+        }
         for topic in image.all_topics_mut() {
             clear_replicas(Arc::make_mut(topic));
         }
@@ -99,6 +104,7 @@ impl Image {
     /// This bypasses the metadata log, so use it only while building an image, before a metadata
     /// backend owns the image.
     pub fn import_topic(&mut self, topic: &Topic) -> Option<TopicId> {
+        let findings = self.recorded_findings(Some(topic.id));
         self.remove_topic(topic.id);
         let same_name = self.topic(&topic.name).map(|same_name| same_name.id);
         if let Some(same_name) = same_name {
@@ -121,6 +127,9 @@ impl Image {
         self.deleted_topics.remove(&topic.id);
         self.topic_names.insert(topic.id, topic.name.clone());
         self.topics.insert(topic.name.clone(), Arc::new(topic));
+        for finding in findings {
+            self.findings.insert(finding.key, finding);
+        }
         self.update_derived(&before);
         same_name
     }
@@ -136,6 +145,7 @@ impl Image {
         let before = self.clone();
         if let Some(name) = self.topic_names.remove(&id) {
             self.topics.remove(&name);
+            self.remove_findings_of(id);
             self.update_derived(&before);
         }
     }
@@ -174,6 +184,7 @@ impl Image {
 fn clear_replicas(topic: &mut Topic) {
     topic.default_min_in_sync_is_two = false;
     for partition in topic.partitions.iter_mut() {
+        partition.assume_pending_gap();
         let Partition {
             replicas,
             moving_to,

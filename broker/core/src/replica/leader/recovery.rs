@@ -44,6 +44,16 @@ impl Leader {
             && local.log.log_start() >= self.reservations.deleted_end()
     }
 
+    /// Returns the end of the last gap, if its fillers may be committed below the minimum ISR size.
+    /// Otherwise the only replica after a restore would serve no reads. That needs every record before
+    /// the gap to be committed, and no other replica that may lead without the fillers.
+    pub(super) fn committable_gap_end(&self, local: &LocalLog) -> Option<Offset> {
+        let gap = self.reservations.bounds()?.gaps.last()?;
+        let is_only_complete = self.successors.as_ref().is_some_and(Vec::is_empty);
+        (is_only_complete && (gap.start..gap.end).contains(&local.high_watermark))
+            .then_some(gap.end)
+    }
+
     /// Returns the end of the records that cannot conflict with committed ones.
     pub(super) fn agreed_end(&self, local: &LocalLog) -> Offset {
         let log = &local.log;

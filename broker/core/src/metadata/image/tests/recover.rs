@@ -1,5 +1,7 @@
 //! The image after a quorum recovery from one surviving broker.
 
+use headwater_record::Offset;
+
 use super::elections::{KEY, fence, partition_state, three_brokers};
 use super::*;
 use crate::limits::{RECOVERY_BROKER_ID_GAP, RECOVERY_GAP, RECOVERY_LEADER_EPOCH_GAP};
@@ -45,4 +47,20 @@ fn counters_skip_the_values_that_the_lost_majority_may_have_used() {
     assert_eq!(image.next_producer_id().0, 1 + RECOVERY_GAP as i64);
     assert_eq!(image.next_broker_id().0, 4 + RECOVERY_BROKER_ID_GAP);
     assert_eq!(image.first_leader_epoch.0, RECOVERY_LEADER_EPOCH_GAP);
+}
+
+#[test]
+fn a_second_disaster_continues_beyond_the_gap_of_the_first() {
+    let next = |image: &Image| image.offset_after_loss(KEY, Offset::ZERO).get();
+    let (_, first) = recovery();
+    assert_eq!(next(&first), RECOVERY_GAP);
+    let restored = Image::restored(first.clone(), first.cluster().unwrap(), ProducerId(0));
+    let recovered = first.into_recovered(BrokerId(2)).unwrap();
+    assert_eq!([&restored, &recovered].map(next), [2 * RECOVERY_GAP; 2]);
+
+    // A survivor learns a higher limit from the bucket's snapshot.
+    let mut survivor = three_brokers();
+    survivor.catch_up(&recovered);
+    let survivor = survivor.into_recovered(BrokerId(2)).unwrap();
+    assert_eq!(next(&survivor), 3 * RECOVERY_GAP);
 }
