@@ -1,6 +1,8 @@
 //! The admin client: topics, cluster information and tiered storage.
 
 mod extended_topic;
+mod findings;
+mod gaps;
 mod groups;
 mod mirrors;
 mod operations;
@@ -19,6 +21,8 @@ use tokio::time::{sleep, timeout};
 use tonic::{Response, Status};
 
 pub use extended_topic::{ExtendedTopic, ExtendedTopicConfig, ReplicationTransport};
+pub use findings::{RecordedFinding, RecordedFindings};
+pub use gaps::TopicGaps;
 pub use groups::ResetTo;
 pub use mirrors::{
     Mirror, MirrorConfig, MirrorState, MirrorVerification, MirroredPartition, MirroredTopic,

@@ -176,9 +176,9 @@ mod wire;
 pub use admin::{
     Admin, BrokerSettings, ClaimMapping, EffectiveSetting, ExtendedTopic, ExtendedTopicConfig,
     Mirror, MirrorConfig, MirrorState, MirrorVerification, MirroredPartition, MirroredTopic,
-    PromoteOptions, Promotion, Queue, QueuePartition, QueueSettings, Redrive, RedriveOptions,
-    ReplicationTransport, ResetTo, ResumedCleanup, RetentionPreview, SecurityOptions,
-    TopicReadOnly,
+    PromoteOptions, Promotion, Queue, QueuePartition, QueueSettings, RecordedFinding,
+    RecordedFindings, Redrive, RedriveOptions, ReplicationTransport, ResetTo, ResumedCleanup,
+    RetentionPreview, SecurityOptions, TopicGaps, TopicReadOnly,
 };
 pub use client::Client;
 pub use config::{

@@ -48,10 +48,12 @@ impl TopicService for Service {
         let topic = self
             .broker
             .get_topic(&principal, &request.into_inner().name)?;
+        let gaps = gaps_to_wire(&topic);
         let (topic, extended_config) = to_response(&self.broker, &principal, &topic);
         Ok(Response::new(v1::GetTopicResponse {
             topic,
             extended_config,
+            gaps,
         }))
     }
 
@@ -454,6 +456,17 @@ fn to_wire(broker: &Broker, principal: &Principal, topic: &Topic) -> v1::Topic {
         revision: topic.revision.0 as i64,
         create_time_ms: topic.create_time_ms,
     }
+}
+
+fn gaps_to_wire(topic: &Topic) -> Vec<v1::Gap> {
+    let gaps = topic.keyed_partitions().flat_map(|(key, partition)| {
+        partition.gaps().map(move |gap| v1::Gap {
+            partition: key.index as i32,
+            start_offset: gap.start.to_i64(),
+            end_offset: gap.end.to_i64(),
+        })
+    });
+    gaps.collect()
 }
 
 fn config_to_wire(config: &TopicConfig) -> v1::TopicConfig {

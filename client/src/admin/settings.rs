@@ -85,10 +85,11 @@ impl Admin {
         });
         let mut service = self.transport().topic_service();
         let response = self.unwrap_response(service.preview_retention(request).await)?;
+        let gaps = self.topic_gaps(topic).await?;
         let mut preview = RetentionPreview::default();
         for partition in response.partitions {
             let start = partition.log_start_offset;
-            let count = |end: i64| end.max(start).abs_diff(start);
+            let count = |end| gaps.count_outside(partition.partition, start..end);
             preview.partitions += 1;
             preview.records += count(partition.high_watermark);
             preview.deleted_records += count(partition.retained_start_offset);

@@ -2188,7 +2188,7 @@ pub struct TransactionDescription {
 pub struct TransactionError {
     #[prost(
         oneof = "transaction_error::Kind",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12"
     )]
     pub kind: ::core::option::Option<transaction_error::Kind>,
 }
@@ -2231,6 +2231,9 @@ pub mod transaction_error {
         InvalidTimeout(InvalidTimeout),
         #[prost(message, tag = "11")]
         CoordinatorFull(CoordinatorFull),
+        /// A participant has lost records, so the commit became an abort. From feature level 14.
+        #[prost(message, tag = "12")]
+        RecordsLost(super::Empty),
     }
 }
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -2624,6 +2627,9 @@ pub struct QueueAlign {
     pub end: u64,
     #[prost(message, repeated, tag = "6")]
     pub epochs: ::prost::alloc::vec::Vec<EpochStart>,
+    /// The gaps that losses have left. Level 14.
+    #[prost(message, repeated, tag = "7")]
+    pub gaps: ::prost::alloc::vec::Vec<QueueOffsets>,
 }
 /// One of the last epochs of a leader's log. A list has the oldest first.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -881,6 +881,66 @@ pub struct ResumeCleanupResponse {
     #[prost(bool, tag = "1")]
     pub was_paused: bool,
 }
+/// Request for `ClearFindings`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClearFindingsRequest {
+    /// Selects the findings whose last event was recorded at or before this metadata revision, so that
+    /// no unseen event is cleared. Take it from a response with `validate_only`, or from a finding's
+    /// remedy. It is required, except with `validate_only`, where 0 selects all.
+    #[prost(int64, tag = "1")]
+    pub revision: i64,
+    /// Selects only the findings of this topic. Empty for all topics.
+    #[prost(string, tag = "2")]
+    pub topic: ::prost::alloc::string::String,
+    /// Lists the selected findings, and changes nothing.
+    #[prost(bool, tag = "3")]
+    pub validate_only: bool,
+}
+/// Response for `ClearFindings`.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ClearFindingsResponse {
+    /// The selected findings, newest first. At most 10,000 are listed, so one topic always fits.
+    #[prost(message, repeated, tag = "1")]
+    pub findings: ::prost::alloc::vec::Vec<RecordedFinding>,
+    /// The number of selected findings, including those that are not listed.
+    #[prost(int64, tag = "2")]
+    pub selected_count: i64,
+    /// The revision of the last event among the selected findings, or 0 if there are none.
+    #[prost(int64, tag = "3")]
+    pub revision: i64,
+    /// The number of findings that stay because they have an event after the request's `revision`.
+    #[prost(int64, tag = "4")]
+    pub newer_count: i64,
+}
+/// The events with one reason in one partition, since the finding was last cleared.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RecordedFinding {
+    /// As in `Finding`.
+    #[prost(string, tag = "1")]
+    pub reason: ::prost::alloc::string::String,
+    /// The topic's name, as `namespace/name`.
+    #[prost(string, tag = "2")]
+    pub topic: ::prost::alloc::string::String,
+    /// The partition's index.
+    #[prost(int32, tag = "3")]
+    pub partition: i32,
+    /// The lowest offset that an event has affected.
+    #[prost(int64, tag = "4")]
+    pub start_offset: i64,
+    /// The offset after the highest affected one. Unset if it is unknown. Offsets between two events
+    /// may be unaffected.
+    #[prost(int64, optional, tag = "5")]
+    pub end_offset: ::core::option::Option<i64>,
+    /// The number of events.
+    #[prost(int64, tag = "6")]
+    pub event_count: i64,
+    /// The time at which the first event was recorded, in Unix milliseconds.
+    #[prost(int64, tag = "7")]
+    pub first_time_ms: i64,
+    /// The time at which the last event was recorded, in Unix milliseconds.
+    #[prost(int64, tag = "8")]
+    pub last_time_ms: i64,
+}
 /// Request for `UpgradeCluster`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UpgradeClusterRequest {
@@ -1409,6 +1469,18 @@ pub mod cluster_service_client {
             let path = "/headwater.v1.ClusterService/ResumeCleanup";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
+        /// Lists or clears the findings about past events, such as a loss of records. From feature level 14
+        /// they are stored in the metadata, and stay until they are cleared or their topic is deleted.
+        pub async fn clear_findings(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ClearFindingsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ClearFindingsResponse>,
+            tonic::Status,
+        > {
+            let path = "/headwater.v1.ClusterService/ClearFindings";
+            crate::unary::call(&mut self.inner, path, request.into_request()).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1607,6 +1679,17 @@ pub mod cluster_service_server {
             tonic::Status,
         > {
             Err(tonic::Status::unimplemented("ResumeCleanup"))
+        }
+        /// Lists or clears the findings about past events, such as a loss of records. From feature level 14
+        /// they are stored in the metadata, and stay until they are cleared or their topic is deleted.
+        async fn clear_findings(
+            &self,
+            request: tonic::Request<super::ClearFindingsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ClearFindingsResponse>,
+            tonic::Status,
+        > {
+            Err(tonic::Status::unimplemented("ClearFindings"))
         }
     }
     /// Describes the cluster, and manages its brokers, replica placement and partition leadership.
@@ -1911,6 +1994,17 @@ pub mod cluster_service_server {
                         <T as ClusterService>::resume_cleanup(inner, request)
                     })
                 }
+                "/headwater.v1.ClusterService/ClearFindings" => {
+                    let config = crate::unary::ServerConfig {
+                        accepted_encodings: self.accept_compression_encodings,
+                        sent_encodings: self.send_compression_encodings,
+                        request_bytes_max: self.max_decoding_message_size,
+                        response_bytes_max: self.max_encoding_message_size,
+                    };
+                    crate::unary::serve(self.inner.clone(), config, req, |inner, request| {
+                        <T as ClusterService>::clear_findings(inner, request)
+                    })
+                }
                 _ => {
                     Box::pin(async move {
                         let mut response = http::Response::new(
@@ -2071,8 +2165,8 @@ pub struct GroupPartition {
     #[prost(int64, tag = "6")]
     pub high_watermark: i64,
     /// The number of offsets from the committed offset to the last record, including those that
-    /// compaction has removed. 0 if no record is unread. Unset if unknown, which does not mean 0: the
-    /// partition has records but no committed offset, or `error` is set.
+    /// compaction has removed, but not the gap after a loss. 0 if no record is unread. Unset if unknown,
+    /// which does not mean 0: the partition has records but no committed offset, or `error` is set.
     #[prost(int64, optional, tag = "7")]
     pub lag: ::core::option::Option<i64>,
     /// The time since the next unread record was appended, in milliseconds. 0 if there is no such
@@ -8360,7 +8454,7 @@ pub struct GetTopicRequest {
     pub name: ::prost::alloc::string::String,
 }
 /// Response for `GetTopic`.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetTopicResponse {
     /// The requested topic.
     #[prost(message, optional, tag = "1")]
@@ -8368,6 +8462,23 @@ pub struct GetTopicResponse {
     /// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
     #[prost(message, optional, tag = "2")]
     pub extended_config: ::core::option::Option<ExtendedTopicConfig>,
+    /// The last gaps of each partition, ordered by partition and offset. Subtract them when you count
+    /// records from offsets.
+    #[prost(message, repeated, tag = "3")]
+    pub gaps: ::prost::alloc::vec::Vec<Gap>,
+}
+/// A range of offsets without records, which a loss or a restore has left. Readers skip it.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Gap {
+    /// The partition index.
+    #[prost(int32, tag = "1")]
+    pub partition: i32,
+    /// The first offset of the gap.
+    #[prost(int64, tag = "2")]
+    pub start_offset: i64,
+    /// The offset after the gap, at which writing has continued.
+    #[prost(int64, tag = "3")]
+    pub end_offset: i64,
 }
 /// Request for `ListTopics`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -9294,7 +9405,7 @@ pub struct EndTransactionRequest {
 /// The final outcome.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct EndTransactionResponse {
-    /// Aborted even after a request to commit, if the timeout or an administrator came first.
+    /// Aborted even after a request to commit, if the timeout, an administrator or a loss of records came first.
     #[prost(enumeration = "TransactionOutcome", tag = "1")]
     pub outcome: i32,
     /// The identity for the next transaction.

@@ -14,6 +14,7 @@ use headwater_settings::{
 use maud::{Markup, html};
 
 use super::topic_form;
+use super::topics::count_outside_gaps;
 use crate::call::{Call, Reply, link, redirect};
 use crate::format::{count, counted, quote};
 use crate::layout::{Page, input, problem, table, topic_heading};
@@ -222,13 +223,19 @@ async fn deleted_records(
         .preview_retention(&call.principal, request, REPORT_TIMEOUT)
         .await?
         .partitions;
-    let deleted: i64 = partitions
+    let deleted: u64 = partitions
         .iter()
-        .map(|it| it.retained_start_offset - it.log_start_offset)
+        .map(|it| {
+            count_outside_gaps(
+                topic,
+                it.partition,
+                it.log_start_offset..it.retained_start_offset,
+            )
+        })
         .sum();
-    let stored: i64 = partitions
+    let stored: u64 = partitions
         .iter()
-        .map(|it| it.high_watermark - it.log_start_offset)
+        .map(|it| count_outside_gaps(topic, it.partition, it.log_start_offset..it.high_watermark))
         .sum();
     let missing = topic.partitions.len().saturating_sub(partitions.len());
     let compacts =

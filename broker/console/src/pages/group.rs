@@ -122,7 +122,7 @@ fn uncommitted(view: &GroupView) -> Markup {
     let lags = view.partitions.iter().filter_map(|it| it.lag.as_ref().ok());
     let sizes: Vec<u64> = lags
         .filter(|it| it.records.is_none())
-        .map(|it| it.bounds.high_watermark.since(it.bounds.log_start))
+        .map(|it| it.log_records)
         .collect();
     html! { @if !sizes.is_empty() { p .notice .warning {
         "The group has committed no offset in " (counted(sizes.len(), "partition")) ". Up to " (counted(sizes.iter().sum::<u64>(), "record")) " may be unread there."

@@ -121,7 +121,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
             Err(error) => (problem(error)),
             Ok(resets) => {
                 p { "Target: " b { (describe_target(target(call)?.0)) } "." }
-                (describe(resets))
+                (describe(call, resets))
                 @if call.may_change(Action::Read, Resource::Group(&group)) && resets.iter().any(|it| it.to.is_ok()) {
                     form .buttons method="post" action=(call.link("/reset", &["group"], &[])) {
                         input type="hidden" name="offsets" value=(format_offsets(resets));
@@ -194,20 +194,15 @@ fn parse_offsets(text: &str) -> Result<BTreeMap<PartitionKey, i64>, BrokerError>
     })
 }
 
-fn describe(resets: &[OffsetReset]) -> Markup {
-    let distances = || {
-        resets
-            .iter()
-            .filter_map(|it| Some(it.to.as_ref().ok()?.to_i64() - it.from?.to_i64()))
-    };
-    let sum = |sign: i64| {
-        count(
-            distances()
-                .filter(|it| it.signum() == sign)
-                .map(i64::unsigned_abs)
-                .sum::<u64>(),
-        )
-    };
+fn describe(call: &Call, resets: &[OffsetReset]) -> Markup {
+    let image = call.broker().image();
+    let (mut repeated, mut skipped) = (0, 0);
+    for it in resets {
+        if let (Some(from), Ok(to)) = (it.from, &it.to) {
+            repeated += image.count_outside_gaps(it.partition.key(), *to..from);
+            skipped += image.count_outside_gaps(it.partition.key(), from..*to);
+        }
+    }
     let rows = html! { @for it in resets.iter().take(PAGE_ROWS) { tr {
         td { (qualified(it.partition.topic())) }
         td .number { (it.partition.key().index) }
@@ -218,7 +213,7 @@ fn describe(resets: &[OffsetReset]) -> Markup {
         }
     } } };
     html! {
-        p { "Offsets to read again: " b { (sum(-1)) } ". Offsets to skip: " b { (sum(1)) } "." }
+        p { "Offsets to read again: " b { (count(repeated)) } ". Offsets to skip: " b { (count(skipped)) } "." }
         (table("Preview", &["Topic", ">Partition", ">From", ">To"], rows))
     }
 }
@@ -241,7 +236,7 @@ pub(crate) async fn apply(call: &Call) -> Reply {
             &[("group", group.as_str()), ("done", "reset")],
         ));
     }
-    let body = html! { h1 { "Some offsets were not reset" } (describe(&resets)) };
+    let body = html! { h1 { "Some offsets were not reset" } (describe(call, &resets)) };
     let command = format!("headwater group describe {}", quote(group.as_str()));
     Page {
         section: "/groups",

@@ -10,7 +10,7 @@ use headwater_proto::v1::PartitionTierStatus;
 use headwater_settings::TOPIC_SETTINGS;
 use maud::{Markup, html};
 
-use super::topics::{Totals, partition_status};
+use super::topics::{Totals, count_outside_gaps, partition_status};
 use crate::call::{Call, PAGE_ROWS, Reply, group_link, link};
 use crate::format::{broker_ids, count, quote, rate, size};
 use crate::lag::Lag;
@@ -34,7 +34,7 @@ pub(crate) async fn show(call: &Call) -> Reply {
         call.broker().sampled_lags(&call.principal, selection)
     );
     let (status, mut totals) = (status?, Totals::default());
-    status.iter().for_each(|it| totals.add(it));
+    status.iter().for_each(|it| totals.add(&topic, it));
     let mut lags = sampled.lags;
     lags.sort_by_key(|it| std::cmp::Reverse(it.records));
     let groups = html! { @for lag in lags.iter().take(PAGE_ROWS) { tr {
@@ -99,7 +99,7 @@ fn partitions(call: &Call, topic: &Topic, status: &[PartitionTierStatus], first:
                 td .number { (count(status.high_watermark)) }
                 td .number { (size(status.local_bytes)) }
                 td .number { @if status.tiered_size_unknown { "unknown" } @else { (size(status.tiered_bytes)) } }
-                td { (extent(status)) }
+                td { (extent(topic, status)) }
             }
             td .actions { @if may_move {
                 a href=(link("/plan", &[("operation", "move"), fields[0], fields[1], ("to", &broker_ids(partition.final_replicas()))])) { "Move…" }
@@ -143,11 +143,10 @@ fn role(partition: &Partition, broker: BrokerId) -> Markup {
 }
 
 /// Draws the offsets that are in the tier above those on the leader's disk.
-fn extent(status: &PartitionTierStatus) -> Markup {
+fn extent(topic: &Topic, status: &PartitionTierStatus) -> Markup {
     let (start, end) = (status.log_start_offset, status.high_watermark);
-    let x = |offset: i64| {
-        100 * i128::from(offset.min(end).max(start) - start) / i128::from((end - start).max(1))
-    };
+    let width = |offset| i128::from(count_outside_gaps(topic, status.partition, start..offset));
+    let x = |offset: i64| 100 * width(offset.min(end)) / width(end).max(1);
     let (tier_end, local_start) = (
         status.tier_end_offset.unwrap_or(start),
         status.local_start_offset.max(start),

@@ -2,14 +2,16 @@
 //! sorted by size or lag, it needs that value for every topic.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::slice::from_ref;
 
 use headwater_broker_service::peer::replica_service::{LagSelection, TopicLag};
 use headwater_broker_service::runtime::auth::{Action, Resource};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::LIST_REPORT_TIMEOUT;
-use headwater_core::metadata::Topic;
+use headwater_core::metadata::{Partition, Topic, count_outside};
 use headwater_proto::v1::PartitionTierStatus;
+use headwater_record::Offset;
 use headwater_settings::LagTotal;
 use maud::{Markup, html};
 
@@ -35,15 +37,16 @@ const COLUMNS: [Column; 10] = [
 /// The sums over the partitions whose leaders have responded.
 #[derive(Default)]
 pub(super) struct Totals {
-    pub(super) offsets: i64,
+    pub(super) offsets: u64,
     pub(super) local_bytes: i64,
     pub(super) tiered_bytes: i64,
     is_partial: bool,
 }
 
 impl Totals {
-    pub(super) fn add(&mut self, status: &PartitionTierStatus) {
-        self.offsets += status.high_watermark - status.log_start_offset;
+    pub(super) fn add(&mut self, topic: &Topic, status: &PartitionTierStatus) {
+        let offsets = status.log_start_offset..status.high_watermark;
+        self.offsets += count_outside_gaps(topic, status.partition, offsets);
         self.local_bytes += status.local_bytes;
         self.tiered_bytes += status.tiered_bytes;
         self.is_partial |= status.unreported || status.tiered_size_unknown;
@@ -57,6 +60,14 @@ impl Totals {
             figure
         }
     }
+}
+
+/// Returns the number of a partition's `offsets` that lie in no gap.
+pub(super) fn count_outside_gaps(topic: &Topic, partition: i32, offsets: Range<i64>) -> u64 {
+    let [start, end] =
+        [offsets.start, offsets.end].map(|it| Offset::from_i64(it).unwrap_or_default());
+    let partition = topic.partitions.get(partition as usize);
+    count_outside(start..end, partition.into_iter().flat_map(Partition::gaps))
 }
 
 /// Returns the status of every partition of the topics, in order.
@@ -169,12 +180,13 @@ async fn measure<'a>(call: &Call, topics: Vec<&'a Topic>) -> Vec<Row<'a>> {
         call.broker().topic_rates()
     );
     let mut totals = BTreeMap::<String, Totals>::new();
+    let by_name: BTreeMap<_, _> = topics.iter().map(|it| (it.name.as_str(), *it)).collect();
     // The report fails if a topic was deleted just now.
     for partition in status.unwrap_or_default() {
-        totals
-            .entry(partition.topic.clone())
-            .or_default()
-            .add(&partition);
+        if let Some(topic) = by_name.get(partition.topic.as_str()) {
+            let total = totals.entry(partition.topic.clone()).or_default();
+            total.add(topic, &partition);
+        }
     }
     let mut lags = BTreeMap::<String, Vec<_>>::new();
     for lag in sampled.lags {

@@ -11,9 +11,10 @@ use headwater_broker_service::runtime::auth::{Action, ConnectionPermit};
 use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::memory::{Pool, Reservation, ResponseMemory, Tenant};
 use headwater_broker_service::storage::partition::read::Position;
-use headwater_core::metadata::Topic;
+use headwater_core::ids::PartitionIdx;
+use headwater_core::metadata::{Topic, count_outside};
 use headwater_core::security::QuotaKind;
-use headwater_record::StoredRecord;
+use headwater_record::{Offset, StoredRecord};
 use serde::Serialize;
 use tokio::sync::Semaphore;
 
@@ -202,6 +203,25 @@ impl Reader<'_> {
             .await?
             .bounds;
         Ok(bounds.log_start.get()..bounds.read_end().get())
+    }
+
+    /// Returns the gaps that losses have left.
+    fn gaps(&self) -> Vec<Range<Offset>> {
+        let key = self.topic.id.partition(PartitionIdx(self.partition));
+        self.call.broker().image().gaps(key)
+    }
+
+    /// Returns the number of `offsets` that lie in no gap.
+    pub(super) fn count(&self, offsets: Range<u64>) -> u64 {
+        let offsets = Offset::new(offsets.start)..Offset::new(offsets.end);
+        count_outside(offsets, self.gaps().into_iter())
+    }
+
+    /// Returns `end`, or the start of the gap that the offset before it lies in.
+    pub(super) fn before_gap(&self, end: u64) -> u64 {
+        let mut gaps = self.gaps().into_iter();
+        let gap = gaps.find(|gap| gap.start.get() < end && end <= gap.end.get());
+        gap.map_or(end, |gap| gap.start.get())
     }
 
     /// Returns the offsets from a position to the end.

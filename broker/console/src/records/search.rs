@@ -109,9 +109,10 @@ pub(super) async fn search(call: &Call, query: &Query) -> Result<Found, BrokerEr
         };
         if let Some(local_start) = found.local_starts.get(&partition).filter(|_| skips_tier) {
             let start = unread.start.max(*local_start).min(unread.end);
-            found.tiered_count += start - std::mem::replace(&mut unread.start, start);
+            found.tiered_count += reader.count(unread.start..start);
+            unread.start = start;
         }
-        found.offset_count += unread.end - unread.start;
+        found.offset_count += reader.count(unread.clone());
         let matches_max = (CANDIDATES_MAX / partitions.len()).min(PAGE_ROWS);
         let mut scan = Scan {
             reader,
@@ -232,6 +233,11 @@ impl Scan<'_> {
     async fn backwards(&mut self, budget: &mut Budget) -> Result<(), BrokerError> {
         let (mut length, mut is_first) = (self.matches_max as u64, true);
         while self.is_due(budget) {
+            // A range that had grown across a gap would cover far too many records before it.
+            self.unread.end = self
+                .reader
+                .before_gap(self.unread.end)
+                .max(self.unread.start);
             let (start, bytes_before) = (
                 self.unread
                     .end

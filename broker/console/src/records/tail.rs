@@ -121,7 +121,7 @@ impl Tail {
         };
         let bounds = reader.bounds().await?;
         let position = self.positions.entry(partition).or_insert(bounds.end);
-        update.skipped += bounds.start.saturating_sub(*position);
+        update.skipped += reader.count(*position..bounds.start);
         // A position is beyond the end if the topic was created again.
         *position = bounds.start.max(bounds.end.min(*position));
         while *position < bounds.end && *bytes < POLL_BYTES_MAX {
@@ -146,7 +146,7 @@ impl Tail {
                 .count();
             update.skipped += (hidden.len() + excess) as u64;
         }
-        update.skipped += bounds.end.saturating_sub(*position);
+        update.skipped += reader.count(*position..bounds.end);
         *position = bounds.end.max(*position);
         Ok(())
     }

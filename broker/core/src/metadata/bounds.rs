@@ -53,9 +53,7 @@ impl OffsetBounds {
 
     /// Returns the number of `offsets` that lie in no gap.
     pub fn count_outside_gaps(&self, offsets: Range<Offset>) -> u64 {
-        let count = |start: Offset, end: Offset| end.get().saturating_sub(start.get());
-        let overlap = |gap: &Gap| count(gap.start.max(offsets.start), gap.end.min(offsets.end));
-        count(offsets.start, offsets.end) - self.gaps.iter().map(overlap).sum::<u64>()
+        count_outside(offsets, self.gaps.iter().map(|gap| gap.start..gap.end))
     }
 
     /// Returns the offset up to which a log follows the recorded epochs (KIP-279). Beyond it, another
@@ -85,6 +83,13 @@ impl OffsetBounds {
                 committed.min(missed.map_or(end, |gap| gap.start.min(end)))
             })
     }
+}
+
+/// Returns the number of `offsets` that lie in none of the disjoint `gaps`.
+pub fn count_outside(offsets: Range<Offset>, gaps: impl Iterator<Item = Range<Offset>>) -> u64 {
+    let count = |start: Offset, end: Offset| end.get().saturating_sub(start.get());
+    let overlaps = gaps.map(|gap| count(gap.start.max(offsets.start), gap.end.min(offsets.end)));
+    overlaps.fold(count(offsets.start, offsets.end), u64::saturating_sub)
 }
 
 /// See [`super::Command::ReserveOffsets`].

@@ -271,6 +271,12 @@ impl Partition {
         }
     }
 
+    /// Returns the gaps that losses have left, in ascending order.
+    pub fn gaps(&self) -> impl Iterator<Item = Range<Offset>> {
+        let gaps = self.bounds.iter().flat_map(|bounds| &bounds.gaps);
+        gaps.map(|gap| gap.start..gap.end)
+    }
+
     /// Returns the replicas that the partition has once any move is complete.
     pub fn final_replicas(&self) -> &[BrokerId] {
         if self.moving_to.is_empty() {

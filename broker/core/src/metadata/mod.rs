@@ -14,6 +14,7 @@ mod election;
 mod encoded;
 mod entities;
 mod error;
+mod findings;
 mod identity;
 mod image;
 mod impairment;
@@ -35,7 +36,7 @@ mod typed_command;
 mod wire;
 
 pub use applied::{Applied, BrokerRegistration};
-pub use bounds::{Gap, OffsetBounds, PendingLoss, Reservation, ReserveOffsets};
+pub use bounds::{Gap, OffsetBounds, PendingLoss, Reservation, ReserveOffsets, count_outside};
 pub use command::{
     AllocateProducerIds, Command, ConfirmIncarnation, CreateGroupsTopic, CreateTopic, DeleteTopic,
     FormCluster, InitNamedProducer, LostWrites, RegisterBroker, UpdateTopic,
@@ -54,6 +55,7 @@ pub use feature_level::{
     OUTCOMES_LEVEL, RECOVERY_LEVEL, REPAIR_LEVEL, REPLICAS_LEVEL, SAFETY_LEVEL, SECURITY_LEVEL,
     TIER_LEVEL, TRANSACTIONS_LEVEL,
 };
+pub use findings::{ClearFindings, EventKind, FindingKey, RecordedFinding};
 use headwater_settings::feature_level;
 pub use identity::{Identity, StartupState};
 pub use image::{CleanupPause, Image, TopicChange};

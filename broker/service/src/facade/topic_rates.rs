@@ -94,7 +94,7 @@ impl Broker {
                 .copied()
                 .or(is_new.then_some(Offset::ZERO));
             if let Some(start) = start.filter(|start| start < end) {
-                *offsets.entry(id).or_default() += end.since(start);
+                *offsets.entry(id).or_default() += image.count_outside_gaps(*key, start..*end);
             }
         }
         let mut intervals = self.shared.topic_growth.0.lock();

@@ -238,7 +238,7 @@ fn sample_groups(
                 name: format!("{}/{}", topic.name, partition.index),
                 is_assigned: assigned.contains(&partition),
                 offset,
-                lag: unread.end.since(unread.start),
+                lag: logs.count(partition, unread),
             };
             Some((partition, progress))
         });
@@ -275,9 +275,10 @@ fn topic_lags(group: &Positions, logs: &Logs, now_ms: i64) -> BTreeMap<TopicId, 
         else {
             continue;
         };
-        lag.records.known += unread.end.since(unread.start);
+        let count = logs.count(key, unread.clone());
+        lag.records.known += count;
         lag.records.unknown_count -= 1;
-        let time_ms = unread.is_empty().then_some(now_ms);
+        let time_ms = (count == 0).then_some(now_ms);
         if let Some(time_ms) = time_ms.or_else(|| logs.append_time_ms((key, unread.start))) {
             let age_ms = now_ms.saturating_sub(time_ms).max(0) as u64;
             lag.age_ms.known = lag.age_ms.known.max(age_ms);

@@ -106,7 +106,7 @@ fn journal_finding(settings: &Settings, report: JournalReport) -> Option<Finding
     }
     let message = format!(
         "{frames_lost} of {} frames of the journal cannot be read; acknowledged records that only \
-         they held are lost, and where they were the last of a partition their offsets are reused",
+         they held are lost",
         frames + frames_lost
     );
     let subject = settings.data_dir.display().to_string();

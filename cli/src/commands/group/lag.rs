@@ -40,10 +40,11 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
             .get_group(&name)
             .await
             .map_err(|error| group_failure("describe", &name, &error))?;
+        let view = LagView::new(&admin, group).await;
         if args.watch.is_some() && is_terminal_table {
             clear_screen()?;
         }
-        print(args.output.output, &LagView::from(group))?;
+        print(args.output.output, &view)?;
         match args.watch {
             Some(interval) => tokio::time::sleep(interval.max(WATCH_INTERVAL_MIN)).await,
             None => return Ok(()),

@@ -62,7 +62,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                     "{name} is a queue; {command} shows its settings and locks"
                 ));
             }
-            print(output.output, &views::GroupView::from(group))
+            print(output.output, &views::GroupView::new(&admin, group).await)
         }
         Command::Lag(args) => lag::run(args, session).await,
         Command::Reset(args) => reset::run(args, session).await,

@@ -1,7 +1,9 @@
 //! Output views of consumer groups. Field names match the API.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
+use headwater_client::Admin;
 use headwater_client::types::{
     GetGroupResponse, Group, GroupAssignor, GroupKind, GroupMember, GroupPartition, GroupState,
     ResetOffset, TopicPartitions,
@@ -157,18 +159,17 @@ pub(super) struct PartitionView {
     lag_ms: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<String>,
+    /// If the group has no valid offset, the number of records that may be unread.
+    #[serde(skip)]
+    unread_max: Option<u64>,
 }
 
-impl From<GetGroupResponse> for GroupView {
-    fn from(response: GetGroupResponse) -> GroupView {
+impl GroupView {
+    pub(super) async fn new(admin: &Admin, response: GetGroupResponse) -> GroupView {
         GroupView {
             group: response.group.unwrap_or_default().into(),
             members: response.members.into_iter().map(MemberView::from).collect(),
-            partitions: response
-                .partitions
-                .into_iter()
-                .map(PartitionView::from)
-                .collect(),
+            partitions: partition_views(admin, response.partitions).await,
         }
     }
 }
@@ -195,9 +196,28 @@ impl From<GroupMember> for MemberView {
     }
 }
 
+async fn partition_views(admin: &Admin, partitions: Vec<GroupPartition>) -> Vec<PartitionView> {
+    let mut gaps = BTreeMap::new();
+    let mut views = Vec::from_iter(partitions.into_iter().map(PartitionView::from));
+    for view in views
+        .iter_mut()
+        .filter(|it| it.lag.is_none() && it.error.is_none())
+    {
+        if !gaps.contains_key(&view.topic) {
+            // The count is an upper bound, so it is still true if the gaps are unknown.
+            let found = admin.topic_gaps(&view.topic).await.unwrap_or_default();
+            gaps.insert(view.topic.clone(), found);
+        }
+        let offsets = view.log_start_offset..view.high_watermark;
+        view.unread_max = Some(gaps[&view.topic].count_outside(view.partition, offsets));
+    }
+    views
+}
+
 impl From<GroupPartition> for PartitionView {
     fn from(partition: GroupPartition) -> PartitionView {
         PartitionView {
+            unread_max: None,
             topic: partition.topic,
             partition: partition.partition,
             member_id: partition.member_id,
@@ -260,13 +280,9 @@ pub(super) struct LagView {
     partitions: Vec<PartitionView>,
 }
 
-impl From<GetGroupResponse> for LagView {
-    fn from(response: GetGroupResponse) -> LagView {
-        let partitions: Vec<_> = response
-            .partitions
-            .into_iter()
-            .map(PartitionView::from)
-            .collect();
+impl LagView {
+    pub(super) async fn new(admin: &Admin, response: GetGroupResponse) -> LagView {
+        let partitions = partition_views(admin, response.partitions).await;
         LagView {
             lag: total_lag(&partitions).value(),
             partitions,
@@ -299,10 +315,7 @@ fn total_lag(partitions: &[PartitionView]) -> LagTotal {
 /// A partition without a committed offset has an unknown lag. Returns a note that counts such
 /// partitions, and the records that may be unread in them.
 fn uncommitted_note(partitions: &[PartitionView]) -> String {
-    let uncommitted = partitions
-        .iter()
-        .filter(|it| it.lag.is_none() && it.error.is_none());
-    let sizes = uncommitted.map(|it| it.high_watermark.abs_diff(it.log_start_offset));
+    let sizes = partitions.iter().filter_map(|it| it.unread_max);
     match sizes.clone().sum() {
         0 => String::new(),
         records => format!(

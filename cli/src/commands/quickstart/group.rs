@@ -44,14 +44,13 @@ pub(super) async fn consume_as_group(console: &Console<'_>, client: &Client) -> 
     let to_failure = failed("read as a group");
     let admin = client.admin();
     let partitions = admin.list_partitions(TOPIC).await.map_err(&to_failure)?;
-    let with_records = partitions
-        .iter()
-        .filter(|it| it.high_watermark > it.log_start_offset);
-    let ends = with_records.map(|it| {
-        (
-            it.partition.unsigned_abs(),
-            it.high_watermark.unsigned_abs(),
-        )
+    let gaps = admin.topic_gaps(TOPIC).await.map_err(&to_failure)?;
+    let ends = partitions.iter().filter_map(|it| {
+        // No batch follows a gap at the end of the log.
+        let last_gap = gaps.of(it.partition).last();
+        let last_gap = last_gap.filter(|gap| gap.end == it.high_watermark);
+        let end = last_gap.map_or(it.high_watermark, |gap| gap.start);
+        (end > it.log_start_offset).then_some((it.partition.unsigned_abs(), end.unsigned_abs()))
     });
     let mut progress = Progress {
         end_offsets: ends.collect(),

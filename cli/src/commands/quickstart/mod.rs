@@ -241,10 +241,14 @@ async fn ensure_topic(console: &Console<'_>, admin: &Admin) -> Outcome<u64> {
                 .list_partitions(TOPIC)
                 .await
                 .map_err(failed("find the topic"))?;
-            let record_count =
-                |p: &headwater_client::types::Partition| p.high_watermark - p.log_start_offset;
-            let record_count =
-                u64::try_from(partitions.iter().map(record_count).sum::<i64>()).unwrap_or(0);
+            let gaps = admin
+                .topic_gaps(TOPIC)
+                .await
+                .map_err(failed("find the topic"))?;
+            let record_count: u64 = partitions
+                .iter()
+                .map(|p| gaps.count_outside(p.partition, p.log_start_offset..p.high_watermark))
+                .sum();
             let detail = format!(
                 "{TOPIC} is there already, with {} records",
                 format_count(record_count)

@@ -68,9 +68,11 @@ pub(super) async fn delete_topics(args: TopicArgs, session: &Session) -> Outcome
             .list_partitions(&topic.name)
             .await
             .map_err(|error| super::topic_failure("find", &topic.name, &error))?;
+        let gaps = admin.topic_gaps(&topic.name).await;
+        let gaps = gaps.map_err(|error| super::topic_failure("find", &topic.name, &error))?;
         let record_counts = partitions
             .iter()
-            .map(|p| p.high_watermark - p.log_start_offset);
+            .map(|p| gaps.count_outside(p.partition, p.log_start_offset..p.high_watermark));
         let records = if partitions.iter().any(|partition| partition.unreported) {
             "an unknown number of records".to_owned()
         } else {
@@ -78,7 +80,7 @@ pub(super) async fn delete_topics(args: TopicArgs, session: &Session) -> Outcome
                 .iter()
                 .any(|partition| partition.compaction.is_some());
             let bound = if is_compacted { "up to " } else { "" };
-            format!("{bound}{}", pluralize(record_counts.sum::<i64>(), "record"))
+            format!("{bound}{}", pluralize(record_counts.sum::<u64>(), "record"))
         };
         descriptions.push(format!("{} with {records}", topic.name));
         topics.push(topic);

@@ -99,11 +99,12 @@ struct TopicSize {
 impl TopicSize {
     async fn fetch(admin: &Admin, topic: Topic) -> TopicSize {
         let names = [topic.name.as_str()];
-        let (partitions, tier) = tokio::join!(
+        let (partitions, gaps, tier) = tokio::join!(
             admin.list_partitions(&topic.name),
+            admin.topic_gaps(&topic.name),
             admin.tier_status(&names)
         );
-        let sum = |value: fn(&Partition) -> i64| {
+        let sum = |value: &dyn Fn(&Partition) -> i64| {
             let partitions = partitions.as_ref().ok()?.iter();
             partitions
                 .map(|it| (!it.unreported).then(|| value(it)))
@@ -118,8 +119,12 @@ impl TopicSize {
         TopicSize {
             name: topic.name,
             partitions: topic.partitions,
-            offsets: sum(|it| (it.high_watermark - it.log_start_offset).max(0)),
-            size_bytes: sum(|it| it.size_bytes),
+            offsets: gaps.ok().and_then(|gaps| {
+                sum(&|it| {
+                    gaps.count_outside(it.partition, it.log_start_offset..it.high_watermark) as i64
+                })
+            }),
+            size_bytes: sum(&|it| it.size_bytes),
             tiered_bytes,
         }
     }

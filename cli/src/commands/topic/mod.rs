@@ -140,7 +140,9 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 .topic_read_only(&name)
                 .await
                 .map_err(|error| topic_failure("describe", &name, &error))?;
-            let description = TopicDescription::new(topic, read_only, listed.partitions);
+            let gaps = admin.topic_gaps(&name).await;
+            let gaps = gaps.map_err(|error| topic_failure("describe", &name, &error))?;
+            let description = TopicDescription::new(topic, read_only, listed.partitions, gaps);
             let coverage = coverage.for_metadata().with_unanswered(listed.unanswered);
             coverage.print(session, output.output, &description)
         }

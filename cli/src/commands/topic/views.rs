@@ -1,7 +1,7 @@
 //! Output views of topics. Field names match the API.
 
 use headwater_client::types::{CleanupPolicy, Partition, Topic, TopicConfig};
-use headwater_client::{ExtendedTopic, ReplicationTransport, TopicReadOnly};
+use headwater_client::{ExtendedTopic, ReplicationTransport, TopicGaps, TopicReadOnly};
 use headwater_settings::{Form, REPLICATION_TRANSPORT_PATH, Setting, TOPIC_SETTINGS};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
@@ -165,6 +165,16 @@ pub(super) struct TopicDescription {
     #[serde(skip_serializing_if = "Option::is_none")]
     mirror: Option<String>,
     partitions: Vec<PartitionView>,
+    /// The gaps that the logs still have.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    gaps: Vec<GapView>,
+}
+
+#[derive(Serialize)]
+struct GapView {
+    partition: i32,
+    start_offset: i64,
+    end_offset: i64,
 }
 
 #[derive(Serialize)]
@@ -183,12 +193,17 @@ struct PartitionView {
     segments: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     compaction: Option<CompactionView>,
+    /// The offsets in the log that lie in no gap.
+    #[serde(skip)]
+    offset_count: Option<i64>,
 }
 
-impl From<Partition> for PartitionView {
-    fn from(partition: Partition) -> PartitionView {
+impl PartitionView {
+    fn new(partition: Partition, gaps: &TopicGaps) -> PartitionView {
         let if_reported = |value: i64| (!partition.unreported).then_some(value);
+        let offsets = partition.log_start_offset..partition.high_watermark;
         PartitionView {
+            offset_count: if_reported(gaps.count_outside(partition.partition, offsets) as i64),
             topic: partition.topic,
             partition: partition.partition,
             leader: partition.leader,
@@ -214,13 +229,26 @@ impl TopicDescription {
         topic: ExtendedTopic,
         state: TopicReadOnly,
         partitions: Vec<Partition>,
+        gaps: TopicGaps,
     ) -> TopicDescription {
-        let partitions = partitions.into_iter().map(PartitionView::from).collect();
+        let remaining_gaps = partitions.iter().flat_map(|it| {
+            let gaps = gaps.of(it.partition).iter();
+            gaps.filter(|gap| gap.end > it.log_start_offset)
+                .map(|gap| GapView {
+                    partition: it.partition,
+                    start_offset: gap.start,
+                    end_offset: gap.end,
+                })
+        });
         TopicDescription {
+            gaps: remaining_gaps.collect(),
             topic: topic.into(),
             read_only: state.read_only,
             mirror: state.mirror,
-            partitions,
+            partitions: partitions
+                .into_iter()
+                .map(|it| PartitionView::new(it, &gaps))
+                .collect(),
         }
     }
 }
@@ -228,8 +256,7 @@ impl TopicDescription {
 impl Printable for TopicDescription {
     fn table(&self) -> String {
         let count = |value| format_or_unknown(value, format_count);
-        let records = |p: &PartitionView| Some((p.high_watermark? - p.log_start_offset?).max(0));
-        let total = self.partitions.iter().map(records).sum();
+        let total = self.partitions.iter().map(|p| p.offset_count).sum();
         let bytes = self.partitions.iter().map(|p| p.size_bytes).sum();
         let compacted = self.partitions.iter();
         let compacted: Vec<_> = compacted
@@ -267,7 +294,7 @@ impl Printable for TopicDescription {
                 format_broker_ids(&p.in_sync_replicas),
                 count(p.log_start_offset),
                 count(p.high_watermark),
-                count(records(p)),
+                count(p.offset_count),
                 format_or_unknown(p.size_bytes, format_bytes),
                 count(p.segments),
             ]
@@ -283,7 +310,7 @@ impl Printable for TopicDescription {
             "size",
             "segments",
         ];
-        let table = format!(
+        let mut table = format!(
             "{}\n{summary}\n\n{}\n\n{}",
             self.topic.table(),
             columns(&["setting", "value", "source"], &[], settings),
@@ -293,6 +320,16 @@ impl Printable for TopicDescription {
                 self.partitions.iter().map(row)
             ),
         );
+        if !self.gaps.is_empty() {
+            let row = |it: &GapView| {
+                let offsets = [it.start_offset, it.end_offset];
+                let [start, end] = offsets.map(|offset| format_count(offset.unsigned_abs()));
+                vec![it.partition.to_string(), start, end]
+            };
+            let header = ["partition", "gap from", "continues at"];
+            let gaps = columns(&header, &[0, 1, 2], self.gaps.iter().map(row));
+            table = format!("{table}\n\n{gaps}");
+        }
         if compacted.is_empty() {
             return table;
         }

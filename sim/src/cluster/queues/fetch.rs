@@ -93,6 +93,7 @@ impl Simulation {
                         log_start,
                         end,
                         epochs: recent_epochs(&history),
+                        gaps: self.check.image.gaps(partition),
                     }),
                 );
             }

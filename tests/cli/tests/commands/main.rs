@@ -6,6 +6,7 @@
 mod arguments;
 mod cluster;
 mod compacted;
+mod gaps;
 mod groups;
 mod input;
 mod local;

@@ -142,8 +142,8 @@ impl TopicService for FakeState {
         let config = *self.config.lock().expect("the lock is not poisoned");
         let topic = Some(self.topic(config));
         Ok(Response::new(v1::GetTopicResponse {
-            extended_config: None,
             topic,
+            ..Default::default()
         }))
     }
 

@@ -86,6 +86,8 @@ pub struct Align {
     pub end: Offset,
     /// The leader's recent epochs. Ignored if `previous` equals `leader_epoch`.
     pub epochs: RecentEpochs,
+    /// The gaps that losses have left. Their offsets do not count as removed records.
+    pub gaps: Vec<Range<Offset>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -189,9 +191,9 @@ impl PartitionStatus {
         self.available + self.delayed + self.acquired + self.archiving
     }
 
-    /// Returns the number of offsets that are unfinished or were never delivered. `log` is the
-    /// range of offsets in the partition's log.
-    pub fn backlog(&self, log: Range<Offset>) -> u64 {
-        self.unfinished() + log.end.get().saturating_sub(self.end.max(log.start).get())
+    /// Returns the offsets that were never delivered. `log` is the range of offsets in the
+    /// partition's log.
+    pub fn undelivered(&self, log: Range<Offset>) -> Range<Offset> {
+        self.end.max(log.start).min(log.end)..log.end
     }
 }

@@ -9,6 +9,7 @@ use headwater_record::{LeaderEpoch, Offset};
 use super::epochs::{RecentEpochs, divergence};
 use super::fetch::Position;
 use super::messages::{Align, Holder, PartitionStatus};
+use crate::metadata::count_outside;
 
 /// Upper bound on the memory of a [`Partition`], excluding the state of its unfinished records.
 const PARTITION_BYTES: usize = 640;
@@ -177,7 +178,8 @@ impl Partition {
             self.status.end = self.status.end.min(end);
             self.is_dirty = true;
         }
-        self.status.removed += align.log_start.get().saturating_sub(self.status.end.get());
+        let removed = self.status.end..align.log_start;
+        self.status.removed += count_outside(removed, align.gaps.iter().cloned());
         self.skip(Offset::ZERO..align.log_start);
     }
 

@@ -52,7 +52,9 @@ impl PartitionView {
 /// A group's lag, or a queue's backlog, in one partition.
 pub struct Lag {
     pub bounds: Bounds,
-    /// The number of offsets from the committed offset to the last record. It is unknown if the
+    /// The number of offsets within `bounds`, without the gaps that losses have left.
+    pub log_records: u64,
+    /// The number of such offsets from the committed offset to the last record. It is unknown if the
     /// committed offset is absent or beyond the end, because a consumer may then start anywhere. An
     /// empty partition's lag is always known.
     pub records: Option<u64>,
@@ -134,11 +136,14 @@ impl Broker {
     ) -> Result<Lag, BrokerError> {
         let latest = self.resolve_at(&partition, Position::Latest).await?;
         let bounds = latest.bounds;
+        let count = |offsets| self.image().count_outside_gaps(partition.key(), offsets);
+        let log_records = count(bounds.log_start..bounds.high_watermark);
         let committed = committed.filter(|it| it.offset <= bounds.high_watermark);
         let Some(CommittedOffset { offset, .. }) = committed else {
-            let records = (bounds.log_start >= bounds.high_watermark).then_some(0);
+            let records = (log_records == 0).then_some(0);
             return Ok(Lag {
                 bounds,
+                log_records,
                 records,
                 age_ms: records,
             });
@@ -152,9 +157,10 @@ impl Broker {
                 .unwrap_or(end)
                 .min(end);
         }
-        let records = end.get().saturating_sub(next_offset.get());
+        let records = count(next_offset..end);
         Ok(Lag {
             bounds,
+            log_records,
             records: Some(records),
             age_ms: (records == 0).then_some(0),
         })
@@ -170,9 +176,11 @@ impl Broker {
         if status.end < end {
             end = end.min(self.record_end(partition.key()).await.unwrap_or(end));
         }
-        let records = status.backlog(bounds.log_start..end);
+        let count = |offsets| self.image().count_outside_gaps(partition.key(), offsets);
+        let records = status.unfinished() + count(status.undelivered(bounds.log_start..end));
         Ok(Lag {
             bounds,
+            log_records: count(bounds.log_start..bounds.high_watermark),
             records: Some(records),
             age_ms: (records == 0).then_some(0),
         })

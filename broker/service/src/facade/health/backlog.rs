@@ -54,11 +54,9 @@ impl Broker {
             led_count += f64::from(published.leading_epoch.is_some());
             // Count local segments that are already uploaded as free space, because the broker
             // deletes them when the disk fills up.
-            let start = published.view.local_start().get();
-            let end = published.view.end().get();
-            let uploaded = head.end.get().min(end).saturating_sub(start);
-            room += published.size_bytes as f64 * uploaded as f64
-                / end.saturating_sub(start).max(1) as f64;
+            let (start, end) = (published.view.local_start(), published.view.end());
+            let count = |end| image.count_outside_gaps(handle.key, start..end) as f64;
+            room += published.size_bytes as f64 * count(head.end.min(end)) / count(end).max(1.0);
         }
         (room * led_count.max(1.0) / replica_count.max(1.0) / led_growth as f64) as u64
     }

@@ -3,10 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::Arc;
 
 use futures::future::join_all;
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
-use headwater_core::metadata::{Partition, Topic};
+use headwater_core::metadata::{Image, Partition, Topic};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 use tokio::time::timeout;
@@ -19,6 +20,8 @@ use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_WINDOW};
 
 #[derive(Default)]
 pub(super) struct Logs {
+    /// The metadata of this sample, which has the partitions' gaps.
+    image: Arc<Image>,
     /// Each partition's offsets, from the log start to the last record. Omits unreachable
     /// partitions.
     offsets: BTreeMap<PartitionKey, Range<Offset>>,
@@ -45,7 +48,12 @@ impl Logs {
     }
 
     pub(super) fn is_empty(&self, key: PartitionKey) -> bool {
-        self.offsets.get(&key).is_some_and(Range::is_empty)
+        self.offsets(key).is_some_and(|it| self.count(key, it) == 0)
+    }
+
+    /// Returns the number of `offsets` that lie in none of the partition's gaps.
+    pub(super) fn count(&self, key: PartitionKey, offsets: Range<Offset>) -> u64 {
+        self.image.count_outside_gaps(key, offsets)
     }
 
     /// Returns the number of partitions that are not known to be empty.
@@ -65,6 +73,8 @@ impl Logs {
             .filter_map(|id| image.topic_by_id(id))
             .collect();
         self.offsets = bounds(parts, &topics).await;
+        // Read the image after the offsets, so that it has every gap below them.
+        self.image = parts.metadata.image();
         let ends = self.offsets.iter().map(|(&key, offsets)| {
             // The local replica may be a follower, whose high watermark lags behind the leader's. A
             // consumer may already have committed the leader's value. So count offsets up to the
@@ -115,7 +125,7 @@ impl Logs {
         let committed = groups.iter().flat_map(|group| &group.offsets);
         let first = committed.filter_map(|&(key, offset)| {
             let unread = self.unread(key, offset)?;
-            (!unread.is_empty()).then_some((key, unread.start))
+            (self.count(key, unread.clone()) > 0).then_some((key, unread.start))
         });
         first.collect()
     }

@@ -61,7 +61,8 @@ impl QueueSample {
                 continue;
             };
             let oldest = status.start.max(log.start);
-            if oldest < log.end {
+            let backlog = status.unfinished() + logs.count(key, status.undelivered(log.clone()));
+            if oldest < log.end && backlog > 0 {
                 match logs.append_time_ms((key, oldest)) {
                     Some(time_ms) => {
                         let age_ms = now_ms.saturating_sub(time_ms).max(0) as u64;
@@ -70,7 +71,7 @@ impl QueueSample {
                     None => lag.age_ms.unknown_count += 1,
                 }
             }
-            lag.records.known = lag.records.known.saturating_add(status.backlog(log));
+            lag.records.known = lag.records.known.saturating_add(backlog);
         }
         lags
     }

@@ -143,7 +143,7 @@ fn removed_count(statuses: &Statuses, logs: &Logs) -> u64 {
     let counts = statuses.iter().map(|(key, status)| {
         let undelivered = logs
             .offsets(*key)
-            .map_or(0, |log| log.start.since(status.end));
+            .map_or(0, |log| logs.count(*key, status.end..log.start));
         status.removed.saturating_add(undelivered)
     });
     counts.fold(0, u64::saturating_add)

@@ -17,7 +17,12 @@ fn a_slow_record_does_not_stall_its_partition_or_grow_its_state() {
         sizes.push(queue.0.coordinator.memory_bytes());
     }
     assert_eq!(sizes.first(), sizes.last());
-    assert_eq!(queue.status().backlog(offsets(0..10_005)), 6);
+    let status = queue.status();
+    let undelivered = status.undelivered(offsets(0..10_005));
+    assert_eq!(
+        status.unfinished() + undelivered.end.since(undelivered.start),
+        6
+    );
     queue.acknowledge(1, 0..1, Outcome::Accept).unwrap();
     assert_eq!(queue.status().start, Offset::new(10_000));
 }

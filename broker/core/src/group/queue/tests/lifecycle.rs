@@ -66,12 +66,31 @@ fn records_at_reused_offsets_are_delivered_and_deleted_ones_are_counted() {
         log_start,
         end: Offset::new(5),
         epochs: Vec::new(),
+        gaps: Vec::new(),
     });
     queue.request(align.clone()).unwrap();
     assert_eq!(queue.acquire_with(request), [(1..2, 2), (5..12, 1)]);
     queue.request(align).unwrap();
     assert_eq!(queue.acknowledge(1, 9..10, Outcome::Accept), not_locked(9));
     assert_eq!((queue.status().removed, queue.status().acquired), (1, 8));
+}
+
+#[test]
+fn a_gap_that_retention_has_passed_does_not_count_as_removed_records() {
+    let mut queue = Queue::new(&[]);
+    queue.acquire(1, 0..10);
+    queue.acknowledge(1, 0..10, Outcome::Accept).unwrap();
+    let align = Align {
+        partition: partition(1, 0),
+        previous: Some(EPOCH),
+        leader_epoch: EPOCH,
+        log_start: Offset::new(1_000_003),
+        end: Offset::new(1_000_003),
+        epochs: Vec::new(),
+        gaps: vec![offsets(12..1_000_000)],
+    };
+    queue.request(Request::Align(align)).unwrap();
+    assert_eq!(queue.status().removed, 5);
 }
 
 #[test]
@@ -91,6 +110,7 @@ fn the_unreplicated_records_of_a_returning_leader_are_delivered() {
         log_start: Offset::ZERO,
         end,
         epochs: vec![(LeaderEpoch(0), Offset::ZERO), (leader_epoch, end)],
+        gaps: Vec::new(),
     };
     queue.request(Request::Align(align)).unwrap();
     let mut request = acquisition(2, 0..8);
@@ -107,7 +127,12 @@ fn a_reset_drops_the_record_states_and_a_deletion_frees_all_memory() {
         .request(Request::Reset(vec![(partition(1, 0), Offset::new(2))]))
         .unwrap();
     assert_eq!(queue.acknowledge(1, 2..3, Outcome::Accept), not_locked(2));
-    assert_eq!(queue.status().backlog(offsets(0..10)), 8);
+    let status = queue.status();
+    let undelivered = status.undelivered(offsets(0..10));
+    assert_eq!(
+        status.unfinished() + undelivered.end.since(undelivered.start),
+        8
+    );
     queue.0.request("q", group::Request::Delete).unwrap();
     assert_eq!(queue.0.coordinator.memory_bytes(), 0);
 }

@@ -100,10 +100,12 @@ impl Contents {
     }
 
     pub(super) fn mean_record_bytes(&self) -> Option<usize> {
-        let (first, last) = self.entries.first().zip(self.entries.last())?;
-        last.bytes
-            .end
-            .checked_div(last.offsets.end.since(first.offsets.start) as usize)
+        let counts = self
+            .entries
+            .iter()
+            .map(|it| it.offsets.end.since(it.offsets.start));
+        let bytes = self.entries.last()?.bytes.end;
+        bytes.checked_div(counts.sum::<u64>() as usize)
     }
 
     /// Returns the range of offsets, starting at `from`, in which a fetch asks the coordinator to

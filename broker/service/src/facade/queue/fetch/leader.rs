@@ -102,6 +102,7 @@ impl Leader {
                     log_start: bounds.log_start,
                     end,
                     epochs,
+                    gaps: broker.image().gaps(partition),
                 })
             }
         };

@@ -54,6 +54,7 @@ message!(queue::Align => QueueAlign {
     log_start => log_start,
     end => end,
     epochs => epochs,
+    gaps => gaps,
 });
 
 message!(queue::Holder => QueueHolder { owner => owner, session => session });

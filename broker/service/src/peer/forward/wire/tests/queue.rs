@@ -90,6 +90,7 @@ fn requests_to_queues_survive_both_encodings() {
             log_start: Offset::new(3),
             end: Offset::new(4),
             epochs: vec![(LeaderEpoch(1), Offset::new(5))],
+            gaps: vec![Offset::new(6)..Offset::new(9)],
         }),
         Request::Acquire(Box::new(Acquire {
             partition,
