@@ -250,6 +250,15 @@ impl ClusterService for Service {
         Ok(Response::new(v1::ResumeCleanupResponse { was_paused }))
     }
 
+    async fn clear_findings(
+        &self,
+        request: Request<v1::ClearFindingsRequest>,
+    ) -> Result<Response<v1::ClearFindingsResponse>, Status> {
+        let principal = self.principal(&request);
+        let cleared = self.broker.clear_findings(&principal, request.into_inner());
+        Ok(Response::new(cleared.await?))
+    }
+
     async fn get_quorum(
         &self,
         request: Request<v1::GetQuorumRequest>,

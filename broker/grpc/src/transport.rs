@@ -43,6 +43,7 @@ const UNTIMED_METHODS: &[&str] = &[
     "ElectLeader",
     "UpgradeCluster",
     "ResumeCleanup",
+    "ClearFindings",
     "GetSecurityOptions",
     "ChangeSecurityOptions",
     "InitTransactions",

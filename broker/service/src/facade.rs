@@ -34,6 +34,7 @@ mod produce;
 mod queue;
 mod quota;
 mod reassign;
+mod recorded_findings;
 mod replicas;
 mod reports;
 mod resources;

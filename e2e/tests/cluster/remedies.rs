@@ -4,6 +4,7 @@ mod brokers;
 mod cleanup;
 mod clients;
 mod disks;
+mod losses;
 mod mirrors;
 mod queues;
 pub(crate) mod tier;

@@ -84,13 +84,13 @@ fn finding_key(finding: &Finding) -> (Severity, bool, &str, &str) {
 
 /// Returns the findings to write to the status: `old` if `current` has the same severities, reasons
 /// and subjects, otherwise `current`. Messages contain durations and byte counts, so keeping their
-/// text up to date would rewrite the status constantly.
+/// text up to date would rewrite the status constantly. The text of a loss is kept up to date,
+/// because it changes only with a new loss, which the old remedy does not clear.
 pub(super) fn findings_to_publish(old: &[Finding], current: Vec<Finding>) -> Vec<Finding> {
-    if old
-        .iter()
-        .map(finding_key)
-        .eq(current.iter().map(finding_key))
-    {
+    let is_same = |(old, new): (&Finding, &Finding)| {
+        finding_key(old) == finding_key(new) && (old.reason != "DATA_LOSS_POSSIBLE" || old == new)
+    };
+    if old.len() == current.len() && old.iter().zip(&current).all(is_same) {
         old.to_vec()
     } else {
         current
@@ -221,6 +221,15 @@ mod tests {
         assert_eq!(first, unavailable_for(30));
         assert_eq!(findings_to_publish(&first, unavailable_for(45)), first);
         assert_eq!(findings_to_publish(&first, Vec::new()), []);
+    }
+
+    #[test]
+    fn status_changes_with_a_second_loss_in_the_same_topic() {
+        let [first, second] = ["1 loss", "2 losses"].map(|message| {
+            let finding = finding(v1::Severity::Warning, "DATA_LOSS_POSSIBLE", message);
+            select_for_status(vec![finding], &Config::new())
+        });
+        assert_eq!(findings_to_publish(&first, second.clone()), second);
     }
 
     #[tokio::test]

@@ -519,7 +519,7 @@ pub struct Command {
     pub feature_level: u32,
     #[prost(
         oneof = "command::Body",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41"
     )]
     pub body: ::core::option::Option<command::Body>,
 }
@@ -631,6 +631,9 @@ pub mod command {
         /// Level 14.
         #[prost(message, tag = "40")]
         ReserveOffsets(super::ReserveOffsets),
+        /// Level 14.
+        #[prost(message, tag = "41")]
+        ClearFindings(super::ClearFindings),
     }
 }
 /// A broker, regardless of its registration.
@@ -1098,6 +1101,16 @@ pub struct SetReadOnly {
     #[prost(bool, tag = "2")]
     pub read_only: bool,
 }
+/// Removes recorded findings. Level 14.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClearFindings {
+    /// Findings with a later event stay.
+    #[prost(uint64, tag = "1")]
+    pub revision: u64,
+    /// Absent for all topics.
+    #[prost(bytes = "vec", optional, tag = "2")]
+    pub topic: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
+}
 /// The writes that a broker's disk may have lost since its last registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -1248,6 +1261,40 @@ pub struct Image {
     /// Level 13.
     #[prost(message, repeated, tag = "22")]
     pub mirrors: ::prost::alloc::vec::Vec<Mirror>,
+    /// Level 14.
+    #[prost(message, repeated, tag = "23")]
+    pub findings: ::prost::alloc::vec::Vec<RecordedFinding>,
+}
+/// The events of one kind in one partition that an administrator has not cleared. Level 14.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RecordedFinding {
+    #[prost(message, optional, tag = "1")]
+    pub key: ::core::option::Option<FindingKey>,
+    /// The lowest offset that an event has affected.
+    #[prost(uint64, tag = "2")]
+    pub start: u64,
+    /// The end of the affected offsets. Absent if it is unknown.
+    #[prost(uint64, optional, tag = "3")]
+    pub end: ::core::option::Option<u64>,
+    #[prost(uint64, tag = "4")]
+    pub event_count: u64,
+    #[prost(int64, tag = "5")]
+    pub first_time_ms: i64,
+    #[prost(int64, tag = "6")]
+    pub last_time_ms: i64,
+    /// The image's revision at the last event.
+    #[prost(uint64, tag = "7")]
+    pub revision: u64,
+}
+/// Identifies a `RecordedFinding`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FindingKey {
+    #[prost(bytes = "vec", tag = "1")]
+    pub topic: ::prost::alloc::vec::Vec<u8>,
+    #[prost(uint32, tag = "2")]
+    pub partition: u32,
+    #[prost(enumeration = "EventKind", tag = "3")]
+    pub kind: i32,
 }
 /// The settings that a group overrides.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1502,6 +1549,35 @@ pub struct RestoreSource {
     #[prost(bool, tag = "2")]
     pub adopted: bool,
 }
+/// The subject of a `RecordedFinding`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum EventKind {
+    /// Not a valid value.
+    Unspecified = 0,
+    /// Committed records may have been lost.
+    Loss = 1,
+}
+impl EventKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "EVENT_KIND_UNSPECIFIED",
+            Self::Loss => "EVENT_KIND_LOSS",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "EVENT_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "EVENT_KIND_LOSS" => Some(Self::Loss),
+            _ => None,
+        }
+    }
+}
 /// A command's effect on the image, and the result for its proposer.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Outcome {
@@ -1550,7 +1626,7 @@ pub mod outcome {
 /// The difference between two successive images.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Delta {
-    /// Every field that is not a collection of entities; new or changed brokers, markers, producers, accounts, issuers and mirrors; and new topics.
+    /// Every field that is not a collection of entities; new or changed brokers, markers, producers, accounts, issuers, mirrors and findings; and new topics.
     #[prost(message, optional, tag = "1")]
     pub upserts: ::core::option::Option<Image>,
     #[prost(message, repeated, tag = "2")]
@@ -1569,6 +1645,8 @@ pub struct Delta {
     pub removed_issuers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     #[prost(string, repeated, tag = "9")]
     pub removed_mirrors: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    #[prost(message, repeated, tag = "10")]
+    pub removed_findings: ::prost::alloc::vec::Vec<FindingKey>,
 }
 /// Changes to an existing topic.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1690,6 +1768,7 @@ pub enum Effect {
     GroupSettingsChanged = 20,
     MirrorChanged = 21,
     OffsetsReserved = 22,
+    FindingsCleared = 23,
 }
 impl Effect {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -1721,6 +1800,7 @@ impl Effect {
             Self::GroupSettingsChanged => "EFFECT_GROUP_SETTINGS_CHANGED",
             Self::MirrorChanged => "EFFECT_MIRROR_CHANGED",
             Self::OffsetsReserved => "EFFECT_OFFSETS_RESERVED",
+            Self::FindingsCleared => "EFFECT_FINDINGS_CLEARED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -1749,6 +1829,7 @@ impl Effect {
             "EFFECT_GROUP_SETTINGS_CHANGED" => Some(Self::GroupSettingsChanged),
             "EFFECT_MIRROR_CHANGED" => Some(Self::MirrorChanged),
             "EFFECT_OFFSETS_RESERVED" => Some(Self::OffsetsReserved),
+            "EFFECT_FINDINGS_CLEARED" => Some(Self::FindingsCleared),
             _ => None,
         }
     }

@@ -126,6 +126,12 @@ impl Finding {
         finding
     }
 
+    /// A finding for a loss below `GAPS_LEVEL`, where the metadata cannot record it.
+    pub fn unrecorded_loss(subject: impl Into<String>, message: impl Into<String>) -> Finding {
+        Finding::new(FindingReason::DataLossPossible, subject, message)
+            .with_remedy("use durability `fsync` to prevent this; a restart clears this finding")
+    }
+
     /// A finding for damaged records that a group coordinator has skipped.
     pub fn group_records_lost(partition: u32, range: &Range<Offset>) -> Finding {
         Finding::new(

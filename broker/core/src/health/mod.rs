@@ -3,6 +3,7 @@
 mod cluster;
 mod finding;
 mod reason;
+mod recorded;
 mod remedies;
 mod report;
 mod security;
@@ -11,6 +12,7 @@ mod summary;
 pub use cluster::{ClusterView, cluster_findings};
 pub use finding::{Finding, Severity};
 pub use reason::FindingReason;
+pub use recorded::loss_finding;
 pub use report::{HealthReport, ReportedFinding};
 pub use security::security_findings;
 pub use summary::summarize;

@@ -126,8 +126,9 @@ findings! {
         "A damaged replica was replaced by a copy of the leader's.",
         "check the disk; restart the broker to clear this finding";
     DataLossPossible "DATA_LOSS_POSSIBLE" Warning,
-        "Acknowledged records may be missing after a crash.",
-        "use durability `fsync` to prevent this";
+        "Acknowledged records may be missing after a power failure, an unclean election, a restore or a \
+         recovery. The finding names their offsets, and stays until it is cleared.",
+        "produce the missing records again if you can; durability `fsync` prevents a loss in a power failure. Then run `headwater cluster clear-findings`";
     JournalDamaged "JOURNAL_DAMAGED" Critical,
         "Journal frames are unreadable. Partitions without another replica may lack records. If there are none, it is a warning until the replicas are in sync.",
         "check the disk, and produce the missing records again; DATA_LOSS names the partitions with a gap; a restart clears this finding";

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use super::recorded::CLEAR_COMMAND;
 use super::{Finding, FindingReason as Reason, Severity};
 use crate::ids::BrokerId;
 
@@ -48,6 +49,12 @@ impl From<Finding> for ReportedFinding {
 impl ReportedFinding {
     fn has_reason(&self, reason: Reason) -> bool {
         self.reason == reason.name()
+    }
+
+    /// Whether every broker derives this finding from its metadata. The reason of a recorded finding
+    /// does not show that, because a broker may also raise it for its own disk.
+    fn is_from_metadata(&self) -> bool {
+        FROM_METADATA.iter().any(|it| self.has_reason(*it)) || self.remedy.contains(CLEAR_COMMAND)
     }
 }
 
@@ -96,7 +103,7 @@ impl HealthReport {
                 findings.push(Finding::new(Reason::BrokerIsolated, node_name(id), message).into());
             }
             for finding in report.findings {
-                if !FROM_METADATA.iter().any(|it| finding.has_reason(*it)) {
+                if !finding.is_from_metadata() {
                     let position = *positions.entry(finding).or_insert_with_key(|finding| {
                         findings.push(finding.clone());
                         findings.len() - 1

@@ -91,6 +91,7 @@ pub enum Applied {
     MirrorChanged,
     /// The offset bounds of partitions have changed, or leaders that lack records were replaced.
     OffsetsReserved,
+    FindingsCleared,
 }
 
 /// The result of a broker's registration.

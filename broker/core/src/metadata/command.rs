@@ -18,6 +18,7 @@ use super::feature_level::{
     GAPS_LEVEL, GROUPS_LEVEL, KAFKA_LEVEL, OPERATOR_LEVEL, RECOVERY_LEVEL, REPAIR_LEVEL,
     REPLICAS_LEVEL, SAFETY_LEVEL, SECURITY_LEVEL, TIER_LEVEL,
 };
+use super::findings::ClearFindings;
 use super::impairment::Impairment;
 use super::in_sync::AlterIsr;
 use super::kafka_config::AlterGroupSettings;
@@ -184,6 +185,8 @@ pub enum Command {
     /// their deletions and the gaps of pending losses. An item with an outdated leader epoch is
     /// ignored. Idempotent.
     ReserveOffsets(ReserveOffsets),
+    /// Removes the recorded findings that an administrator has seen. Idempotent.
+    ClearFindings(ClearFindings),
 }
 
 impl Command {
@@ -248,7 +251,7 @@ impl Command {
             | Command::CreateMirror { .. }
             | Command::ChangeMirror(_)
             | Command::SetReadOnly { .. } => RECOVERY_LEVEL,
-            Command::ReserveOffsets(_) => GAPS_LEVEL,
+            Command::ReserveOffsets(_) | Command::ClearFindings(_) => GAPS_LEVEL,
             Command::SetImpairment { .. } | Command::ReclaimLeadership(_) => SAFETY_LEVEL,
             Command::FormCluster(_)
             | Command::RegisterBroker(_)

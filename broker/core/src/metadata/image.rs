@@ -9,6 +9,7 @@ mod compaction;
 mod diff;
 mod disruption;
 mod elections;
+mod findings;
 mod group_settings;
 mod groups;
 mod in_sync;
@@ -44,6 +45,7 @@ use super::entities::{
     Broker, Cluster, DeletedTopic, DisruptionToken, NamedProducer, Partition, Topic, TopicDefaults,
 };
 use super::feature_level::{FEATURE_LEVEL, KAFKA_LEVEL};
+use super::findings::{FindingKey, RecordedFinding};
 use super::kafka_config::GroupSettings;
 use super::mirror::Mirror;
 use super::rejected::Rejected;
@@ -77,6 +79,7 @@ pub struct Image {
     pub(super) named_producers: SharedMap<ProducerName, NamedProducer>,
     pub(crate) group_settings: SharedMap<GroupKey, GroupSettings>,
     pub(super) mirrors: SharedMap<String, Arc<Mirror>>,
+    pub(super) findings: SharedMap<FindingKey, RecordedFinding>,
     pub(super) next_broker_id: BrokerId,
     pub(super) next_producer_id: ProducerId,
     /// The initial leader epoch of new partitions. It exceeds the epochs of deleted topics, because
@@ -111,6 +114,7 @@ impl Default for Image {
             named_producers: SharedMap::default(),
             group_settings: SharedMap::default(),
             mirrors: SharedMap::default(),
+            findings: SharedMap::default(),
             next_broker_id: BrokerId(1),
             next_producer_id: ProducerId(1),
             first_leader_epoch: LeaderEpoch(0),
@@ -192,6 +196,7 @@ impl Image {
             Command::ChangeMirror(change) => self.change_mirror(change)?,
             Command::SetReadOnly { id, is_read_only } => self.set_read_only(*id, *is_read_only)?,
             Command::ReserveOffsets(reserve) => self.reserve_offsets(reserve)?,
+            Command::ClearFindings(clear) => self.clear_findings(*clear),
         };
         self.note_new_losses(&before);
         if applied.changes_image() {

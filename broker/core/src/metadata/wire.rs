@@ -8,6 +8,7 @@ mod bounds;
 mod command;
 mod delta;
 mod digest;
+mod findings;
 #[cfg(test)]
 mod golden;
 mod image;

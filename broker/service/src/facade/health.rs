@@ -119,6 +119,7 @@ impl Broker {
                     _ => finding,
                 }),
         );
+        findings.extend(health::loss_finding(&self.image(), format_timestamp));
         findings.extend(self.cleanup_finding());
         findings.extend(self.topic_defaults_finding());
         findings.extend(self.groups.findings());

@@ -45,8 +45,7 @@ pub(super) fn raise(findings: &Findings, image: &Image, own_id: BrokerId, event:
             );
             findings.add(Finding::new(FindingReason::Quarantined, name, message));
         }
-        ReconcileEvent::LossPossible(key) => findings.add(Finding::new(
-            FindingReason::DataLossPossible,
+        ReconcileEvent::LossPossible(key) => findings.add(Finding::unrecorded_loss(
             subject(key),
             "every in-sync replica may have lost writes, and one of them now leads; recently \
              acknowledged records may be missing",

@@ -1,6 +1,8 @@
 //! Findings raised when the data directory is opened.
 
-use headwater_core::metadata::{Durability, Image, MetadataReport, StartupState, Topic};
+use headwater_core::metadata::{
+    Durability, GAPS_LEVEL, Image, MetadataReport, StartupState, Topic,
+};
 
 use crate::config::Settings;
 use crate::runtime::findings::{Finding, FindingReason, Findings};
@@ -45,14 +47,15 @@ pub(super) fn add_findings(
 /// Raises a finding if the host rebooted without a clean shutdown and there are single-replica
 /// topics with durability `replicated`. Such topics acknowledge records before they are synced, so
 /// those records may be lost. That is the accepted trade-off of this durability, but the loss must
-/// be reported.
+/// be reported. From `GAPS_LEVEL`, the metadata records it instead.
 pub(super) fn add_loss_finding(
     findings: &Findings,
     last_run: &StartupState,
     image: &Image,
     settings: &Settings,
 ) {
-    if last_run.clean_shutdown || last_run.newly_created || !last_run.host_rebooted {
+    let lost_power = last_run.host_rebooted && !last_run.clean_shutdown && !last_run.newly_created;
+    if !lost_power || image.feature_level() >= GAPS_LEVEL {
         return;
     }
     let defaults = settings.topics.effective();
@@ -68,8 +71,7 @@ pub(super) fn add_loss_finding(
         .collect();
     if !names.is_empty() {
         let interval = settings.storage.background_sync_interval;
-        findings.add(Finding::new(
-            FindingReason::DataLossPossible,
+        findings.add(Finding::unrecorded_loss(
             names.join(", "),
             format!(
                 "the host went down without a clean shutdown; in topics with durability \

@@ -129,6 +129,7 @@ fn grpc_needs(method: &str) -> Forms {
         | "MovePartition"
         | "ElectLeader"
         | "ResumeCleanup"
+        | "ClearFindings"
         | "UpgradeCluster" => &[(Plain, &[(Alter, Cluster)])],
         "CreateMirror" | "UpdateMirror" | "PauseMirror" | "ResumeMirror" | "VerifyMirror"
         | "PromoteMirror" | "DeleteMirror" => &[(Plain, &[(Alter, Cluster)])],

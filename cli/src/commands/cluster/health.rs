@@ -96,8 +96,10 @@ impl From<GetHealthResponse> for HealthView {
 
 impl Printable for HealthView {
     fn table(&self) -> String {
+        let has_warning = self.findings.iter().any(|it| it.severity != "info");
         let mut text = match (self.status, self.findings.len()) {
             (Status::Healthy, 0) => "✓ healthy: nothing to report".to_owned(),
+            (Status::Healthy, _) if has_warning => "! needs attention".to_owned(),
             (Status::Healthy, _) => "✓ healthy".to_owned(),
             (Status::Degraded, _) => "! degraded".to_owned(),
             (Status::Critical, _) => "✗ not healthy".to_owned(),
@@ -158,5 +160,25 @@ mod tests {
             "✗ not healthy\n\ncritical: /data (STORAGE_FULL), on broker 3\n  why: the disk is full\n  \
              fix: free some space"
         );
+    }
+
+    #[test]
+    fn a_warning_is_not_headed_by_healthy() {
+        for (severity, heading) in [
+            (Severity::Info, "✓ healthy\n"),
+            (Severity::Warning, "! needs attention\n"),
+        ] {
+            let finding = Finding {
+                severity: severity.into(),
+                ..Finding::default()
+            };
+            let health = HealthView::from(GetHealthResponse {
+                healthy: true,
+                findings: vec![finding],
+                unanswered: Vec::new(),
+            });
+            assert!(health.table().starts_with(heading), "{}", health.table());
+            assert_eq!((health.healthy, health.status), (true, Status::Healthy));
+        }
     }
 }

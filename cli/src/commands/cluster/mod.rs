@@ -1,6 +1,7 @@
 //! `headwater cluster`.
 
 mod cleanup;
+mod findings;
 mod health;
 #[cfg(feature = "embedded")]
 mod local;
@@ -35,6 +36,8 @@ pub(crate) enum Command {
     Upgrade(upgrade::Args),
     /// Resume retention and compaction after a restore or a recovery
     ResumeCleanup(crate::commands::confirm::ConfirmArgs),
+    /// List and clear the findings about past events, such as lost records
+    ClearFindings(findings::Args),
     /// Start a local cluster of several brokers
     #[cfg(feature = "embedded")]
     Start(local::StartArgs),
@@ -71,6 +74,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         Command::ElectLeader(args) => crate::interruptible(partitions::elect(args, session)).await,
         Command::Upgrade(args) => crate::interruptible(upgrade::run(args, session)).await,
         Command::ResumeCleanup(args) => crate::interruptible(cleanup::resume(args, session)).await,
+        Command::ClearFindings(args) => crate::interruptible(findings::clear(args, session)).await,
         #[cfg(feature = "embedded")]
         Command::Start(args) => local::start(args, session).await,
         #[cfg(feature = "embedded")]

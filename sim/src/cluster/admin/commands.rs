@@ -4,8 +4,8 @@
 use clap::ValueEnum;
 use headwater_core::ids::{ClusterId, TopicId};
 use headwater_core::metadata::{
-    AdminState, AllocateProducerIds, Command, CreateGroupsTopic, DeleteTopic, ElectLeaders,
-    ElectionKind, FormCluster, InitNamedProducer, MoveReplicas,
+    AdminState, AllocateProducerIds, ClearFindings, Command, CreateGroupsTopic, DeleteTopic,
+    ElectLeaders, ElectionKind, FormCluster, InitNamedProducer, MoveReplicas,
 };
 use headwater_core::names::ProducerName;
 use headwater_log::PartitionKey;
@@ -47,7 +47,7 @@ command_kinds! {
     external: FormCluster CreateTopic UpdateTopic DeleteTopic AllocateProducerIds InitNamedProducer
         RaiseFeatureLevel AdoptTier SetTopicDefaults CreateGroupsTopic SetAdminState
         MoveReplicas ElectUncleanLeader SetRack TakeDisruptionToken ReturnDisruptionToken
-        ReassignPartitions ElectLeaders ChangeSecurity;
+        ReassignPartitions ElectLeaders ChangeSecurity ClearFindings;
     internal: RegisterBroker ConfirmIncarnation ConfirmTopicDeleted CommitTierHeads
         ConfirmTierDeleted FenceBroker UnfenceBroker AlterIsr ReportLogEnds SetImpairment
         ReclaimLeadership ReportReplicas RetireBroker ScheduleCleanup ResumeCleanup
@@ -125,6 +125,12 @@ impl Simulation {
                     .map_or(broker, |token| token.broker),
             },
             CommandKind::ChangeSecurity => self.generate_security_change(time_ms),
+            CommandKind::ClearFindings => Command::ClearFindings(ClearFindings {
+                revision: image.revision(),
+                topic: key
+                    .filter(|_| self.rng.below(2) == 0)
+                    .map(|key| TopicId(key.topic)),
+            }),
             internal_kinds!() => return None,
         })
     }

@@ -7,6 +7,7 @@ mod compaction;
 mod defaults;
 mod disruption;
 mod elections;
+mod findings;
 mod group_settings;
 mod groups;
 mod kafka_values;

@@ -298,6 +298,7 @@ impl Image {
             .remove(&name)
             .expect("the id index matches the topics");
         self.topic_names.remove(&id);
+        self.remove_findings_of(id);
         self.adjust_replica_counts(replica_brokers(&topic.partitions), usize::saturating_sub);
         // Queued moves may have been waiting for this topic's replicas to catch up.
         self.advance_moves();

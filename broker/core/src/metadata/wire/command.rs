@@ -78,6 +78,7 @@ oneof!(Command => Body {
     ChangeMirror(change) => ChangeMirror(change),
     SetReadOnly { id, is_read_only: read_only } => SetReadOnly(pb::SetReadOnly { id, read_only }),
     ReserveOffsets(reserve) => ReserveOffsets(reserve),
+    ClearFindings(clear) => ClearFindings(clear),
 });
 
 message!(FormCluster => FormCluster { cluster => cluster, first_storage => first_storage });

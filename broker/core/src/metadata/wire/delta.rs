@@ -7,6 +7,7 @@ use super::topic::{count_replicas, topic_header};
 use super::{Proto, WireError, malformed};
 use crate::ids::{BrokerId, TopicId};
 use crate::metadata::entities::{Broker, Partition, Topic};
+use crate::metadata::findings::FindingKey;
 use crate::metadata::image::{Image, TopicChange};
 use crate::names::ProducerName;
 use crate::pb::metadata as pb;
@@ -59,6 +60,12 @@ impl pb::Delta {
             match mirror {
                 Some(mirror) => upserts.mirrors.push(mirror.to_proto()),
                 None => delta.removed_mirrors.push(name.clone()),
+            }
+        }
+        for (key, _, finding) in after.findings.changes_since(&before.findings) {
+            match finding {
+                Some(finding) => upserts.findings.push(finding.to_proto()),
+                None => delta.removed_findings.push(key.to_proto()),
             }
         }
         let (old, new) = (&before.security, &after.security);
@@ -115,6 +122,9 @@ impl pb::Delta {
         }
         for name in &self.removed_mirrors {
             image.mirrors.remove(name);
+        }
+        for key in self.removed_findings {
+            image.findings.remove(&FindingKey::from_proto(key)?);
         }
         image.update_derived(before);
         Ok(image)

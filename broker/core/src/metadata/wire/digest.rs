@@ -37,6 +37,7 @@ enum Kind {
     Issuer = 8,
     GroupSettings = 9,
     Mirror = 10,
+    RecordedFinding = 11,
 }
 
 impl Image {
@@ -82,6 +83,11 @@ impl Digest {
             let messages: [Option<pb::Mirror>; 2] =
                 [old, new].map(|it| Some(Mirror::to_proto(it?)));
             self.replace(Kind::Mirror, &[], messages);
+        }
+        for (_, old, new) in after.findings.changes_since(&before.findings) {
+            let messages: [Option<pb::RecordedFinding>; 2] =
+                [old, new].map(|it| it.map(Proto::to_proto));
+            self.replace(Kind::RecordedFinding, &[], messages);
         }
         let (before, after) = (&before.security, &after.security);
         for (name, old, new) in after.accounts.changes_since(&before.accounts) {

@@ -2,6 +2,7 @@
 
 mod bounds;
 mod cleanup;
+mod findings;
 mod group_settings;
 mod mirrors;
 mod outcomes;

@@ -10,9 +10,10 @@ use prost::Message as _;
 
 use super::topic::count_replicas;
 use super::{Proto, WireError, check_feature_level, malformed, parsed};
-use crate::ids::{BrokerId, ProducerId, Revision, StorageId};
+use crate::ids::{BrokerId, ProducerId, Revision, StorageId, TopicId};
 use crate::limits::COUNTER_MAX;
 use crate::metadata::entities::{Broker, Cluster, DisruptionToken, NamedProducer, Topic};
+use crate::metadata::findings::RecordedFinding;
 use crate::metadata::image::{CleanupPause, Image};
 use crate::metadata::kafka_config::GroupSettings;
 use crate::metadata::mirror::Mirror;
@@ -46,6 +47,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         issuers: image.security.issuers().map(Issuer::to_proto).collect(),
         group_settings: image.group_settings.iter().map(Into::into).collect(),
         mirrors: image.mirrors().map(|it| Mirror::to_proto(it)).collect(),
+        findings: image.findings.values().map(Proto::to_proto).collect(),
         ..scalars(image)
     };
     message.encode_to_vec()
@@ -183,6 +185,14 @@ pub(super) fn merge(image: &mut Image, mut message: pb::Image) -> Result<(), Wir
     for mirror in message.mirrors {
         let mirror = Arc::new(Mirror::from_proto(mirror)?);
         image.mirrors.insert(mirror.name.clone(), mirror);
+    }
+    for finding in message.findings {
+        let finding = RecordedFinding::from_proto(finding)?;
+        let topic = TopicId(finding.key.partition.topic);
+        if image.topic_by_id(topic).is_none() {
+            return Err(malformed("topic of a finding", "unknown"));
+        }
+        image.findings.insert(finding.key, finding);
     }
     for mut account in message.accounts {
         let name = take(&mut account.principal);

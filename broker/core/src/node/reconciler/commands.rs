@@ -12,7 +12,9 @@ use crate::ids::TopicId;
 use crate::limits::{
     DELETIONS_CONFIRMED_AT_ONCE_MAX, LOG_ENDS_PER_COMMAND_MAX, REPLICA_REPORTS_PER_COMMAND_MAX,
 };
-use crate::metadata::{Command, Image, LogEnd, ReplicaHealth, ReportLogEnds, ReportReplicas};
+use crate::metadata::{
+    Command, GAPS_LEVEL, Image, LogEnd, ReplicaHealth, ReportLogEnds, ReportReplicas,
+};
 
 #[derive(Default)]
 pub(super) struct DueCommands {
@@ -80,7 +82,10 @@ impl Reconciler {
         }
         elections.retain(|key, loss_epoch| match image.partition(*key) {
             Some(partition) if partition.loss_epoch > *loss_epoch => {
-                host.report(image, ReconcileEvent::LossPossible(*key));
+                // From this level, the metadata records the loss with its offsets.
+                if image.feature_level() < GAPS_LEVEL {
+                    host.report(image, ReconcileEvent::LossPossible(*key));
+                }
                 false
             }
             partition => partition.is_some_and(|it| it.leader.is_none()),

@@ -158,6 +158,10 @@ pub(super) async fn call(
             let request = v1::ResumeCleanupRequest { validate_only };
             errors(&send!(ClusterServiceClient.resume_cleanup, request))
         }
+        "ClearFindings" => {
+            let request = message!(ClearFindingsRequest { validate_only });
+            errors(&send!(ClusterServiceClient.clear_findings, request))
+        }
         "UpgradeCluster" => {
             let request = message!(UpgradeClusterRequest { validate_only });
             errors(&send!(ClusterServiceClient.upgrade_cluster, request))

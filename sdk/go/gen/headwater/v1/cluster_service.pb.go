@@ -2729,6 +2729,255 @@ func (x *ResumeCleanupResponse) GetWasPaused() bool {
 	return false
 }
 
+// Request for `ClearFindings`.
+type ClearFindingsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Selects the findings whose last event was recorded at or before this metadata revision, so that
+	// no unseen event is cleared. Take it from a response with `validate_only`, or from a finding's
+	// remedy. It is required, except with `validate_only`, where 0 selects all.
+	Revision int64 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
+	// Selects only the findings of this topic. Empty for all topics.
+	Topic string `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
+	// Lists the selected findings, and changes nothing.
+	ValidateOnly  bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClearFindingsRequest) Reset() {
+	*x = ClearFindingsRequest{}
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearFindingsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearFindingsRequest) ProtoMessage() {}
+
+func (x *ClearFindingsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearFindingsRequest.ProtoReflect.Descriptor instead.
+func (*ClearFindingsRequest) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *ClearFindingsRequest) GetRevision() int64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *ClearFindingsRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *ClearFindingsRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+// Response for `ClearFindings`.
+type ClearFindingsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The selected findings, newest first. At most 10,000 are listed, so one topic always fits.
+	Findings []*RecordedFinding `protobuf:"bytes,1,rep,name=findings,proto3" json:"findings,omitempty"`
+	// The number of selected findings, including those that are not listed.
+	SelectedCount int64 `protobuf:"varint,2,opt,name=selected_count,json=selectedCount,proto3" json:"selected_count,omitempty"`
+	// The revision of the last event among the selected findings, or 0 if there are none.
+	Revision int64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The number of findings that stay because they have an event after the request's `revision`.
+	NewerCount    int64 `protobuf:"varint,4,opt,name=newer_count,json=newerCount,proto3" json:"newer_count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClearFindingsResponse) Reset() {
+	*x = ClearFindingsResponse{}
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClearFindingsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClearFindingsResponse) ProtoMessage() {}
+
+func (x *ClearFindingsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClearFindingsResponse.ProtoReflect.Descriptor instead.
+func (*ClearFindingsResponse) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *ClearFindingsResponse) GetFindings() []*RecordedFinding {
+	if x != nil {
+		return x.Findings
+	}
+	return nil
+}
+
+func (x *ClearFindingsResponse) GetSelectedCount() int64 {
+	if x != nil {
+		return x.SelectedCount
+	}
+	return 0
+}
+
+func (x *ClearFindingsResponse) GetRevision() int64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *ClearFindingsResponse) GetNewerCount() int64 {
+	if x != nil {
+		return x.NewerCount
+	}
+	return 0
+}
+
+// The events with one reason in one partition, since the finding was last cleared.
+type RecordedFinding struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in `Finding`.
+	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The topic's name, as `namespace/name`.
+	Topic string `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The partition's index.
+	Partition int32 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"`
+	// The lowest offset that an event has affected.
+	StartOffset int64 `protobuf:"varint,4,opt,name=start_offset,json=startOffset,proto3" json:"start_offset,omitempty"`
+	// The offset after the highest affected one. Unset if it is unknown. Offsets between two events
+	// may be unaffected.
+	EndOffset *int64 `protobuf:"varint,5,opt,name=end_offset,json=endOffset,proto3,oneof" json:"end_offset,omitempty"`
+	// The number of events.
+	EventCount int64 `protobuf:"varint,6,opt,name=event_count,json=eventCount,proto3" json:"event_count,omitempty"`
+	// The time at which the first event was recorded, in Unix milliseconds.
+	FirstTimeMs int64 `protobuf:"varint,7,opt,name=first_time_ms,json=firstTimeMs,proto3" json:"first_time_ms,omitempty"`
+	// The time at which the last event was recorded, in Unix milliseconds.
+	LastTimeMs    int64 `protobuf:"varint,8,opt,name=last_time_ms,json=lastTimeMs,proto3" json:"last_time_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordedFinding) Reset() {
+	*x = RecordedFinding{}
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordedFinding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordedFinding) ProtoMessage() {}
+
+func (x *RecordedFinding) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordedFinding.ProtoReflect.Descriptor instead.
+func (*RecordedFinding) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *RecordedFinding) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *RecordedFinding) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *RecordedFinding) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *RecordedFinding) GetStartOffset() int64 {
+	if x != nil {
+		return x.StartOffset
+	}
+	return 0
+}
+
+func (x *RecordedFinding) GetEndOffset() int64 {
+	if x != nil && x.EndOffset != nil {
+		return *x.EndOffset
+	}
+	return 0
+}
+
+func (x *RecordedFinding) GetEventCount() int64 {
+	if x != nil {
+		return x.EventCount
+	}
+	return 0
+}
+
+func (x *RecordedFinding) GetFirstTimeMs() int64 {
+	if x != nil {
+		return x.FirstTimeMs
+	}
+	return 0
+}
+
+func (x *RecordedFinding) GetLastTimeMs() int64 {
+	if x != nil {
+		return x.LastTimeMs
+	}
+	return 0
+}
+
 // Request for `UpgradeCluster`.
 type UpgradeClusterRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2743,7 +2992,7 @@ type UpgradeClusterRequest struct {
 
 func (x *UpgradeClusterRequest) Reset() {
 	*x = UpgradeClusterRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2755,7 +3004,7 @@ func (x *UpgradeClusterRequest) String() string {
 func (*UpgradeClusterRequest) ProtoMessage() {}
 
 func (x *UpgradeClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[40]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2768,7 +3017,7 @@ func (x *UpgradeClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClusterRequest.ProtoReflect.Descriptor instead.
 func (*UpgradeClusterRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{40}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *UpgradeClusterRequest) GetFeatureLevel() int32 {
@@ -2796,7 +3045,7 @@ type UpgradeClusterResponse struct {
 
 func (x *UpgradeClusterResponse) Reset() {
 	*x = UpgradeClusterResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2808,7 +3057,7 @@ func (x *UpgradeClusterResponse) String() string {
 func (*UpgradeClusterResponse) ProtoMessage() {}
 
 func (x *UpgradeClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[41]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2821,7 +3070,7 @@ func (x *UpgradeClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradeClusterResponse.ProtoReflect.Descriptor instead.
 func (*UpgradeClusterResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{41}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *UpgradeClusterResponse) GetPlan() *UpgradePlan {
@@ -2848,7 +3097,7 @@ type UpgradePlan struct {
 
 func (x *UpgradePlan) Reset() {
 	*x = UpgradePlan{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2860,7 +3109,7 @@ func (x *UpgradePlan) String() string {
 func (*UpgradePlan) ProtoMessage() {}
 
 func (x *UpgradePlan) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[42]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2873,7 +3122,7 @@ func (x *UpgradePlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpgradePlan.ProtoReflect.Descriptor instead.
 func (*UpgradePlan) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{42}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *UpgradePlan) GetCurrentLevel() int32 {
@@ -2921,7 +3170,7 @@ type OutdatedBroker struct {
 
 func (x *OutdatedBroker) Reset() {
 	*x = OutdatedBroker{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2933,7 +3182,7 @@ func (x *OutdatedBroker) String() string {
 func (*OutdatedBroker) ProtoMessage() {}
 
 func (x *OutdatedBroker) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[43]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2946,7 +3195,7 @@ func (x *OutdatedBroker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutdatedBroker.ProtoReflect.Descriptor instead.
 func (*OutdatedBroker) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{43}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *OutdatedBroker) GetBrokerId() int32 {
@@ -2988,7 +3237,7 @@ type GetOverviewRequest struct {
 
 func (x *GetOverviewRequest) Reset() {
 	*x = GetOverviewRequest{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3000,7 +3249,7 @@ func (x *GetOverviewRequest) String() string {
 func (*GetOverviewRequest) ProtoMessage() {}
 
 func (x *GetOverviewRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[44]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3013,7 +3262,7 @@ func (x *GetOverviewRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOverviewRequest.ProtoReflect.Descriptor instead.
 func (*GetOverviewRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{44}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GetOverviewRequest) GetSamplesMax() int32 {
@@ -3042,7 +3291,7 @@ type GetOverviewResponse struct {
 
 func (x *GetOverviewResponse) Reset() {
 	*x = GetOverviewResponse{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3054,7 +3303,7 @@ func (x *GetOverviewResponse) String() string {
 func (*GetOverviewResponse) ProtoMessage() {}
 
 func (x *GetOverviewResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[45]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3067,7 +3316,7 @@ func (x *GetOverviewResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOverviewResponse.ProtoReflect.Descriptor instead.
 func (*GetOverviewResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{45}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetOverviewResponse) GetSummary() string {
@@ -3124,7 +3373,7 @@ type BrokerActivity struct {
 
 func (x *BrokerActivity) Reset() {
 	*x = BrokerActivity{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3136,7 +3385,7 @@ func (x *BrokerActivity) String() string {
 func (*BrokerActivity) ProtoMessage() {}
 
 func (x *BrokerActivity) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[46]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3149,7 +3398,7 @@ func (x *BrokerActivity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerActivity.ProtoReflect.Descriptor instead.
 func (*BrokerActivity) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{46}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BrokerActivity) GetBrokerId() int32 {
@@ -3206,7 +3455,7 @@ type TrafficSample struct {
 
 func (x *TrafficSample) Reset() {
 	*x = TrafficSample{}
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3218,7 +3467,7 @@ func (x *TrafficSample) String() string {
 func (*TrafficSample) ProtoMessage() {}
 
 func (x *TrafficSample) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_cluster_service_proto_msgTypes[47]
+	mi := &file_headwater_v1_cluster_service_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3231,7 +3480,7 @@ func (x *TrafficSample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrafficSample.ProtoReflect.Descriptor instead.
 func (*TrafficSample) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{47}
+	return file_headwater_v1_cluster_service_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TrafficSample) GetEndTimeMs() int64 {
@@ -3460,7 +3709,30 @@ const file_headwater_v1_cluster_service_proto_rawDesc = "" +
 	"\rvalidate_only\x18\x01 \x01(\bR\fvalidateOnly\"6\n" +
 	"\x15ResumeCleanupResponse\x12\x1d\n" +
 	"\n" +
-	"was_paused\x18\x01 \x01(\bR\twasPaused\"a\n" +
+	"was_paused\x18\x01 \x01(\bR\twasPaused\"m\n" +
+	"\x14ClearFindingsRequest\x12\x1a\n" +
+	"\brevision\x18\x01 \x01(\x03R\brevision\x12\x14\n" +
+	"\x05topic\x18\x02 \x01(\tR\x05topic\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"\xb6\x01\n" +
+	"\x15ClearFindingsResponse\x129\n" +
+	"\bfindings\x18\x01 \x03(\v2\x1d.headwater.v1.RecordedFindingR\bfindings\x12%\n" +
+	"\x0eselected_count\x18\x02 \x01(\x03R\rselectedCount\x12\x1a\n" +
+	"\brevision\x18\x03 \x01(\x03R\brevision\x12\x1f\n" +
+	"\vnewer_count\x18\x04 \x01(\x03R\n" +
+	"newerCount\"\x9a\x02\n" +
+	"\x0fRecordedFinding\x12\x16\n" +
+	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n" +
+	"\tpartition\x18\x03 \x01(\x05R\tpartition\x12!\n" +
+	"\fstart_offset\x18\x04 \x01(\x03R\vstartOffset\x12\"\n" +
+	"\n" +
+	"end_offset\x18\x05 \x01(\x03H\x00R\tendOffset\x88\x01\x01\x12\x1f\n" +
+	"\vevent_count\x18\x06 \x01(\x03R\n" +
+	"eventCount\x12\"\n" +
+	"\rfirst_time_ms\x18\a \x01(\x03R\vfirstTimeMs\x12 \n" +
+	"\flast_time_ms\x18\b \x01(\x03R\n" +
+	"lastTimeMsB\r\n" +
+	"\v_end_offset\"a\n" +
 	"\x15UpgradeClusterRequest\x12#\n" +
 	"\rfeature_level\x18\x01 \x01(\x05R\ffeatureLevel\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"G\n" +
@@ -3511,7 +3783,7 @@ const file_headwater_v1_cluster_service_proto_rawDesc = "" +
 	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rSEVERITY_INFO\x10\x01\x12\x14\n" +
 	"\x10SEVERITY_WARNING\x10\x02\x12\x15\n" +
-	"\x11SEVERITY_CRITICAL\x10\x032\xfd\v\n" +
+	"\x11SEVERITY_CRITICAL\x10\x032\xd7\f\n" +
 	"\x0eClusterService\x12O\n" +
 	"\n" +
 	"GetCluster\x12\x1f.headwater.v1.GetClusterRequest\x1a .headwater.v1.GetClusterResponse\x12R\n" +
@@ -3530,7 +3802,8 @@ const file_headwater_v1_cluster_service_proto_rawDesc = "" +
 	"\rMovePartition\x12\".headwater.v1.MovePartitionRequest\x1a#.headwater.v1.MovePartitionResponse\x12R\n" +
 	"\vElectLeader\x12 .headwater.v1.ElectLeaderRequest\x1a!.headwater.v1.ElectLeaderResponse\x12[\n" +
 	"\x0eUpgradeCluster\x12#.headwater.v1.UpgradeClusterRequest\x1a$.headwater.v1.UpgradeClusterResponse\x12X\n" +
-	"\rResumeCleanup\x12\".headwater.v1.ResumeCleanupRequest\x1a#.headwater.v1.ResumeCleanupResponseB0Z.headwater.dev/sdk/gen/headwater/v1;headwaterv1b\x06proto3"
+	"\rResumeCleanup\x12\".headwater.v1.ResumeCleanupRequest\x1a#.headwater.v1.ResumeCleanupResponse\x12X\n" +
+	"\rClearFindings\x12\".headwater.v1.ClearFindingsRequest\x1a#.headwater.v1.ClearFindingsResponseB0Z.headwater.dev/sdk/gen/headwater/v1;headwaterv1b\x06proto3"
 
 var (
 	file_headwater_v1_cluster_service_proto_rawDescOnce sync.Once
@@ -3545,7 +3818,7 @@ func file_headwater_v1_cluster_service_proto_rawDescGZIP() []byte {
 }
 
 var file_headwater_v1_cluster_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_headwater_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_headwater_v1_cluster_service_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_headwater_v1_cluster_service_proto_goTypes = []any{
 	(BrokerState)(0),                    // 0: headwater.v1.BrokerState
 	(BrokerDuty)(0),                     // 1: headwater.v1.BrokerDuty
@@ -3590,22 +3863,25 @@ var file_headwater_v1_cluster_service_proto_goTypes = []any{
 	(*ElectLeaderResponse)(nil),         // 40: headwater.v1.ElectLeaderResponse
 	(*ResumeCleanupRequest)(nil),        // 41: headwater.v1.ResumeCleanupRequest
 	(*ResumeCleanupResponse)(nil),       // 42: headwater.v1.ResumeCleanupResponse
-	(*UpgradeClusterRequest)(nil),       // 43: headwater.v1.UpgradeClusterRequest
-	(*UpgradeClusterResponse)(nil),      // 44: headwater.v1.UpgradeClusterResponse
-	(*UpgradePlan)(nil),                 // 45: headwater.v1.UpgradePlan
-	(*OutdatedBroker)(nil),              // 46: headwater.v1.OutdatedBroker
-	(*GetOverviewRequest)(nil),          // 47: headwater.v1.GetOverviewRequest
-	(*GetOverviewResponse)(nil),         // 48: headwater.v1.GetOverviewResponse
-	(*BrokerActivity)(nil),              // 49: headwater.v1.BrokerActivity
-	(*TrafficSample)(nil),               // 50: headwater.v1.TrafficSample
-	(*UnansweredBroker)(nil),            // 51: headwater.v1.UnansweredBroker
+	(*ClearFindingsRequest)(nil),        // 43: headwater.v1.ClearFindingsRequest
+	(*ClearFindingsResponse)(nil),       // 44: headwater.v1.ClearFindingsResponse
+	(*RecordedFinding)(nil),             // 45: headwater.v1.RecordedFinding
+	(*UpgradeClusterRequest)(nil),       // 46: headwater.v1.UpgradeClusterRequest
+	(*UpgradeClusterResponse)(nil),      // 47: headwater.v1.UpgradeClusterResponse
+	(*UpgradePlan)(nil),                 // 48: headwater.v1.UpgradePlan
+	(*OutdatedBroker)(nil),              // 49: headwater.v1.OutdatedBroker
+	(*GetOverviewRequest)(nil),          // 50: headwater.v1.GetOverviewRequest
+	(*GetOverviewResponse)(nil),         // 51: headwater.v1.GetOverviewResponse
+	(*BrokerActivity)(nil),              // 52: headwater.v1.BrokerActivity
+	(*TrafficSample)(nil),               // 53: headwater.v1.TrafficSample
+	(*UnansweredBroker)(nil),            // 54: headwater.v1.UnansweredBroker
 }
 var file_headwater_v1_cluster_service_proto_depIdxs = []int32{
 	7,  // 0: headwater.v1.ListBrokersResponse.brokers:type_name -> headwater.v1.Broker
 	0,  // 1: headwater.v1.Broker.state:type_name -> headwater.v1.BrokerState
 	1,  // 2: headwater.v1.Broker.duty:type_name -> headwater.v1.BrokerDuty
 	10, // 3: headwater.v1.GetBrokerSettingsResponse.settings:type_name -> headwater.v1.BrokerSetting
-	51, // 4: headwater.v1.GetBrokerSettingsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	54, // 4: headwater.v1.GetBrokerSettingsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
 	16, // 5: headwater.v1.GetMetadataResponse.metadata:type_name -> headwater.v1.Metadata
 	13, // 6: headwater.v1.GetMetadataResponse.nearest_replicas:type_name -> headwater.v1.NearestReplica
 	16, // 7: headwater.v1.WatchMetadataResponse.metadata:type_name -> headwater.v1.Metadata
@@ -3613,10 +3889,10 @@ var file_headwater_v1_cluster_service_proto_depIdxs = []int32{
 	17, // 9: headwater.v1.Metadata.topics:type_name -> headwater.v1.TopicMetadata
 	18, // 10: headwater.v1.TopicMetadata.partitions:type_name -> headwater.v1.PartitionMetadata
 	21, // 11: headwater.v1.GetHealthResponse.findings:type_name -> headwater.v1.Finding
-	51, // 12: headwater.v1.GetHealthResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	54, // 12: headwater.v1.GetHealthResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
 	2,  // 13: headwater.v1.Finding.severity:type_name -> headwater.v1.Severity
 	24, // 14: headwater.v1.GetQuorumResponse.progress:type_name -> headwater.v1.VoterProgress
-	51, // 15: headwater.v1.GetQuorumResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	54, // 15: headwater.v1.GetQuorumResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
 	26, // 16: headwater.v1.Plan.moves:type_name -> headwater.v1.PartitionMove
 	25, // 17: headwater.v1.DrainBrokerResponse.plan:type_name -> headwater.v1.Plan
 	25, // 18: headwater.v1.UndrainBrokerResponse.plan:type_name -> headwater.v1.Plan
@@ -3625,51 +3901,54 @@ var file_headwater_v1_cluster_service_proto_depIdxs = []int32{
 	25, // 21: headwater.v1.RebalancePartitionsResponse.plan:type_name -> headwater.v1.Plan
 	25, // 22: headwater.v1.MovePartitionResponse.plan:type_name -> headwater.v1.Plan
 	25, // 23: headwater.v1.ElectLeaderResponse.plan:type_name -> headwater.v1.Plan
-	45, // 24: headwater.v1.UpgradeClusterResponse.plan:type_name -> headwater.v1.UpgradePlan
-	46, // 25: headwater.v1.UpgradePlan.outdated_brokers:type_name -> headwater.v1.OutdatedBroker
-	2,  // 26: headwater.v1.GetOverviewResponse.severity:type_name -> headwater.v1.Severity
-	20, // 27: headwater.v1.GetOverviewResponse.health:type_name -> headwater.v1.GetHealthResponse
-	49, // 28: headwater.v1.GetOverviewResponse.brokers:type_name -> headwater.v1.BrokerActivity
-	50, // 29: headwater.v1.BrokerActivity.samples:type_name -> headwater.v1.TrafficSample
-	3,  // 30: headwater.v1.ClusterService.GetCluster:input_type -> headwater.v1.GetClusterRequest
-	5,  // 31: headwater.v1.ClusterService.ListBrokers:input_type -> headwater.v1.ListBrokersRequest
-	8,  // 32: headwater.v1.ClusterService.GetBrokerSettings:input_type -> headwater.v1.GetBrokerSettingsRequest
-	11, // 33: headwater.v1.ClusterService.GetMetadata:input_type -> headwater.v1.GetMetadataRequest
-	14, // 34: headwater.v1.ClusterService.WatchMetadata:input_type -> headwater.v1.WatchMetadataRequest
-	19, // 35: headwater.v1.ClusterService.GetHealth:input_type -> headwater.v1.GetHealthRequest
-	47, // 36: headwater.v1.ClusterService.GetOverview:input_type -> headwater.v1.GetOverviewRequest
-	22, // 37: headwater.v1.ClusterService.GetQuorum:input_type -> headwater.v1.GetQuorumRequest
-	27, // 38: headwater.v1.ClusterService.DrainBroker:input_type -> headwater.v1.DrainBrokerRequest
-	29, // 39: headwater.v1.ClusterService.UndrainBroker:input_type -> headwater.v1.UndrainBrokerRequest
-	31, // 40: headwater.v1.ClusterService.DecommissionBroker:input_type -> headwater.v1.DecommissionBrokerRequest
-	33, // 41: headwater.v1.ClusterService.ReplaceBroker:input_type -> headwater.v1.ReplaceBrokerRequest
-	35, // 42: headwater.v1.ClusterService.RebalancePartitions:input_type -> headwater.v1.RebalancePartitionsRequest
-	37, // 43: headwater.v1.ClusterService.MovePartition:input_type -> headwater.v1.MovePartitionRequest
-	39, // 44: headwater.v1.ClusterService.ElectLeader:input_type -> headwater.v1.ElectLeaderRequest
-	43, // 45: headwater.v1.ClusterService.UpgradeCluster:input_type -> headwater.v1.UpgradeClusterRequest
-	41, // 46: headwater.v1.ClusterService.ResumeCleanup:input_type -> headwater.v1.ResumeCleanupRequest
-	4,  // 47: headwater.v1.ClusterService.GetCluster:output_type -> headwater.v1.GetClusterResponse
-	6,  // 48: headwater.v1.ClusterService.ListBrokers:output_type -> headwater.v1.ListBrokersResponse
-	9,  // 49: headwater.v1.ClusterService.GetBrokerSettings:output_type -> headwater.v1.GetBrokerSettingsResponse
-	12, // 50: headwater.v1.ClusterService.GetMetadata:output_type -> headwater.v1.GetMetadataResponse
-	15, // 51: headwater.v1.ClusterService.WatchMetadata:output_type -> headwater.v1.WatchMetadataResponse
-	20, // 52: headwater.v1.ClusterService.GetHealth:output_type -> headwater.v1.GetHealthResponse
-	48, // 53: headwater.v1.ClusterService.GetOverview:output_type -> headwater.v1.GetOverviewResponse
-	23, // 54: headwater.v1.ClusterService.GetQuorum:output_type -> headwater.v1.GetQuorumResponse
-	28, // 55: headwater.v1.ClusterService.DrainBroker:output_type -> headwater.v1.DrainBrokerResponse
-	30, // 56: headwater.v1.ClusterService.UndrainBroker:output_type -> headwater.v1.UndrainBrokerResponse
-	32, // 57: headwater.v1.ClusterService.DecommissionBroker:output_type -> headwater.v1.DecommissionBrokerResponse
-	34, // 58: headwater.v1.ClusterService.ReplaceBroker:output_type -> headwater.v1.ReplaceBrokerResponse
-	36, // 59: headwater.v1.ClusterService.RebalancePartitions:output_type -> headwater.v1.RebalancePartitionsResponse
-	38, // 60: headwater.v1.ClusterService.MovePartition:output_type -> headwater.v1.MovePartitionResponse
-	40, // 61: headwater.v1.ClusterService.ElectLeader:output_type -> headwater.v1.ElectLeaderResponse
-	44, // 62: headwater.v1.ClusterService.UpgradeCluster:output_type -> headwater.v1.UpgradeClusterResponse
-	42, // 63: headwater.v1.ClusterService.ResumeCleanup:output_type -> headwater.v1.ResumeCleanupResponse
-	47, // [47:64] is the sub-list for method output_type
-	30, // [30:47] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	45, // 24: headwater.v1.ClearFindingsResponse.findings:type_name -> headwater.v1.RecordedFinding
+	48, // 25: headwater.v1.UpgradeClusterResponse.plan:type_name -> headwater.v1.UpgradePlan
+	49, // 26: headwater.v1.UpgradePlan.outdated_brokers:type_name -> headwater.v1.OutdatedBroker
+	2,  // 27: headwater.v1.GetOverviewResponse.severity:type_name -> headwater.v1.Severity
+	20, // 28: headwater.v1.GetOverviewResponse.health:type_name -> headwater.v1.GetHealthResponse
+	52, // 29: headwater.v1.GetOverviewResponse.brokers:type_name -> headwater.v1.BrokerActivity
+	53, // 30: headwater.v1.BrokerActivity.samples:type_name -> headwater.v1.TrafficSample
+	3,  // 31: headwater.v1.ClusterService.GetCluster:input_type -> headwater.v1.GetClusterRequest
+	5,  // 32: headwater.v1.ClusterService.ListBrokers:input_type -> headwater.v1.ListBrokersRequest
+	8,  // 33: headwater.v1.ClusterService.GetBrokerSettings:input_type -> headwater.v1.GetBrokerSettingsRequest
+	11, // 34: headwater.v1.ClusterService.GetMetadata:input_type -> headwater.v1.GetMetadataRequest
+	14, // 35: headwater.v1.ClusterService.WatchMetadata:input_type -> headwater.v1.WatchMetadataRequest
+	19, // 36: headwater.v1.ClusterService.GetHealth:input_type -> headwater.v1.GetHealthRequest
+	50, // 37: headwater.v1.ClusterService.GetOverview:input_type -> headwater.v1.GetOverviewRequest
+	22, // 38: headwater.v1.ClusterService.GetQuorum:input_type -> headwater.v1.GetQuorumRequest
+	27, // 39: headwater.v1.ClusterService.DrainBroker:input_type -> headwater.v1.DrainBrokerRequest
+	29, // 40: headwater.v1.ClusterService.UndrainBroker:input_type -> headwater.v1.UndrainBrokerRequest
+	31, // 41: headwater.v1.ClusterService.DecommissionBroker:input_type -> headwater.v1.DecommissionBrokerRequest
+	33, // 42: headwater.v1.ClusterService.ReplaceBroker:input_type -> headwater.v1.ReplaceBrokerRequest
+	35, // 43: headwater.v1.ClusterService.RebalancePartitions:input_type -> headwater.v1.RebalancePartitionsRequest
+	37, // 44: headwater.v1.ClusterService.MovePartition:input_type -> headwater.v1.MovePartitionRequest
+	39, // 45: headwater.v1.ClusterService.ElectLeader:input_type -> headwater.v1.ElectLeaderRequest
+	46, // 46: headwater.v1.ClusterService.UpgradeCluster:input_type -> headwater.v1.UpgradeClusterRequest
+	41, // 47: headwater.v1.ClusterService.ResumeCleanup:input_type -> headwater.v1.ResumeCleanupRequest
+	43, // 48: headwater.v1.ClusterService.ClearFindings:input_type -> headwater.v1.ClearFindingsRequest
+	4,  // 49: headwater.v1.ClusterService.GetCluster:output_type -> headwater.v1.GetClusterResponse
+	6,  // 50: headwater.v1.ClusterService.ListBrokers:output_type -> headwater.v1.ListBrokersResponse
+	9,  // 51: headwater.v1.ClusterService.GetBrokerSettings:output_type -> headwater.v1.GetBrokerSettingsResponse
+	12, // 52: headwater.v1.ClusterService.GetMetadata:output_type -> headwater.v1.GetMetadataResponse
+	15, // 53: headwater.v1.ClusterService.WatchMetadata:output_type -> headwater.v1.WatchMetadataResponse
+	20, // 54: headwater.v1.ClusterService.GetHealth:output_type -> headwater.v1.GetHealthResponse
+	51, // 55: headwater.v1.ClusterService.GetOverview:output_type -> headwater.v1.GetOverviewResponse
+	23, // 56: headwater.v1.ClusterService.GetQuorum:output_type -> headwater.v1.GetQuorumResponse
+	28, // 57: headwater.v1.ClusterService.DrainBroker:output_type -> headwater.v1.DrainBrokerResponse
+	30, // 58: headwater.v1.ClusterService.UndrainBroker:output_type -> headwater.v1.UndrainBrokerResponse
+	32, // 59: headwater.v1.ClusterService.DecommissionBroker:output_type -> headwater.v1.DecommissionBrokerResponse
+	34, // 60: headwater.v1.ClusterService.ReplaceBroker:output_type -> headwater.v1.ReplaceBrokerResponse
+	36, // 61: headwater.v1.ClusterService.RebalancePartitions:output_type -> headwater.v1.RebalancePartitionsResponse
+	38, // 62: headwater.v1.ClusterService.MovePartition:output_type -> headwater.v1.MovePartitionResponse
+	40, // 63: headwater.v1.ClusterService.ElectLeader:output_type -> headwater.v1.ElectLeaderResponse
+	47, // 64: headwater.v1.ClusterService.UpgradeCluster:output_type -> headwater.v1.UpgradeClusterResponse
+	42, // 65: headwater.v1.ClusterService.ResumeCleanup:output_type -> headwater.v1.ResumeCleanupResponse
+	44, // 66: headwater.v1.ClusterService.ClearFindings:output_type -> headwater.v1.ClearFindingsResponse
+	49, // [49:67] is the sub-list for method output_type
+	31, // [31:49] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_headwater_v1_cluster_service_proto_init() }
@@ -3683,13 +3962,14 @@ func file_headwater_v1_cluster_service_proto_init() {
 	file_headwater_v1_cluster_service_proto_msgTypes[7].OneofWrappers = []any{}
 	file_headwater_v1_cluster_service_proto_msgTypes[20].OneofWrappers = []any{}
 	file_headwater_v1_cluster_service_proto_msgTypes[21].OneofWrappers = []any{}
+	file_headwater_v1_cluster_service_proto_msgTypes[42].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_headwater_v1_cluster_service_proto_rawDesc), len(file_headwater_v1_cluster_service_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   48,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -36,6 +36,7 @@ const (
 	ClusterService_ElectLeader_FullMethodName         = "/headwater.v1.ClusterService/ElectLeader"
 	ClusterService_UpgradeCluster_FullMethodName      = "/headwater.v1.ClusterService/UpgradeCluster"
 	ClusterService_ResumeCleanup_FullMethodName       = "/headwater.v1.ClusterService/ResumeCleanup"
+	ClusterService_ClearFindings_FullMethodName       = "/headwater.v1.ClusterService/ClearFindings"
 )
 
 // ClusterServiceClient is the client API for ClusterService service.
@@ -89,6 +90,9 @@ type ClusterServiceClient interface {
 	// Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
 	// paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
 	ResumeCleanup(ctx context.Context, in *ResumeCleanupRequest, opts ...grpc.CallOption) (*ResumeCleanupResponse, error)
+	// Lists or clears the findings about past events, such as a loss of records. From feature level 14
+	// they are stored in the metadata, and stay until they are cleared or their topic is deleted.
+	ClearFindings(ctx context.Context, in *ClearFindingsRequest, opts ...grpc.CallOption) (*ClearFindingsResponse, error)
 }
 
 type clusterServiceClient struct {
@@ -278,6 +282,16 @@ func (c *clusterServiceClient) ResumeCleanup(ctx context.Context, in *ResumeClea
 	return out, nil
 }
 
+func (c *clusterServiceClient) ClearFindings(ctx context.Context, in *ClearFindingsRequest, opts ...grpc.CallOption) (*ClearFindingsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ClearFindingsResponse)
+	err := c.cc.Invoke(ctx, ClusterService_ClearFindings_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ClusterServiceServer is the server API for ClusterService service.
 // All implementations must embed UnimplementedClusterServiceServer
 // for forward compatibility.
@@ -329,6 +343,9 @@ type ClusterServiceServer interface {
 	// Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
 	// paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
 	ResumeCleanup(context.Context, *ResumeCleanupRequest) (*ResumeCleanupResponse, error)
+	// Lists or clears the findings about past events, such as a loss of records. From feature level 14
+	// they are stored in the metadata, and stay until they are cleared or their topic is deleted.
+	ClearFindings(context.Context, *ClearFindingsRequest) (*ClearFindingsResponse, error)
 	mustEmbedUnimplementedClusterServiceServer()
 }
 
@@ -389,6 +406,9 @@ func (UnimplementedClusterServiceServer) UpgradeCluster(context.Context, *Upgrad
 }
 func (UnimplementedClusterServiceServer) ResumeCleanup(context.Context, *ResumeCleanupRequest) (*ResumeCleanupResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ResumeCleanup not implemented")
+}
+func (UnimplementedClusterServiceServer) ClearFindings(context.Context, *ClearFindingsRequest) (*ClearFindingsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ClearFindings not implemented")
 }
 func (UnimplementedClusterServiceServer) mustEmbedUnimplementedClusterServiceServer() {}
 func (UnimplementedClusterServiceServer) testEmbeddedByValue()                        {}
@@ -710,6 +730,24 @@ func _ClusterService_ResumeCleanup_Handler(srv interface{}, ctx context.Context,
 	return interceptor(ctx, in, info, handler)
 }
 
+func _ClusterService_ClearFindings_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ClearFindingsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServiceServer).ClearFindings(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ClusterService_ClearFindings_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServiceServer).ClearFindings(ctx, req.(*ClearFindingsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // ClusterService_ServiceDesc is the grpc.ServiceDesc for ClusterService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -780,6 +818,10 @@ var ClusterService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ResumeCleanup",
 			Handler:    _ClusterService_ResumeCleanup_Handler,
+		},
+		{
+			MethodName: "ClearFindings",
+			Handler:    _ClusterService_ClearFindings_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -613,8 +613,11 @@ type GetTopicResponse struct {
 	Topic *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
 	// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
 	ExtendedConfig *ExtendedTopicConfig `protobuf:"bytes,2,opt,name=extended_config,json=extendedConfig,proto3" json:"extended_config,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The last gaps of each partition, ordered by partition and offset. Subtract them when you count
+	// records from offsets.
+	Gaps          []*Gap `protobuf:"bytes,3,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetTopicResponse) Reset() {
@@ -661,6 +664,77 @@ func (x *GetTopicResponse) GetExtendedConfig() *ExtendedTopicConfig {
 	return nil
 }
 
+func (x *GetTopicResponse) GetGaps() []*Gap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+// A range of offsets without records, which a loss or a restore has left. Readers skip it.
+type Gap struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The partition index.
+	Partition int32 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	// The first offset of the gap.
+	StartOffset int64 `protobuf:"varint,2,opt,name=start_offset,json=startOffset,proto3" json:"start_offset,omitempty"`
+	// The offset after the gap, at which writing has continued.
+	EndOffset     int64 `protobuf:"varint,3,opt,name=end_offset,json=endOffset,proto3" json:"end_offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Gap) Reset() {
+	*x = Gap{}
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Gap) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Gap) ProtoMessage() {}
+
+func (x *Gap) ProtoReflect() protoreflect.Message {
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Gap.ProtoReflect.Descriptor instead.
+func (*Gap) Descriptor() ([]byte, []int) {
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *Gap) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *Gap) GetStartOffset() int64 {
+	if x != nil {
+		return x.StartOffset
+	}
+	return 0
+}
+
+func (x *Gap) GetEndOffset() int64 {
+	if x != nil {
+		return x.EndOffset
+	}
+	return 0
+}
+
 // Request for `ListTopics`.
 type ListTopicsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -677,7 +751,7 @@ type ListTopicsRequest struct {
 
 func (x *ListTopicsRequest) Reset() {
 	*x = ListTopicsRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -689,7 +763,7 @@ func (x *ListTopicsRequest) String() string {
 func (*ListTopicsRequest) ProtoMessage() {}
 
 func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[7]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -702,7 +776,7 @@ func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{7}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListTopicsRequest) GetNamespace() string {
@@ -742,7 +816,7 @@ type ListTopicsResponse struct {
 
 func (x *ListTopicsResponse) Reset() {
 	*x = ListTopicsResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -754,7 +828,7 @@ func (x *ListTopicsResponse) String() string {
 func (*ListTopicsResponse) ProtoMessage() {}
 
 func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[8]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -767,7 +841,7 @@ func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{8}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListTopicsResponse) GetTopics() []*Topic {
@@ -811,7 +885,7 @@ type UpdateTopicRequest struct {
 
 func (x *UpdateTopicRequest) Reset() {
 	*x = UpdateTopicRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -823,7 +897,7 @@ func (x *UpdateTopicRequest) String() string {
 func (*UpdateTopicRequest) ProtoMessage() {}
 
 func (x *UpdateTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[9]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -836,7 +910,7 @@ func (x *UpdateTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTopicRequest.ProtoReflect.Descriptor instead.
 func (*UpdateTopicRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{9}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *UpdateTopicRequest) GetTopic() *Topic {
@@ -880,7 +954,7 @@ type UpdateTopicResponse struct {
 
 func (x *UpdateTopicResponse) Reset() {
 	*x = UpdateTopicResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +966,7 @@ func (x *UpdateTopicResponse) String() string {
 func (*UpdateTopicResponse) ProtoMessage() {}
 
 func (x *UpdateTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[10]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +979,7 @@ func (x *UpdateTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTopicResponse.ProtoReflect.Descriptor instead.
 func (*UpdateTopicResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{10}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *UpdateTopicResponse) GetTopic() *Topic {
@@ -937,7 +1011,7 @@ type PreviewRetentionRequest struct {
 
 func (x *PreviewRetentionRequest) Reset() {
 	*x = PreviewRetentionRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -949,7 +1023,7 @@ func (x *PreviewRetentionRequest) String() string {
 func (*PreviewRetentionRequest) ProtoMessage() {}
 
 func (x *PreviewRetentionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[11]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -962,7 +1036,7 @@ func (x *PreviewRetentionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRetentionRequest.ProtoReflect.Descriptor instead.
 func (*PreviewRetentionRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{11}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PreviewRetentionRequest) GetTopic() string {
@@ -997,7 +1071,7 @@ type PreviewRetentionResponse struct {
 
 func (x *PreviewRetentionResponse) Reset() {
 	*x = PreviewRetentionResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +1083,7 @@ func (x *PreviewRetentionResponse) String() string {
 func (*PreviewRetentionResponse) ProtoMessage() {}
 
 func (x *PreviewRetentionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[12]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +1096,7 @@ func (x *PreviewRetentionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewRetentionResponse.ProtoReflect.Descriptor instead.
 func (*PreviewRetentionResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{12}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PreviewRetentionResponse) GetPartitions() []*PartitionRetention {
@@ -1049,7 +1123,7 @@ type PartitionRetention struct {
 
 func (x *PartitionRetention) Reset() {
 	*x = PartitionRetention{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1061,7 +1135,7 @@ func (x *PartitionRetention) String() string {
 func (*PartitionRetention) ProtoMessage() {}
 
 func (x *PartitionRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[13]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1074,7 +1148,7 @@ func (x *PartitionRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionRetention.ProtoReflect.Descriptor instead.
 func (*PartitionRetention) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{13}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PartitionRetention) GetPartition() int32 {
@@ -1118,7 +1192,7 @@ type DeleteTopicRequest struct {
 
 func (x *DeleteTopicRequest) Reset() {
 	*x = DeleteTopicRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1130,7 +1204,7 @@ func (x *DeleteTopicRequest) String() string {
 func (*DeleteTopicRequest) ProtoMessage() {}
 
 func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[14]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1143,7 +1217,7 @@ func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicRequest.ProtoReflect.Descriptor instead.
 func (*DeleteTopicRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{14}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DeleteTopicRequest) GetName() string {
@@ -1169,7 +1243,7 @@ type DeleteTopicResponse struct {
 
 func (x *DeleteTopicResponse) Reset() {
 	*x = DeleteTopicResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1181,7 +1255,7 @@ func (x *DeleteTopicResponse) String() string {
 func (*DeleteTopicResponse) ProtoMessage() {}
 
 func (x *DeleteTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[15]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1194,7 +1268,7 @@ func (x *DeleteTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicResponse.ProtoReflect.Descriptor instead.
 func (*DeleteTopicResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{15}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{16}
 }
 
 // Request for `ListPartitions`.
@@ -1208,7 +1282,7 @@ type ListPartitionsRequest struct {
 
 func (x *ListPartitionsRequest) Reset() {
 	*x = ListPartitionsRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1220,7 +1294,7 @@ func (x *ListPartitionsRequest) String() string {
 func (*ListPartitionsRequest) ProtoMessage() {}
 
 func (x *ListPartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[16]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1233,7 +1307,7 @@ func (x *ListPartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartitionsRequest.ProtoReflect.Descriptor instead.
 func (*ListPartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{16}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListPartitionsRequest) GetTopic() string {
@@ -1256,7 +1330,7 @@ type ListPartitionsResponse struct {
 
 func (x *ListPartitionsResponse) Reset() {
 	*x = ListPartitionsResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1268,7 +1342,7 @@ func (x *ListPartitionsResponse) String() string {
 func (*ListPartitionsResponse) ProtoMessage() {}
 
 func (x *ListPartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[17]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1281,7 +1355,7 @@ func (x *ListPartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPartitionsResponse.ProtoReflect.Descriptor instead.
 func (*ListPartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{17}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListPartitionsResponse) GetPartitions() []*Partition {
@@ -1336,7 +1410,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1348,7 +1422,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[18]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1361,7 +1435,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{18}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Partition) GetTopic() string {
@@ -1483,7 +1557,7 @@ type PartitionCompaction struct {
 
 func (x *PartitionCompaction) Reset() {
 	*x = PartitionCompaction{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1495,7 +1569,7 @@ func (x *PartitionCompaction) String() string {
 func (*PartitionCompaction) ProtoMessage() {}
 
 func (x *PartitionCompaction) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[19]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1508,7 +1582,7 @@ func (x *PartitionCompaction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionCompaction.ProtoReflect.Descriptor instead.
 func (*PartitionCompaction) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{19}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PartitionCompaction) GetCompactedEndOffset() int64 {
@@ -1568,7 +1642,7 @@ type ListOffsetsRequest struct {
 
 func (x *ListOffsetsRequest) Reset() {
 	*x = ListOffsetsRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1580,7 +1654,7 @@ func (x *ListOffsetsRequest) String() string {
 func (*ListOffsetsRequest) ProtoMessage() {}
 
 func (x *ListOffsetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[20]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1593,7 +1667,7 @@ func (x *ListOffsetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsRequest.ProtoReflect.Descriptor instead.
 func (*ListOffsetsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{20}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListOffsetsRequest) GetTopic() string {
@@ -1630,7 +1704,7 @@ type ListOffsetsPartition struct {
 
 func (x *ListOffsetsPartition) Reset() {
 	*x = ListOffsetsPartition{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1642,7 +1716,7 @@ func (x *ListOffsetsPartition) String() string {
 func (*ListOffsetsPartition) ProtoMessage() {}
 
 func (x *ListOffsetsPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[21]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1655,7 +1729,7 @@ func (x *ListOffsetsPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsPartition.ProtoReflect.Descriptor instead.
 func (*ListOffsetsPartition) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{21}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListOffsetsPartition) GetPartition() int32 {
@@ -1685,7 +1759,7 @@ type ListOffsetsResponse struct {
 
 func (x *ListOffsetsResponse) Reset() {
 	*x = ListOffsetsResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1697,7 +1771,7 @@ func (x *ListOffsetsResponse) String() string {
 func (*ListOffsetsResponse) ProtoMessage() {}
 
 func (x *ListOffsetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[22]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1710,7 +1784,7 @@ func (x *ListOffsetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsResponse.ProtoReflect.Descriptor instead.
 func (*ListOffsetsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{22}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListOffsetsResponse) GetOffsets() []*PartitionOffset {
@@ -1751,7 +1825,7 @@ type PartitionOffset struct {
 
 func (x *PartitionOffset) Reset() {
 	*x = PartitionOffset{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1763,7 +1837,7 @@ func (x *PartitionOffset) String() string {
 func (*PartitionOffset) ProtoMessage() {}
 
 func (x *PartitionOffset) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[23]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1776,7 +1850,7 @@ func (x *PartitionOffset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionOffset.ProtoReflect.Descriptor instead.
 func (*PartitionOffset) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{23}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PartitionOffset) GetPartition() int32 {
@@ -1841,7 +1915,7 @@ type DeleteRecordsRequest struct {
 
 func (x *DeleteRecordsRequest) Reset() {
 	*x = DeleteRecordsRequest{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1853,7 +1927,7 @@ func (x *DeleteRecordsRequest) String() string {
 func (*DeleteRecordsRequest) ProtoMessage() {}
 
 func (x *DeleteRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[24]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1866,7 +1940,7 @@ func (x *DeleteRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{24}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteRecordsRequest) GetTopic() string {
@@ -1897,7 +1971,7 @@ type DeleteRecordsPartition struct {
 
 func (x *DeleteRecordsPartition) Reset() {
 	*x = DeleteRecordsPartition{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +1983,7 @@ func (x *DeleteRecordsPartition) String() string {
 func (*DeleteRecordsPartition) ProtoMessage() {}
 
 func (x *DeleteRecordsPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[25]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +1996,7 @@ func (x *DeleteRecordsPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsPartition.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsPartition) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{25}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DeleteRecordsPartition) GetPartition() int32 {
@@ -1950,7 +2024,7 @@ type DeleteRecordsResponse struct {
 
 func (x *DeleteRecordsResponse) Reset() {
 	*x = DeleteRecordsResponse{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[26]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1962,7 +2036,7 @@ func (x *DeleteRecordsResponse) String() string {
 func (*DeleteRecordsResponse) ProtoMessage() {}
 
 func (x *DeleteRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[26]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1975,7 +2049,7 @@ func (x *DeleteRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{26}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DeleteRecordsResponse) GetPartitions() []*DeletedRecords {
@@ -2000,7 +2074,7 @@ type DeletedRecords struct {
 
 func (x *DeletedRecords) Reset() {
 	*x = DeletedRecords{}
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[27]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2012,7 +2086,7 @@ func (x *DeletedRecords) String() string {
 func (*DeletedRecords) ProtoMessage() {}
 
 func (x *DeletedRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_headwater_v1_topic_service_proto_msgTypes[27]
+	mi := &file_headwater_v1_topic_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2025,7 +2099,7 @@ func (x *DeletedRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeletedRecords.ProtoReflect.Descriptor instead.
 func (*DeletedRecords) Descriptor() ([]byte, []int) {
-	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{27}
+	return file_headwater_v1_topic_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DeletedRecords) GetPartition() int32 {
@@ -2120,10 +2194,16 @@ const file_headwater_v1_topic_service_proto_rawDesc = "" +
 	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\x12J\n" +
 	"\x0fextended_config\x18\x02 \x01(\v2!.headwater.v1.ExtendedTopicConfigR\x0eextendedConfig\"%\n" +
 	"\x0fGetTopicRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\x89\x01\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\xb0\x01\n" +
 	"\x10GetTopicResponse\x12)\n" +
 	"\x05topic\x18\x01 \x01(\v2\x13.headwater.v1.TopicR\x05topic\x12J\n" +
-	"\x0fextended_config\x18\x02 \x01(\v2!.headwater.v1.ExtendedTopicConfigR\x0eextendedConfig\"m\n" +
+	"\x0fextended_config\x18\x02 \x01(\v2!.headwater.v1.ExtendedTopicConfigR\x0eextendedConfig\x12%\n" +
+	"\x04gaps\x18\x03 \x03(\v2\x11.headwater.v1.GapR\x04gaps\"e\n" +
+	"\x03Gap\x12\x1c\n" +
+	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12!\n" +
+	"\fstart_offset\x18\x02 \x01(\x03R\vstartOffset\x12\x1d\n" +
+	"\n" +
+	"end_offset\x18\x03 \x01(\x03R\tendOffset\"m\n" +
 	"\x11ListTopicsRequest\x12\x1c\n" +
 	"\tnamespace\x18\x01 \x01(\tR\tnamespace\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +
@@ -2270,7 +2350,7 @@ func file_headwater_v1_topic_service_proto_rawDescGZIP() []byte {
 }
 
 var file_headwater_v1_topic_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_headwater_v1_topic_service_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_headwater_v1_topic_service_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_headwater_v1_topic_service_proto_goTypes = []any{
 	(ReplicationTransport)(0),        // 0: headwater.v1.ReplicationTransport
 	(*Topic)(nil),                    // 1: headwater.v1.Topic
@@ -2280,45 +2360,46 @@ var file_headwater_v1_topic_service_proto_goTypes = []any{
 	(*CreateTopicResponse)(nil),      // 5: headwater.v1.CreateTopicResponse
 	(*GetTopicRequest)(nil),          // 6: headwater.v1.GetTopicRequest
 	(*GetTopicResponse)(nil),         // 7: headwater.v1.GetTopicResponse
-	(*ListTopicsRequest)(nil),        // 8: headwater.v1.ListTopicsRequest
-	(*ListTopicsResponse)(nil),       // 9: headwater.v1.ListTopicsResponse
-	(*UpdateTopicRequest)(nil),       // 10: headwater.v1.UpdateTopicRequest
-	(*UpdateTopicResponse)(nil),      // 11: headwater.v1.UpdateTopicResponse
-	(*PreviewRetentionRequest)(nil),  // 12: headwater.v1.PreviewRetentionRequest
-	(*PreviewRetentionResponse)(nil), // 13: headwater.v1.PreviewRetentionResponse
-	(*PartitionRetention)(nil),       // 14: headwater.v1.PartitionRetention
-	(*DeleteTopicRequest)(nil),       // 15: headwater.v1.DeleteTopicRequest
-	(*DeleteTopicResponse)(nil),      // 16: headwater.v1.DeleteTopicResponse
-	(*ListPartitionsRequest)(nil),    // 17: headwater.v1.ListPartitionsRequest
-	(*ListPartitionsResponse)(nil),   // 18: headwater.v1.ListPartitionsResponse
-	(*Partition)(nil),                // 19: headwater.v1.Partition
-	(*PartitionCompaction)(nil),      // 20: headwater.v1.PartitionCompaction
-	(*ListOffsetsRequest)(nil),       // 21: headwater.v1.ListOffsetsRequest
-	(*ListOffsetsPartition)(nil),     // 22: headwater.v1.ListOffsetsPartition
-	(*ListOffsetsResponse)(nil),      // 23: headwater.v1.ListOffsetsResponse
-	(*PartitionOffset)(nil),          // 24: headwater.v1.PartitionOffset
-	(*DeleteRecordsRequest)(nil),     // 25: headwater.v1.DeleteRecordsRequest
-	(*DeleteRecordsPartition)(nil),   // 26: headwater.v1.DeleteRecordsPartition
-	(*DeleteRecordsResponse)(nil),    // 27: headwater.v1.DeleteRecordsResponse
-	(*DeletedRecords)(nil),           // 28: headwater.v1.DeletedRecords
-	nil,                              // 29: headwater.v1.ListTopicsResponse.ExtendedConfigsEntry
-	(Durability)(0),                  // 30: headwater.v1.Durability
-	(Compression)(0),                 // 31: headwater.v1.Compression
-	(CleanupPolicy)(0),               // 32: headwater.v1.CleanupPolicy
-	(TimestampType)(0),               // 33: headwater.v1.TimestampType
-	(*fieldmaskpb.FieldMask)(nil),    // 34: google.protobuf.FieldMask
-	(*UnansweredBroker)(nil),         // 35: headwater.v1.UnansweredBroker
-	(Isolation)(0),                   // 36: headwater.v1.Isolation
-	(*Position)(nil),                 // 37: headwater.v1.Position
-	(*Error)(nil),                    // 38: headwater.v1.Error
+	(*Gap)(nil),                      // 8: headwater.v1.Gap
+	(*ListTopicsRequest)(nil),        // 9: headwater.v1.ListTopicsRequest
+	(*ListTopicsResponse)(nil),       // 10: headwater.v1.ListTopicsResponse
+	(*UpdateTopicRequest)(nil),       // 11: headwater.v1.UpdateTopicRequest
+	(*UpdateTopicResponse)(nil),      // 12: headwater.v1.UpdateTopicResponse
+	(*PreviewRetentionRequest)(nil),  // 13: headwater.v1.PreviewRetentionRequest
+	(*PreviewRetentionResponse)(nil), // 14: headwater.v1.PreviewRetentionResponse
+	(*PartitionRetention)(nil),       // 15: headwater.v1.PartitionRetention
+	(*DeleteTopicRequest)(nil),       // 16: headwater.v1.DeleteTopicRequest
+	(*DeleteTopicResponse)(nil),      // 17: headwater.v1.DeleteTopicResponse
+	(*ListPartitionsRequest)(nil),    // 18: headwater.v1.ListPartitionsRequest
+	(*ListPartitionsResponse)(nil),   // 19: headwater.v1.ListPartitionsResponse
+	(*Partition)(nil),                // 20: headwater.v1.Partition
+	(*PartitionCompaction)(nil),      // 21: headwater.v1.PartitionCompaction
+	(*ListOffsetsRequest)(nil),       // 22: headwater.v1.ListOffsetsRequest
+	(*ListOffsetsPartition)(nil),     // 23: headwater.v1.ListOffsetsPartition
+	(*ListOffsetsResponse)(nil),      // 24: headwater.v1.ListOffsetsResponse
+	(*PartitionOffset)(nil),          // 25: headwater.v1.PartitionOffset
+	(*DeleteRecordsRequest)(nil),     // 26: headwater.v1.DeleteRecordsRequest
+	(*DeleteRecordsPartition)(nil),   // 27: headwater.v1.DeleteRecordsPartition
+	(*DeleteRecordsResponse)(nil),    // 28: headwater.v1.DeleteRecordsResponse
+	(*DeletedRecords)(nil),           // 29: headwater.v1.DeletedRecords
+	nil,                              // 30: headwater.v1.ListTopicsResponse.ExtendedConfigsEntry
+	(Durability)(0),                  // 31: headwater.v1.Durability
+	(Compression)(0),                 // 32: headwater.v1.Compression
+	(CleanupPolicy)(0),               // 33: headwater.v1.CleanupPolicy
+	(TimestampType)(0),               // 34: headwater.v1.TimestampType
+	(*fieldmaskpb.FieldMask)(nil),    // 35: google.protobuf.FieldMask
+	(*UnansweredBroker)(nil),         // 36: headwater.v1.UnansweredBroker
+	(Isolation)(0),                   // 37: headwater.v1.Isolation
+	(*Position)(nil),                 // 38: headwater.v1.Position
+	(*Error)(nil),                    // 39: headwater.v1.Error
 }
 var file_headwater_v1_topic_service_proto_depIdxs = []int32{
 	2,  // 0: headwater.v1.Topic.config:type_name -> headwater.v1.TopicConfig
 	2,  // 1: headwater.v1.Topic.effective_config:type_name -> headwater.v1.TopicConfig
-	30, // 2: headwater.v1.TopicConfig.durability:type_name -> headwater.v1.Durability
-	31, // 3: headwater.v1.TopicConfig.compression:type_name -> headwater.v1.Compression
-	32, // 4: headwater.v1.TopicConfig.cleanup_policy:type_name -> headwater.v1.CleanupPolicy
-	33, // 5: headwater.v1.TopicConfig.timestamp_type:type_name -> headwater.v1.TimestampType
+	31, // 2: headwater.v1.TopicConfig.durability:type_name -> headwater.v1.Durability
+	32, // 3: headwater.v1.TopicConfig.compression:type_name -> headwater.v1.Compression
+	33, // 4: headwater.v1.TopicConfig.cleanup_policy:type_name -> headwater.v1.CleanupPolicy
+	34, // 5: headwater.v1.TopicConfig.timestamp_type:type_name -> headwater.v1.TimestampType
 	0,  // 6: headwater.v1.ExtendedTopicConfig.replication_transport:type_name -> headwater.v1.ReplicationTransport
 	1,  // 7: headwater.v1.CreateTopicRequest.topic:type_name -> headwater.v1.Topic
 	3,  // 8: headwater.v1.CreateTopicRequest.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
@@ -2326,49 +2407,50 @@ var file_headwater_v1_topic_service_proto_depIdxs = []int32{
 	3,  // 10: headwater.v1.CreateTopicResponse.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
 	1,  // 11: headwater.v1.GetTopicResponse.topic:type_name -> headwater.v1.Topic
 	3,  // 12: headwater.v1.GetTopicResponse.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
-	1,  // 13: headwater.v1.ListTopicsResponse.topics:type_name -> headwater.v1.Topic
-	29, // 14: headwater.v1.ListTopicsResponse.extended_configs:type_name -> headwater.v1.ListTopicsResponse.ExtendedConfigsEntry
-	1,  // 15: headwater.v1.UpdateTopicRequest.topic:type_name -> headwater.v1.Topic
-	34, // 16: headwater.v1.UpdateTopicRequest.update_mask:type_name -> google.protobuf.FieldMask
-	3,  // 17: headwater.v1.UpdateTopicRequest.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
-	1,  // 18: headwater.v1.UpdateTopicResponse.topic:type_name -> headwater.v1.Topic
-	3,  // 19: headwater.v1.UpdateTopicResponse.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
-	14, // 20: headwater.v1.PreviewRetentionResponse.partitions:type_name -> headwater.v1.PartitionRetention
-	19, // 21: headwater.v1.ListPartitionsResponse.partitions:type_name -> headwater.v1.Partition
-	35, // 22: headwater.v1.ListPartitionsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
-	20, // 23: headwater.v1.Partition.compaction:type_name -> headwater.v1.PartitionCompaction
-	22, // 24: headwater.v1.ListOffsetsRequest.partitions:type_name -> headwater.v1.ListOffsetsPartition
-	36, // 25: headwater.v1.ListOffsetsRequest.isolation:type_name -> headwater.v1.Isolation
-	37, // 26: headwater.v1.ListOffsetsPartition.position:type_name -> headwater.v1.Position
-	24, // 27: headwater.v1.ListOffsetsResponse.offsets:type_name -> headwater.v1.PartitionOffset
-	38, // 28: headwater.v1.PartitionOffset.error:type_name -> headwater.v1.Error
-	26, // 29: headwater.v1.DeleteRecordsRequest.partitions:type_name -> headwater.v1.DeleteRecordsPartition
-	28, // 30: headwater.v1.DeleteRecordsResponse.partitions:type_name -> headwater.v1.DeletedRecords
-	38, // 31: headwater.v1.DeletedRecords.error:type_name -> headwater.v1.Error
-	3,  // 32: headwater.v1.ListTopicsResponse.ExtendedConfigsEntry.value:type_name -> headwater.v1.ExtendedTopicConfig
-	4,  // 33: headwater.v1.TopicService.CreateTopic:input_type -> headwater.v1.CreateTopicRequest
-	6,  // 34: headwater.v1.TopicService.GetTopic:input_type -> headwater.v1.GetTopicRequest
-	8,  // 35: headwater.v1.TopicService.ListTopics:input_type -> headwater.v1.ListTopicsRequest
-	10, // 36: headwater.v1.TopicService.UpdateTopic:input_type -> headwater.v1.UpdateTopicRequest
-	12, // 37: headwater.v1.TopicService.PreviewRetention:input_type -> headwater.v1.PreviewRetentionRequest
-	15, // 38: headwater.v1.TopicService.DeleteTopic:input_type -> headwater.v1.DeleteTopicRequest
-	17, // 39: headwater.v1.TopicService.ListPartitions:input_type -> headwater.v1.ListPartitionsRequest
-	21, // 40: headwater.v1.TopicService.ListOffsets:input_type -> headwater.v1.ListOffsetsRequest
-	25, // 41: headwater.v1.TopicService.DeleteRecords:input_type -> headwater.v1.DeleteRecordsRequest
-	5,  // 42: headwater.v1.TopicService.CreateTopic:output_type -> headwater.v1.CreateTopicResponse
-	7,  // 43: headwater.v1.TopicService.GetTopic:output_type -> headwater.v1.GetTopicResponse
-	9,  // 44: headwater.v1.TopicService.ListTopics:output_type -> headwater.v1.ListTopicsResponse
-	11, // 45: headwater.v1.TopicService.UpdateTopic:output_type -> headwater.v1.UpdateTopicResponse
-	13, // 46: headwater.v1.TopicService.PreviewRetention:output_type -> headwater.v1.PreviewRetentionResponse
-	16, // 47: headwater.v1.TopicService.DeleteTopic:output_type -> headwater.v1.DeleteTopicResponse
-	18, // 48: headwater.v1.TopicService.ListPartitions:output_type -> headwater.v1.ListPartitionsResponse
-	23, // 49: headwater.v1.TopicService.ListOffsets:output_type -> headwater.v1.ListOffsetsResponse
-	27, // 50: headwater.v1.TopicService.DeleteRecords:output_type -> headwater.v1.DeleteRecordsResponse
-	42, // [42:51] is the sub-list for method output_type
-	33, // [33:42] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	8,  // 13: headwater.v1.GetTopicResponse.gaps:type_name -> headwater.v1.Gap
+	1,  // 14: headwater.v1.ListTopicsResponse.topics:type_name -> headwater.v1.Topic
+	30, // 15: headwater.v1.ListTopicsResponse.extended_configs:type_name -> headwater.v1.ListTopicsResponse.ExtendedConfigsEntry
+	1,  // 16: headwater.v1.UpdateTopicRequest.topic:type_name -> headwater.v1.Topic
+	35, // 17: headwater.v1.UpdateTopicRequest.update_mask:type_name -> google.protobuf.FieldMask
+	3,  // 18: headwater.v1.UpdateTopicRequest.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
+	1,  // 19: headwater.v1.UpdateTopicResponse.topic:type_name -> headwater.v1.Topic
+	3,  // 20: headwater.v1.UpdateTopicResponse.extended_config:type_name -> headwater.v1.ExtendedTopicConfig
+	15, // 21: headwater.v1.PreviewRetentionResponse.partitions:type_name -> headwater.v1.PartitionRetention
+	20, // 22: headwater.v1.ListPartitionsResponse.partitions:type_name -> headwater.v1.Partition
+	36, // 23: headwater.v1.ListPartitionsResponse.unanswered:type_name -> headwater.v1.UnansweredBroker
+	21, // 24: headwater.v1.Partition.compaction:type_name -> headwater.v1.PartitionCompaction
+	23, // 25: headwater.v1.ListOffsetsRequest.partitions:type_name -> headwater.v1.ListOffsetsPartition
+	37, // 26: headwater.v1.ListOffsetsRequest.isolation:type_name -> headwater.v1.Isolation
+	38, // 27: headwater.v1.ListOffsetsPartition.position:type_name -> headwater.v1.Position
+	25, // 28: headwater.v1.ListOffsetsResponse.offsets:type_name -> headwater.v1.PartitionOffset
+	39, // 29: headwater.v1.PartitionOffset.error:type_name -> headwater.v1.Error
+	27, // 30: headwater.v1.DeleteRecordsRequest.partitions:type_name -> headwater.v1.DeleteRecordsPartition
+	29, // 31: headwater.v1.DeleteRecordsResponse.partitions:type_name -> headwater.v1.DeletedRecords
+	39, // 32: headwater.v1.DeletedRecords.error:type_name -> headwater.v1.Error
+	3,  // 33: headwater.v1.ListTopicsResponse.ExtendedConfigsEntry.value:type_name -> headwater.v1.ExtendedTopicConfig
+	4,  // 34: headwater.v1.TopicService.CreateTopic:input_type -> headwater.v1.CreateTopicRequest
+	6,  // 35: headwater.v1.TopicService.GetTopic:input_type -> headwater.v1.GetTopicRequest
+	9,  // 36: headwater.v1.TopicService.ListTopics:input_type -> headwater.v1.ListTopicsRequest
+	11, // 37: headwater.v1.TopicService.UpdateTopic:input_type -> headwater.v1.UpdateTopicRequest
+	13, // 38: headwater.v1.TopicService.PreviewRetention:input_type -> headwater.v1.PreviewRetentionRequest
+	16, // 39: headwater.v1.TopicService.DeleteTopic:input_type -> headwater.v1.DeleteTopicRequest
+	18, // 40: headwater.v1.TopicService.ListPartitions:input_type -> headwater.v1.ListPartitionsRequest
+	22, // 41: headwater.v1.TopicService.ListOffsets:input_type -> headwater.v1.ListOffsetsRequest
+	26, // 42: headwater.v1.TopicService.DeleteRecords:input_type -> headwater.v1.DeleteRecordsRequest
+	5,  // 43: headwater.v1.TopicService.CreateTopic:output_type -> headwater.v1.CreateTopicResponse
+	7,  // 44: headwater.v1.TopicService.GetTopic:output_type -> headwater.v1.GetTopicResponse
+	10, // 45: headwater.v1.TopicService.ListTopics:output_type -> headwater.v1.ListTopicsResponse
+	12, // 46: headwater.v1.TopicService.UpdateTopic:output_type -> headwater.v1.UpdateTopicResponse
+	14, // 47: headwater.v1.TopicService.PreviewRetention:output_type -> headwater.v1.PreviewRetentionResponse
+	17, // 48: headwater.v1.TopicService.DeleteTopic:output_type -> headwater.v1.DeleteTopicResponse
+	19, // 49: headwater.v1.TopicService.ListPartitions:output_type -> headwater.v1.ListPartitionsResponse
+	24, // 50: headwater.v1.TopicService.ListOffsets:output_type -> headwater.v1.ListOffsetsResponse
+	28, // 51: headwater.v1.TopicService.DeleteRecords:output_type -> headwater.v1.DeleteRecordsResponse
+	43, // [43:52] is the sub-list for method output_type
+	34, // [34:43] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_headwater_v1_topic_service_proto_init() }
@@ -2379,16 +2461,16 @@ func file_headwater_v1_topic_service_proto_init() {
 	file_headwater_v1_types_proto_init()
 	file_headwater_v1_topic_service_proto_msgTypes[1].OneofWrappers = []any{}
 	file_headwater_v1_topic_service_proto_msgTypes[2].OneofWrappers = []any{}
-	file_headwater_v1_topic_service_proto_msgTypes[11].OneofWrappers = []any{}
-	file_headwater_v1_topic_service_proto_msgTypes[19].OneofWrappers = []any{}
-	file_headwater_v1_topic_service_proto_msgTypes[23].OneofWrappers = []any{}
+	file_headwater_v1_topic_service_proto_msgTypes[12].OneofWrappers = []any{}
+	file_headwater_v1_topic_service_proto_msgTypes[20].OneofWrappers = []any{}
+	file_headwater_v1_topic_service_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_headwater_v1_topic_service_proto_rawDesc), len(file_headwater_v1_topic_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   29,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

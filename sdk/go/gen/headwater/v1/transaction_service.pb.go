@@ -524,7 +524,7 @@ func (x *EndTransactionRequest) GetOutcome() TransactionOutcome {
 // The final outcome.
 type EndTransactionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Aborted even after a request to commit, if the timeout or an administrator came first.
+	// Aborted even after a request to commit, if the timeout, an administrator or a loss of records came first.
 	Outcome TransactionOutcome `protobuf:"varint,1,opt,name=outcome,proto3,enum=headwater.v1.TransactionOutcome" json:"outcome,omitempty"`
 	// The identity for the next transaction.
 	Producer      *Producer `protobuf:"bytes,2,opt,name=producer,proto3" json:"producer,omitempty"`

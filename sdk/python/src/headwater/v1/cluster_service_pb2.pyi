@@ -431,6 +431,48 @@ class ResumeCleanupResponse(_message.Message):
     was_paused: bool
     def __init__(self, was_paused: bool = ...) -> None: ...
 
+class ClearFindingsRequest(_message.Message):
+    __slots__ = ("revision", "topic", "validate_only")
+    REVISION_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    revision: int
+    topic: str
+    validate_only: bool
+    def __init__(self, revision: _Optional[int] = ..., topic: _Optional[str] = ..., validate_only: bool = ...) -> None: ...
+
+class ClearFindingsResponse(_message.Message):
+    __slots__ = ("findings", "selected_count", "revision", "newer_count")
+    FINDINGS_FIELD_NUMBER: _ClassVar[int]
+    SELECTED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    REVISION_FIELD_NUMBER: _ClassVar[int]
+    NEWER_COUNT_FIELD_NUMBER: _ClassVar[int]
+    findings: _containers.RepeatedCompositeFieldContainer[RecordedFinding]
+    selected_count: int
+    revision: int
+    newer_count: int
+    def __init__(self, findings: _Optional[_Iterable[_Union[RecordedFinding, _Mapping]]] = ..., selected_count: _Optional[int] = ..., revision: _Optional[int] = ..., newer_count: _Optional[int] = ...) -> None: ...
+
+class RecordedFinding(_message.Message):
+    __slots__ = ("reason", "topic", "partition", "start_offset", "end_offset", "event_count", "first_time_ms", "last_time_ms")
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    START_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    END_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    EVENT_COUNT_FIELD_NUMBER: _ClassVar[int]
+    FIRST_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    LAST_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    reason: str
+    topic: str
+    partition: int
+    start_offset: int
+    end_offset: int
+    event_count: int
+    first_time_ms: int
+    last_time_ms: int
+    def __init__(self, reason: _Optional[str] = ..., topic: _Optional[str] = ..., partition: _Optional[int] = ..., start_offset: _Optional[int] = ..., end_offset: _Optional[int] = ..., event_count: _Optional[int] = ..., first_time_ms: _Optional[int] = ..., last_time_ms: _Optional[int] = ...) -> None: ...
+
 class UpgradeClusterRequest(_message.Message):
     __slots__ = ("feature_level", "validate_only")
     FEATURE_LEVEL_FIELD_NUMBER: _ClassVar[int]

@@ -123,6 +123,11 @@ class ClusterServiceStub(object):
                 request_serializer=headwater_dot_v1_dot_cluster__service__pb2.ResumeCleanupRequest.SerializeToString,
                 response_deserializer=headwater_dot_v1_dot_cluster__service__pb2.ResumeCleanupResponse.FromString,
                 _registered_method=True)
+        self.ClearFindings = channel.unary_unary(
+                '/headwater.v1.ClusterService/ClearFindings',
+                request_serializer=headwater_dot_v1_dot_cluster__service__pb2.ClearFindingsRequest.SerializeToString,
+                response_deserializer=headwater_dot_v1_dot_cluster__service__pb2.ClearFindingsResponse.FromString,
+                _registered_method=True)
 
 
 class ClusterServiceServicer(object):
@@ -259,6 +264,14 @@ class ClusterServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ClearFindings(self, request, context):
+        """Lists or clears the findings about past events, such as a loss of records. From feature level 14
+        they are stored in the metadata, and stay until they are cleared or their topic is deleted.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_ClusterServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -346,6 +359,11 @@ def add_ClusterServiceServicer_to_server(servicer, server):
                     servicer.ResumeCleanup,
                     request_deserializer=headwater_dot_v1_dot_cluster__service__pb2.ResumeCleanupRequest.FromString,
                     response_serializer=headwater_dot_v1_dot_cluster__service__pb2.ResumeCleanupResponse.SerializeToString,
+            ),
+            'ClearFindings': grpc.unary_unary_rpc_method_handler(
+                    servicer.ClearFindings,
+                    request_deserializer=headwater_dot_v1_dot_cluster__service__pb2.ClearFindingsRequest.FromString,
+                    response_serializer=headwater_dot_v1_dot_cluster__service__pb2.ClearFindingsResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -811,6 +829,33 @@ class ClusterService(object):
             '/headwater.v1.ClusterService/ResumeCleanup',
             headwater_dot_v1_dot_cluster__service__pb2.ResumeCleanupRequest.SerializeToString,
             headwater_dot_v1_dot_cluster__service__pb2.ResumeCleanupResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ClearFindings(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/headwater.v1.ClusterService/ClearFindings',
+            headwater_dot_v1_dot_cluster__service__pb2.ClearFindingsRequest.SerializeToString,
+            headwater_dot_v1_dot_cluster__service__pb2.ClearFindingsResponse.FromString,
             options,
             channel_credentials,
             insecure,

@@ -109,12 +109,24 @@ class GetTopicRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ...) -> None: ...
 
 class GetTopicResponse(_message.Message):
-    __slots__ = ("topic", "extended_config")
+    __slots__ = ("topic", "extended_config", "gaps")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     EXTENDED_CONFIG_FIELD_NUMBER: _ClassVar[int]
+    GAPS_FIELD_NUMBER: _ClassVar[int]
     topic: Topic
     extended_config: ExtendedTopicConfig
-    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., extended_config: _Optional[_Union[ExtendedTopicConfig, _Mapping]] = ...) -> None: ...
+    gaps: _containers.RepeatedCompositeFieldContainer[Gap]
+    def __init__(self, topic: _Optional[_Union[Topic, _Mapping]] = ..., extended_config: _Optional[_Union[ExtendedTopicConfig, _Mapping]] = ..., gaps: _Optional[_Iterable[_Union[Gap, _Mapping]]] = ...) -> None: ...
+
+class Gap(_message.Message):
+    __slots__ = ("partition", "start_offset", "end_offset")
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    START_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    END_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    partition: int
+    start_offset: int
+    end_offset: int
+    def __init__(self, partition: _Optional[int] = ..., start_offset: _Optional[int] = ..., end_offset: _Optional[int] = ...) -> None: ...
 
 class ListTopicsRequest(_message.Message):
     __slots__ = ("namespace", "page_size", "page_token")

@@ -527,6 +527,57 @@ export interface ResumeCleanupResponse {
   wasPaused: boolean;
 }
 
+/** Request for `ClearFindings`. */
+export interface ClearFindingsRequest {
+  /**
+   * Selects the findings whose last event was recorded at or before this metadata revision, so that
+   * no unseen event is cleared. Take it from a response with `validate_only`, or from a finding's
+   * remedy. It is required, except with `validate_only`, where 0 selects all.
+   */
+  revision: bigint;
+  /** Selects only the findings of this topic. Empty for all topics. */
+  topic: string;
+  /** Lists the selected findings, and changes nothing. */
+  validateOnly: boolean;
+}
+
+/** Response for `ClearFindings`. */
+export interface ClearFindingsResponse {
+  /** The selected findings, newest first. At most 10,000 are listed, so one topic always fits. */
+  findings: RecordedFinding[];
+  /** The number of selected findings, including those that are not listed. */
+  selectedCount: bigint;
+  /** The revision of the last event among the selected findings, or 0 if there are none. */
+  revision: bigint;
+  /** The number of findings that stay because they have an event after the request's `revision`. */
+  newerCount: bigint;
+}
+
+/** The events with one reason in one partition, since the finding was last cleared. */
+export interface RecordedFinding {
+  /** As in `Finding`. */
+  reason: string;
+  /** The topic's name, as `namespace/name`. */
+  topic: string;
+  /** The partition's index. */
+  partition: number;
+  /** The lowest offset that an event has affected. */
+  startOffset: bigint;
+  /**
+   * The offset after the highest affected one. Unset if it is unknown. Offsets between two events
+   * may be unaffected.
+   */
+  endOffset?:
+    | bigint
+    | undefined;
+  /** The number of events. */
+  eventCount: bigint;
+  /** The time at which the first event was recorded, in Unix milliseconds. */
+  firstTimeMs: bigint;
+  /** The time at which the last event was recorded, in Unix milliseconds. */
+  lastTimeMs: bigint;
+}
+
 /** Request for `UpgradeCluster`. */
 export interface UpgradeClusterRequest {
   /**
@@ -3946,6 +3997,365 @@ export const ResumeCleanupResponse: MessageFns<ResumeCleanupResponse> = {
   },
 };
 
+function createBaseClearFindingsRequest(): ClearFindingsRequest {
+  return { revision: 0n, topic: "", validateOnly: false };
+}
+
+export const ClearFindingsRequest: MessageFns<ClearFindingsRequest> = {
+  encode(message: ClearFindingsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.revision !== 0n) {
+      if (BigInt.asIntN(64, message.revision) !== message.revision) {
+        throw new globalThis.Error("value provided for field message.revision of type int64 too large");
+      }
+      writer.uint32(8).int64(message.revision);
+    }
+    if (message.topic !== "") {
+      writer.uint32(18).string(message.topic);
+    }
+    if (message.validateOnly !== false) {
+      writer.uint32(24).bool(message.validateOnly);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClearFindingsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClearFindingsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.revision = reader.int64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.topic = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.validateOnly = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ClearFindingsRequest>): ClearFindingsRequest {
+    return ClearFindingsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ClearFindingsRequest>): ClearFindingsRequest {
+    const message = createBaseClearFindingsRequest();
+    message.revision = (object.revision !== undefined && object.revision !== null) ? BigInt(object.revision) : 0n;
+    message.topic = object.topic ?? "";
+    message.validateOnly = object.validateOnly ?? false;
+    return message;
+  },
+};
+
+function createBaseClearFindingsResponse(): ClearFindingsResponse {
+  return { findings: [], selectedCount: 0n, revision: 0n, newerCount: 0n };
+}
+
+export const ClearFindingsResponse: MessageFns<ClearFindingsResponse> = {
+  encode(message: ClearFindingsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.findings) {
+      RecordedFinding.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.selectedCount !== 0n) {
+      if (BigInt.asIntN(64, message.selectedCount) !== message.selectedCount) {
+        throw new globalThis.Error("value provided for field message.selectedCount of type int64 too large");
+      }
+      writer.uint32(16).int64(message.selectedCount);
+    }
+    if (message.revision !== 0n) {
+      if (BigInt.asIntN(64, message.revision) !== message.revision) {
+        throw new globalThis.Error("value provided for field message.revision of type int64 too large");
+      }
+      writer.uint32(24).int64(message.revision);
+    }
+    if (message.newerCount !== 0n) {
+      if (BigInt.asIntN(64, message.newerCount) !== message.newerCount) {
+        throw new globalThis.Error("value provided for field message.newerCount of type int64 too large");
+      }
+      writer.uint32(32).int64(message.newerCount);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClearFindingsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClearFindingsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.findings.push(RecordedFinding.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.selectedCount = reader.int64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.revision = reader.int64() as bigint;
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.newerCount = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ClearFindingsResponse>): ClearFindingsResponse {
+    return ClearFindingsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ClearFindingsResponse>): ClearFindingsResponse {
+    const message = createBaseClearFindingsResponse();
+    message.findings = object.findings?.map((e) => RecordedFinding.fromPartial(e)) || [];
+    message.selectedCount = (object.selectedCount !== undefined && object.selectedCount !== null)
+      ? BigInt(object.selectedCount)
+      : 0n;
+    message.revision = (object.revision !== undefined && object.revision !== null) ? BigInt(object.revision) : 0n;
+    message.newerCount = (object.newerCount !== undefined && object.newerCount !== null)
+      ? BigInt(object.newerCount)
+      : 0n;
+    return message;
+  },
+};
+
+function createBaseRecordedFinding(): RecordedFinding {
+  return {
+    reason: "",
+    topic: "",
+    partition: 0,
+    startOffset: 0n,
+    endOffset: undefined,
+    eventCount: 0n,
+    firstTimeMs: 0n,
+    lastTimeMs: 0n,
+  };
+}
+
+export const RecordedFinding: MessageFns<RecordedFinding> = {
+  encode(message: RecordedFinding, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.reason !== "") {
+      writer.uint32(10).string(message.reason);
+    }
+    if (message.topic !== "") {
+      writer.uint32(18).string(message.topic);
+    }
+    if (message.partition !== 0) {
+      writer.uint32(24).int32(message.partition);
+    }
+    if (message.startOffset !== 0n) {
+      if (BigInt.asIntN(64, message.startOffset) !== message.startOffset) {
+        throw new globalThis.Error("value provided for field message.startOffset of type int64 too large");
+      }
+      writer.uint32(32).int64(message.startOffset);
+    }
+    if (message.endOffset !== undefined) {
+      if (BigInt.asIntN(64, message.endOffset) !== message.endOffset) {
+        throw new globalThis.Error("value provided for field message.endOffset of type int64 too large");
+      }
+      writer.uint32(40).int64(message.endOffset);
+    }
+    if (message.eventCount !== 0n) {
+      if (BigInt.asIntN(64, message.eventCount) !== message.eventCount) {
+        throw new globalThis.Error("value provided for field message.eventCount of type int64 too large");
+      }
+      writer.uint32(48).int64(message.eventCount);
+    }
+    if (message.firstTimeMs !== 0n) {
+      if (BigInt.asIntN(64, message.firstTimeMs) !== message.firstTimeMs) {
+        throw new globalThis.Error("value provided for field message.firstTimeMs of type int64 too large");
+      }
+      writer.uint32(56).int64(message.firstTimeMs);
+    }
+    if (message.lastTimeMs !== 0n) {
+      if (BigInt.asIntN(64, message.lastTimeMs) !== message.lastTimeMs) {
+        throw new globalThis.Error("value provided for field message.lastTimeMs of type int64 too large");
+      }
+      writer.uint32(64).int64(message.lastTimeMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RecordedFinding {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRecordedFinding();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.topic = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.partition = reader.int32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.startOffset = reader.int64() as bigint;
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.endOffset = reader.int64() as bigint;
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.eventCount = reader.int64() as bigint;
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.firstTimeMs = reader.int64() as bigint;
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.lastTimeMs = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<RecordedFinding>): RecordedFinding {
+    return RecordedFinding.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<RecordedFinding>): RecordedFinding {
+    const message = createBaseRecordedFinding();
+    message.reason = object.reason ?? "";
+    message.topic = object.topic ?? "";
+    message.partition = object.partition ?? 0;
+    message.startOffset = (object.startOffset !== undefined && object.startOffset !== null)
+      ? BigInt(object.startOffset)
+      : 0n;
+    message.endOffset = (object.endOffset !== undefined && object.endOffset !== null)
+      ? BigInt(object.endOffset)
+      : undefined;
+    message.eventCount = (object.eventCount !== undefined && object.eventCount !== null)
+      ? BigInt(object.eventCount)
+      : 0n;
+    message.firstTimeMs = (object.firstTimeMs !== undefined && object.firstTimeMs !== null)
+      ? BigInt(object.firstTimeMs)
+      : 0n;
+    message.lastTimeMs = (object.lastTimeMs !== undefined && object.lastTimeMs !== null)
+      ? BigInt(object.lastTimeMs)
+      : 0n;
+    return message;
+  },
+};
+
 function createBaseUpgradeClusterRequest(): UpgradeClusterRequest {
   return { featureLevel: 0, validateOnly: false };
 }
@@ -4871,6 +5281,20 @@ export const ClusterServiceService = {
       Buffer.from(ResumeCleanupResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ResumeCleanupResponse => ResumeCleanupResponse.decode(value),
   },
+  /**
+   * Lists or clears the findings about past events, such as a loss of records. From feature level 14
+   * they are stored in the metadata, and stay until they are cleared or their topic is deleted.
+   */
+  clearFindings: {
+    path: "/headwater.v1.ClusterService/ClearFindings" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ClearFindingsRequest): Buffer => Buffer.from(ClearFindingsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ClearFindingsRequest => ClearFindingsRequest.decode(value),
+    responseSerialize: (value: ClearFindingsResponse): Buffer =>
+      Buffer.from(ClearFindingsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ClearFindingsResponse => ClearFindingsResponse.decode(value),
+  },
 } as const;
 
 export interface ClusterServiceServer extends UntypedServiceImplementation {
@@ -4932,6 +5356,11 @@ export interface ClusterServiceServer extends UntypedServiceImplementation {
    * paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
    */
   resumeCleanup: handleUnaryCall<ResumeCleanupRequest, ResumeCleanupResponse>;
+  /**
+   * Lists or clears the findings about past events, such as a loss of records. From feature level 14
+   * they are stored in the metadata, and stay until they are cleared or their topic is deleted.
+   */
+  clearFindings: handleUnaryCall<ClearFindingsRequest, ClearFindingsResponse>;
 }
 
 type Builtin = Date | Function | Uint8Array | string | number | boolean | bigint | undefined;

@@ -171,8 +171,8 @@ export interface GroupPartition {
   highWatermark: bigint;
   /**
    * The number of offsets from the committed offset to the last record, including those that
-   * compaction has removed. 0 if no record is unread. Unset if unknown, which does not mean 0: the
-   * partition has records but no committed offset, or `error` is set.
+   * compaction has removed, but not the gap after a loss. 0 if no record is unread. Unset if unknown,
+   * which does not mean 0: the partition has records but no committed offset, or `error` is set.
    */
   lag?:
     | bigint

@@ -211,7 +211,24 @@ export interface GetTopicResponse {
     | Topic
     | undefined;
   /** The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers. */
-  extendedConfig: ExtendedTopicConfig | undefined;
+  extendedConfig:
+    | ExtendedTopicConfig
+    | undefined;
+  /**
+   * The last gaps of each partition, ordered by partition and offset. Subtract them when you count
+   * records from offsets.
+   */
+  gaps: Gap[];
+}
+
+/** A range of offsets without records, which a loss or a restore has left. Readers skip it. */
+export interface Gap {
+  /** The partition index. */
+  partition: number;
+  /** The first offset of the gap. */
+  startOffset: bigint;
+  /** The offset after the gap, at which writing has continued. */
+  endOffset: bigint;
 }
 
 /** Request for `ListTopics`. */
@@ -1222,7 +1239,7 @@ export const GetTopicRequest: MessageFns<GetTopicRequest> = {
 };
 
 function createBaseGetTopicResponse(): GetTopicResponse {
-  return { topic: undefined, extendedConfig: undefined };
+  return { topic: undefined, extendedConfig: undefined, gaps: [] };
 }
 
 export const GetTopicResponse: MessageFns<GetTopicResponse> = {
@@ -1232,6 +1249,9 @@ export const GetTopicResponse: MessageFns<GetTopicResponse> = {
     }
     if (message.extendedConfig !== undefined) {
       ExtendedTopicConfig.encode(message.extendedConfig, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.gaps) {
+      Gap.encode(v!, writer.uint32(26).fork()).join();
     }
     return writer;
   },
@@ -1265,6 +1285,14 @@ export const GetTopicResponse: MessageFns<GetTopicResponse> = {
             message.extendedConfig = ExtendedTopicConfig.decode(reader, reader.uint32());
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.gaps.push(Gap.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1286,6 +1314,94 @@ export const GetTopicResponse: MessageFns<GetTopicResponse> = {
     message.extendedConfig = (object.extendedConfig !== undefined && object.extendedConfig !== null)
       ? ExtendedTopicConfig.fromPartial(object.extendedConfig)
       : undefined;
+    message.gaps = object.gaps?.map((e) => Gap.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseGap(): Gap {
+  return { partition: 0, startOffset: 0n, endOffset: 0n };
+}
+
+export const Gap: MessageFns<Gap> = {
+  encode(message: Gap, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== 0) {
+      writer.uint32(8).int32(message.partition);
+    }
+    if (message.startOffset !== 0n) {
+      if (BigInt.asIntN(64, message.startOffset) !== message.startOffset) {
+        throw new globalThis.Error("value provided for field message.startOffset of type int64 too large");
+      }
+      writer.uint32(16).int64(message.startOffset);
+    }
+    if (message.endOffset !== 0n) {
+      if (BigInt.asIntN(64, message.endOffset) !== message.endOffset) {
+        throw new globalThis.Error("value provided for field message.endOffset of type int64 too large");
+      }
+      writer.uint32(24).int64(message.endOffset);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Gap {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGap();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partition = reader.int32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.startOffset = reader.int64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.endOffset = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<Gap>): Gap {
+    return Gap.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<Gap>): Gap {
+    const message = createBaseGap();
+    message.partition = object.partition ?? 0;
+    message.startOffset = (object.startOffset !== undefined && object.startOffset !== null)
+      ? BigInt(object.startOffset)
+      : 0n;
+    message.endOffset = (object.endOffset !== undefined && object.endOffset !== null) ? BigInt(object.endOffset) : 0n;
     return message;
   },
 };

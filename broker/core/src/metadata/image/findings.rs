@@ -1,0 +1,72 @@
+//! Records and clears the findings about past events.
+
+use std::cmp::Reverse;
+
+use headwater_record::Offset;
+
+use super::Image;
+use crate::ids::{PartitionIdx, TopicId};
+use crate::metadata::applied::Applied;
+use crate::metadata::findings::{ClearFindings, EventKind, FindingKey, RecordedFinding};
+
+impl Image {
+    /// Returns the findings of one topic or of all, newest first. Their topics exist.
+    pub fn recorded_findings(&self, topic: Option<TopicId>) -> Vec<RecordedFinding> {
+        let mut findings: Vec<RecordedFinding> = match topic {
+            None => self.findings.values().copied().collect(),
+            Some(id) => {
+                let first = FindingKey {
+                    partition: id.partition(PartitionIdx(0)),
+                    kind: EventKind::MIN,
+                };
+                let from_first = self.findings.range(first..).map(|(_, finding)| *finding);
+                from_first
+                    .take_while(|finding| finding.key.partition.topic == id.0)
+                    .collect()
+            }
+        };
+        findings.sort_by_key(|finding| Reverse(finding.revision));
+        findings
+    }
+
+    /// Records an event of the current command, which has affected the offsets from `start` to
+    /// `end`. The command must require `GAPS_LEVEL`.
+    pub(super) fn record_event(
+        &mut self,
+        key: FindingKey,
+        start: Offset,
+        end: Option<Offset>,
+        time_ms: i64,
+    ) {
+        let event = RecordedFinding {
+            key,
+            start,
+            end,
+            event_count: 1,
+            first_time_ms: time_ms,
+            last_time_ms: time_ms,
+            revision: self.next_revision(),
+        };
+        let earlier = self.findings.get(&key);
+        let finding = earlier.map_or(event, |earlier| earlier.merge(event));
+        self.findings.insert(key, finding);
+    }
+
+    pub(super) fn clear_findings(&mut self, command: ClearFindings) -> Applied {
+        let mut applied = Applied::NoChange;
+        for finding in self.recorded_findings(command.topic) {
+            if finding.revision <= command.revision {
+                self.findings.remove(&finding.key);
+                applied = Applied::FindingsCleared;
+            }
+        }
+        applied
+    }
+
+    /// Call it whenever a topic leaves the image, which cannot be decoded otherwise.
+    pub(super) fn remove_findings_of(&mut self, topic: TopicId) {
+        for finding in self.recorded_findings(Some(topic)) {
+            self.findings.remove(&finding.key);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! Lists and clears the findings about past events, which the metadata stores.
+
+use headwater_boxed::boxed;
+use headwater_core::ids::{Revision, TopicId};
+use headwater_core::limits::TOPIC_PARTITIONS_MAX;
+use headwater_core::metadata::{ClearFindings, Command, Image, RecordedFinding};
+use headwater_proto::v1;
+
+use super::Broker;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+use crate::runtime::findings::FindingReason;
+
+/// Maximum number of findings in a response. The losses of one topic always fit.
+const LISTED_MAX: usize = TOPIC_PARTITIONS_MAX as usize;
+
+impl Broker {
+    #[boxed]
+    pub async fn clear_findings(
+        &self,
+        principal: &Principal,
+        request: v1::ClearFindingsRequest,
+    ) -> Result<v1::ClearFindingsResponse, BrokerError> {
+        self.authorize(principal, Action::Alter, Resource::Cluster)?;
+        // A stale image may lack findings, and would report that there is nothing to clear.
+        if !self.metadata.confirm_image().await {
+            return Err(BrokerError::NoQuorum);
+        }
+        let topic = match request.topic.as_str() {
+            "" => None,
+            name => Some(TopicId(
+                self.administered_partition(principal, name, 0)?.topic,
+            )),
+        };
+        let image = self.image();
+        let revision = last_seen_revision(&request, &image)?;
+        let (mut selected, mut newer): (Vec<_>, Vec<_>) = image
+            .recorded_findings(topic)
+            .into_iter()
+            .partition(|finding| finding.revision <= revision);
+        if !request.validate_only && !selected.is_empty() {
+            let command = Command::ClearFindings(ClearFindings { revision, topic });
+            self.metadata.propose_idempotent(command).await?;
+            self.audit_change(principal, "ClearFindings");
+            // An event may have been recorded before the command, and have kept its finding.
+            newer = self.image().recorded_findings(topic);
+            newer.sort_by_key(|finding| finding.key);
+            selected.retain(|it| newer.binary_search_by_key(&it.key, |new| new.key).is_err());
+        }
+        let listed = selected.iter().take(LISTED_MAX);
+        Ok(v1::ClearFindingsResponse {
+            findings: listed.map(|finding| to_wire(&image, finding)).collect(),
+            selected_count: selected.len() as i64,
+            revision: selected.first().map_or(0, |it| it.revision.0 as i64),
+            newer_count: newer.len() as i64,
+        })
+    }
+}
+
+/// A revision that the cluster has not reached is rejected. It would cover events that the caller
+/// cannot have seen.
+fn last_seen_revision(
+    request: &v1::ClearFindingsRequest,
+    image: &Image,
+) -> Result<Revision, BrokerError> {
+    let (requested, current) = (request.revision, image.revision());
+    match u64::try_from(requested).map(Revision) {
+        Ok(Revision(0)) if request.validate_only => Ok(current),
+        Ok(revision) if (Revision(1)..=current).contains(&revision) => Ok(revision),
+        _ => Err(BrokerError::invalid(
+            "revision",
+            format!(
+                "{requested} is not a revision of this cluster, which is at {}; use the one that the finding states",
+                current.0
+            ),
+        )),
+    }
+}
+
+fn to_wire(image: &Image, finding: &RecordedFinding) -> v1::RecordedFinding {
+    let partition = finding.key.partition;
+    let topic = image.topic_by_id(TopicId(partition.topic));
+    let topic = topic.expect("findings leave with their topic");
+    v1::RecordedFinding {
+        reason: FindingReason::from(finding.key.kind).name().to_owned(),
+        topic: topic.name.to_string(),
+        partition: partition.index as i32,
+        start_offset: finding.start.get() as i64,
+        end_offset: finding.end.map(|end| end.get() as i64),
+        event_count: finding.event_count as i64,
+        first_time_ms: finding.first_time_ms,
+        last_time_ms: finding.last_time_ms,
+    }
+}

@@ -1,0 +1,162 @@
+//! `headwater cluster clear-findings`.
+
+use headwater_client::{Error, RecordedFinding, RecordedFindings};
+use serde::Serialize;
+
+use crate::commands::confirm::ConfirmArgs;
+use crate::failure::{Failure, Outcome};
+use crate::output::{OutputArgs, Printable, columns, print};
+use crate::session::Session;
+use crate::timestamp::format_utc;
+use crate::units::pluralize;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Select only the findings of this topic
+    #[arg(value_name = "TOPIC")]
+    topic: Option<String>,
+    /// Keep the findings with an event after this revision, which `cluster health` prints
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(i64).range(1..))]
+    revision: Option<i64>,
+    #[command(flatten)]
+    confirm: ConfirmArgs,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+pub(super) async fn clear(args: Args, session: &Session) -> Outcome {
+    let action = "clear findings";
+    let failed = |error: Error| Failure::from_client(action, &error);
+    let (admin, target) = session.admin(action).await?;
+    let topic = args.topic.map(|name| target.qualify_name(&name));
+    let listed = admin.recorded_findings(topic.as_deref(), args.revision);
+    let mut selected = listed.await.map_err(failed)?;
+    print(args.output.output, &FindingList::from(&selected))?;
+    if selected.selected_count > 0 && !args.confirm.dry_run {
+        let question = format!("clear {}?", pluralize(selected.selected_count, "finding"));
+        session.ui.confirm(&question, args.confirm.yes)?;
+        // The revision of the printed list protects events that happen while the prompt waits.
+        let cleared = admin.clear_findings(topic.as_deref(), selected.revision);
+        selected = cleared.await.map_err(failed)?;
+        let count = pluralize(selected.selected_count, "finding");
+        session.ui.note(format!("cleared {count}"));
+    }
+    if selected.newer_count > 0 {
+        session.ui.warn(format!(
+            "kept {} with a later event; see `headwater cluster health`",
+            pluralize(selected.newer_count, "finding")
+        ));
+    }
+    Ok(())
+}
+
+#[derive(Serialize)]
+struct FindingList {
+    findings: Vec<FindingView>,
+    /// The number of selected findings that the broker has not listed.
+    omitted: i64,
+    revision: i64,
+}
+
+#[derive(Serialize)]
+struct FindingView {
+    reason: String,
+    topic: String,
+    partition: u32,
+    start_offset: i64,
+    end_offset: Option<i64>,
+    event_count: i64,
+    first_time_ms: i64,
+    last_time_ms: i64,
+}
+
+impl From<&RecordedFindings> for FindingList {
+    fn from(selected: &RecordedFindings) -> FindingList {
+        let view = |finding: &RecordedFinding| FindingView {
+            reason: finding.reason.clone(),
+            topic: finding.topic.clone(),
+            partition: finding.partition,
+            start_offset: finding.start_offset,
+            end_offset: finding.end_offset,
+            event_count: finding.event_count,
+            first_time_ms: finding.first_time_ms,
+            last_time_ms: finding.last_time_ms,
+        };
+        FindingList {
+            findings: selected.findings.iter().map(view).collect(),
+            omitted: selected.selected_count - selected.findings.len() as i64,
+            revision: selected.revision,
+        }
+    }
+}
+
+impl FindingView {
+    fn partition_name(&self) -> String {
+        format!("{}/{}", self.topic, self.partition)
+    }
+
+    fn row(&self) -> Vec<String> {
+        let offsets = match self.end_offset {
+            Some(end) => format!("{} to {}", self.start_offset, end - 1),
+            None => format!("from {}", self.start_offset),
+        };
+        vec![
+            self.reason.clone(),
+            self.partition_name(),
+            offsets,
+            self.event_count.to_string(),
+            format_utc(self.first_time_ms),
+            format_utc(self.last_time_ms),
+        ]
+    }
+}
+
+impl Printable for FindingList {
+    fn table(&self) -> String {
+        if self.findings.is_empty() {
+            return "no findings to clear".to_owned();
+        }
+        let header = ["finding", "partition", "offsets", "events", "first", "last"];
+        let table = columns(&header, &[3], self.findings.iter().map(FindingView::row));
+        match self.omitted {
+            0 => table,
+            count => format!(
+                "{}\nnot listed: {}; name a topic to see all of its findings",
+                table.trim_end(),
+                pluralize(count, "older finding")
+            ),
+        }
+    }
+
+    fn names(&self) -> Vec<String> {
+        let findings = self.findings.iter();
+        findings.map(FindingView::partition_name).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_list_that_is_cut_short_says_so() {
+        let finding = FindingView {
+            reason: "DATA_LOSS_POSSIBLE".into(),
+            topic: "shop/orders".into(),
+            partition: 2,
+            start_offset: 100,
+            end_offset: Some(200),
+            event_count: 1,
+            first_time_ms: 0,
+            last_time_ms: 0,
+        };
+        let list = FindingList {
+            findings: vec![finding],
+            omitted: 5,
+            revision: 9,
+        };
+        let table = list.table();
+        assert!(table.contains("shop/orders/2   100 to 199"), "{table}");
+        assert!(table.contains("\nnot listed: 5 older findings"), "{table}");
+    }
+}
