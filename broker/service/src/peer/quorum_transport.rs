@@ -14,6 +14,7 @@ use headwater_core::step::Ticket;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::quorum_service_client::QuorumServiceClient;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Code, Status};
 
@@ -21,7 +22,7 @@ use crate::metadata::{Outgoing, QuorumLink, StartTransport};
 use crate::peer::Peers;
 use crate::runtime::limits::{
     QUORUM_IDLE_RECONNECTS_MAX, QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT,
-    QUORUM_RECONNECT_BACKOFF,
+    QUORUM_RECONNECT_BACKOFF, QUORUM_STREAM_LIFETIME,
 };
 use crate::runtime::log_limit::LogLimit;
 use crate::runtime::task::spawn;
@@ -88,7 +89,9 @@ impl Transport {
             } else {
                 messages.recv().await
             };
+            let mut has_expired = false;
             if let Some(mut client) = self.client(to) {
+                let expiry = Instant::now() + QUORUM_STREAM_LIFETIME;
                 let (sender, requests) = mpsc::channel(1);
                 let delivery = client.deliver(ReceiverStream::new(requests));
                 let send_messages = async {
@@ -106,6 +109,13 @@ impl Transport {
                         if sender.send(request).await.is_err() {
                             // Give the call time to return its error, which may be a refused connection.
                             return tokio::time::sleep(QUORUM_RECONNECT_BACKOFF).await;
+                        }
+                        if expiry <= Instant::now() {
+                            has_expired = true;
+                            // The call returns once the peer has read all messages, so the next
+                            // stream overtakes none.
+                            drop(sender);
+                            return std::future::pending().await;
                         }
                     }
                 };
@@ -125,7 +135,9 @@ impl Transport {
                     () = send_messages => {}
                 }
             }
-            tokio::time::sleep(QUORUM_RECONNECT_BACKOFF).await;
+            if !has_expired {
+                tokio::time::sleep(QUORUM_RECONNECT_BACKOFF).await;
+            }
         }
     }
 

@@ -612,6 +612,10 @@ pub const REPEATED_LOG_INTERVAL: Duration = Duration::from_secs(30);
 /// Backoff before reconnecting to an unreachable broker.
 pub const QUORUM_RECONNECT_BACKOFF: Duration = Duration::from_millis(100);
 
+/// A stream of quorum messages is replaced after this time. A proposal needs a new stream, so a
+/// leader that accepts none must also lose its followers' responses, and with them its leadership.
+pub const QUORUM_STREAM_LIFETIME: Duration = Duration::from_secs(5);
+
 /// Attempts to reconnect to a broker without a message for it. They last an election timeout.
 pub const QUORUM_IDLE_RECONNECTS_MAX: u32 = 10;
 
