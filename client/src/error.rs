@@ -436,7 +436,9 @@ impl Error {
         Error::Broker(Box::new(BrokerError {
             code: Code::Aborted,
             reason: "TRANSACTION_ABORTED".to_owned(),
-            message: "the transaction was aborted by its timeout or by an administrator".to_owned(),
+            message:
+                "the transaction was aborted by its timeout, an administrator or a loss of records"
+                    .to_owned(),
             metadata: BTreeMap::new(),
             retriable: false,
             retry_after: None,

@@ -9,9 +9,9 @@ use headwater_broker_service::runtime::error::BrokerError;
 use headwater_broker_service::runtime::limits::TRANSACTIONS_PAGE_MAX;
 use headwater_core::group::{CommittedOffset, GroupEpoch, MemberId, TransactionMember};
 use headwater_core::names::TransactionalId;
+use headwater_core::reason::Reason;
 use headwater_core::transaction::{
-    Description, EndProtocol, Participant, Phase, Producer, TransactionError, TransactionOutcome,
-    TransactionRef,
+    Description, EndProtocol, Participant, Phase, Producer, TransactionOutcome, TransactionRef,
 };
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
@@ -206,7 +206,7 @@ impl TransactionService for Service {
                 end(TransactionOutcome::Abort).await?,
             ),
             v1::TransactionOutcome::Committed => match end(TransactionOutcome::Commit).await {
-                Err(error) if error.transaction_error() == Some(TransactionError::Aborted) => (
+                Err(error) if error.reason() == Reason::TransactionAborted => (
                     v1::TransactionOutcome::Aborted,
                     end(TransactionOutcome::Abort).await?,
                 ),

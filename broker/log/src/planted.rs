@@ -286,6 +286,8 @@ pub enum Bug {
     FollowerIgnoresLoss,
     /// Deleting records succeeds without a record of it in the metadata.
     DeletionUnrecorded,
+    /// A transaction commits although one of its participants has lost records.
+    CommitIgnoresLoss,
 }
 
 #[cfg(feature = "planted")]

@@ -123,7 +123,7 @@ reasons! {
     TransactionBusy "TRANSACTION_BUSY" Unavailable Soon,
         "the transaction's coordinator is unavailable, or the previous transaction is still ending", "";
     TransactionAborted "TRANSACTION_ABORTED" Conflict No,
-        "the transaction was aborted by its timeout or by an administrator", "";
+        "the transaction was aborted by its timeout, an administrator or a loss of records", "";
     InvalidTransactionState "INVALID_TRANSACTION_STATE" Precondition No,
         "the request does not match the state of the producer's transaction", "";
     TransactionNotFound "TRANSACTION_NOT_FOUND" NotFound No,

@@ -193,6 +193,9 @@ pub struct Transaction {
     pub marker_producer: ::core::option::Option<TransactionProducer>,
     #[prost(message, repeated, tag = "9")]
     pub participants: ::prost::alloc::vec::Vec<TransactionParticipant>,
+    /// Whether the last commit became an abort, because a participant had lost records. From feature level 14.
+    #[prost(bool, tag = "10")]
+    pub has_lost_records: bool,
 }
 /// A producer id and epoch.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -210,6 +213,9 @@ pub struct TransactionParticipant {
     pub topic: ::prost::alloc::vec::Vec<u8>,
     #[prost(uint32, tag = "2")]
     pub partition: u32,
+    /// The partition's loss epoch when it was added. Absent if that was below feature level 14.
+    #[prost(uint32, optional, tag = "3")]
+    pub loss_epoch: ::core::option::Option<u32>,
 }
 /// Adds partitions to an open transaction. Ignored if the id has none.
 #[derive(Clone, PartialEq, ::prost::Message)]

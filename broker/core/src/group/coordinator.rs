@@ -82,6 +82,10 @@ impl State {
         self.pending.apply(change, end);
     }
 
+    pub(crate) fn topology(&self) -> &Topology {
+        &self.topology
+    }
+
     pub(crate) fn set_topology(&mut self, topology: Arc<Topology>) {
         // Most metadata changes, such as elections, leave all assignments valid.
         self.topology_version += u64::from(self.topology != topology);

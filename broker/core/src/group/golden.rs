@@ -159,8 +159,8 @@ fn records_of_transactions_keep_their_bytes() {
     let id = TransactionalId::new("shop", "till").unwrap();
     let producer = |epoch| Producer { id: 7, epoch };
     let participants = [
-        Participant::Partition(partition(3)),
-        Participant::Offsets(PartitionIdx(12)),
+        (Participant::Partition(partition(3)), None),
+        (Participant::Offsets(PartitionIdx(12)), None),
     ];
     let (serial, outcome) = (Serial(40), TransactionOutcome::Commit);
     let state = |phase| {
@@ -171,6 +171,7 @@ fn records_of_transactions_keep_their_bytes() {
             phase,
             since_ms: 1_700_000_000_000,
             participants: participants.into(),
+            has_lost_records: false,
         };
         Change::Id(id.clone(), Box::new(state))
     };
@@ -244,6 +245,41 @@ fn records_of_transactions_keep_their_bytes() {
             other => panic!("{other:?}"),
         },
         |bytes| decode(bytes).unwrap(),
+    );
+}
+
+#[test]
+fn records_of_transactions_with_loss_epochs_keep_their_bytes() {
+    let id = TransactionalId::new("shop", "till").unwrap();
+    let participants = [
+        (Participant::Partition(partition(3)), Some(LeaderEpoch(5))),
+        (Participant::Offsets(PartitionIdx(12)), Some(LeaderEpoch(0))),
+    ];
+    let producer = Producer { id: 7, epoch: 3 };
+    let state = IdState {
+        producer,
+        previous: None,
+        timeout_ms: 60_000,
+        phase: Phase::Ending(Decision {
+            producer,
+            serial: Serial(40),
+            outcome: TransactionOutcome::Abort,
+        }),
+        since_ms: 1_700_000_000_000,
+        participants: participants.into(),
+        has_lost_records: true,
+    };
+    check(
+        "group.Record-loss-epochs",
+        &[
+            transaction::Change::Id(id.clone(), Box::new(state)),
+            transaction::Change::PartitionsAdded(id, participants.into()),
+        ],
+        transaction::encode,
+        |bytes| match decode(bytes).unwrap() {
+            Decoded::Transaction(change) => change,
+            other => panic!("{other:?}"),
+        },
     );
 }
 

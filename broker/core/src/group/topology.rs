@@ -1,11 +1,13 @@
 //! The topics that groups can consume, and the other metadata that coordinators need.
 
 use headwater_log::PartitionKey;
+use headwater_record::LeaderEpoch;
 
 use crate::ids::{PartitionIdx, TopicId};
-use crate::metadata::{GroupSettings, Image, RECOVERY_LEVEL};
+use crate::metadata::{GAPS_LEVEL, GroupSettings, Image, RECOVERY_LEVEL};
 use crate::names::{GroupKey, TopicName};
 use crate::shared_map::SharedMap;
+use crate::transaction::Participant;
 
 /// A topic's id and partition count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,6 +27,10 @@ pub struct Topology {
     /// times at which topics became unused.
     pub(super) is_below_recovery_level: bool,
     pub(super) group_settings: SharedMap<GroupKey, GroupSettings>,
+    /// Whether the feature level is below 14. Records must then omit loss epochs.
+    pub(crate) is_below_gaps_level: bool,
+    /// Has only the partitions that have lost records, including those of the groups topic.
+    pub(crate) loss_epochs: SharedMap<Participant, LeaderEpoch>,
 }
 
 impl Topology {
@@ -50,15 +56,22 @@ impl Topology {
         topology.is_cleanup_paused = after.is_cleanup_paused();
         topology.is_below_recovery_level = after.feature_level() < RECOVERY_LEVEL;
         topology.group_settings.clone_from(&after.group_settings);
-        let is_user_topic = |id| {
-            ![before, after]
+        topology.is_below_gaps_level = after.feature_level() < GAPS_LEVEL;
+        for change in after.changed_topics(before) {
+            let is_groups_topic = [before, after]
                 .iter()
-                .any(|it| it.groups_topic() == Some(id))
-        };
-        for change in after
-            .changed_topics(before)
-            .filter(|it| is_user_topic(it.id()))
-        {
+                .any(|it| it.groups_topic() == Some(change.id()));
+            for (index, _, partition) in change.partitions() {
+                let participant = if is_groups_topic {
+                    Participant::Offsets(PartitionIdx(index))
+                } else {
+                    Participant::Partition(change.id().partition(PartitionIdx(index)))
+                };
+                topology.set_loss_epoch(participant, partition.map(|it| it.loss_epoch));
+            }
+            if is_groups_topic {
+                continue;
+            }
             if let Some(topic) = change.after {
                 let info = TopicInfo {
                     id: topic.id,
@@ -71,6 +84,24 @@ impl Topology {
             }
         }
         topology
+    }
+
+    /// `epoch` is `None` if the partition no longer exists.
+    fn set_loss_epoch(&mut self, participant: Participant, epoch: Option<LeaderEpoch>) {
+        let epoch = epoch.filter(|it| *it != LeaderEpoch::default());
+        if self.loss_epochs.get(&participant) != epoch.as_ref() {
+            match epoch {
+                Some(epoch) => self.loss_epochs.insert(participant, epoch),
+                None => self.loss_epochs.remove(&participant),
+            };
+        }
+    }
+
+    /// Returns the leader epoch of the participant's last loss, or 0 if it has had none. Returns
+    /// `None` below feature level 14.
+    pub(crate) fn loss_epoch(&self, participant: Participant) -> Option<LeaderEpoch> {
+        let epoch = self.loss_epochs.get(&participant).copied();
+        (!self.is_below_gaps_level).then_some(epoch.unwrap_or_default())
     }
 
     pub fn topics(&self) -> impl Iterator<Item = (&TopicName, &TopicInfo)> {
@@ -97,6 +128,7 @@ impl Topology {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::ids::BrokerId;
     use crate::metadata::testing::{cluster, create, name, topic_id};
     use crate::metadata::{Command, CreateGroupsTopic, DeleteTopic};
 
@@ -129,5 +161,44 @@ mod tests {
         };
         let updated = Topology::from_image(&before).updated(&before, &after);
         assert_eq!(updated, Topology::new([(name("again"), again)]));
+    }
+
+    #[test]
+    fn loss_epochs_follow_user_topics_and_the_groups_topic() {
+        let mut before = cluster(1);
+        let groups = CreateGroupsTopic {
+            id: topic_id(9),
+            create_time_ms: 1,
+        };
+        before.apply(&Command::CreateGroupsTopic(groups)).unwrap();
+        let orders = Command::CreateTopic(create("orders", 1, 2));
+        before.apply(&orders).unwrap();
+        let key = |topic, index| topic_id(topic).partition(PartitionIdx(index));
+        let mut lost = before.clone();
+        for partition in [key(1, 1), key(9, 3)] {
+            let broker = BrokerId(1);
+            let election = Command::ElectUncleanLeader { partition, broker };
+            lost.apply(&election).unwrap();
+        }
+        let have_lost = |topology: &Topology| {
+            [
+                Participant::Partition(key(1, 0)),
+                Participant::Partition(key(1, 1)),
+                Participant::Offsets(PartitionIdx(1)),
+                Participant::Offsets(PartitionIdx(3)),
+            ]
+            .map(|it| topology.loss_epoch(it) > Some(LeaderEpoch(0)))
+        };
+        let topology = Topology::from_image(&before).updated(&before, &lost);
+        assert_eq!(have_lost(&topology), [false, true, false, true]);
+
+        let mut after = lost.clone();
+        let delete = DeleteTopic {
+            id: topic_id(1),
+            tiered: false,
+        };
+        after.apply(&Command::DeleteTopic(delete)).unwrap();
+        let topology = topology.updated(&lost, &after);
+        assert_eq!(have_lost(&topology), [false, false, false, true]);
     }
 }

@@ -23,6 +23,11 @@ pub enum TransactionError {
         "the transaction was aborted by its timeout or by an administrator; abort it and start another"
     )]
     Aborted,
+    /// Only the response to a commit. The producer's abort then succeeds, as a repetition.
+    #[error(
+        "the transaction was aborted because a partition has lost records; abort it and start another"
+    )]
+    RecordsLost,
     #[error(
         "the partition or group is not part of an open transaction of this producer; abort it and start another"
     )]
@@ -52,7 +57,7 @@ impl TransactionError {
             }
             TransactionError::NotFound => Reason::TransactionNotFound,
             TransactionError::UnknownProducer | TransactionError::Fenced => Reason::Fenced,
-            TransactionError::Aborted => Reason::TransactionAborted,
+            TransactionError::Aborted | TransactionError::RecordsLost => Reason::TransactionAborted,
             TransactionError::PartitionNotAdded
             | TransactionError::InvalidState
             | TransactionError::StaleEnd => Reason::InvalidTransactionState,

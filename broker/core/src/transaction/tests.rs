@@ -4,7 +4,7 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use crate::group::testing::{Consumer, join, key, offset, partition, settle};
 use crate::group::{
-    self, CommitCondition, CommitInTransaction, Progress, Rejection, TransactionMember,
+    self, CommitCondition, CommitInTransaction, Progress, Rejection, Topology, TransactionMember,
     VerifiedTransaction,
 };
 use crate::groups_topic::testing::Harness;
@@ -160,6 +160,16 @@ impl Harness {
             group::Response::Partitions(mut results) => results.remove(0),
             other => panic!("{other:?}"),
         }
+    }
+
+    fn change_topology(&mut self, change: impl FnOnce(&mut Topology)) {
+        let mut topology = Topology::clone(&self.topology);
+        change(&mut topology);
+        self.set_topology(topology);
+    }
+
+    fn set_loss_epoch(&mut self, participant: Participant, epoch: u32) {
+        self.change_topology(|it| _ = it.loss_epochs.insert(participant, LeaderEpoch(epoch)));
     }
 
     fn progress(&mut self, requires_stable: bool) -> Progress {
@@ -516,6 +526,73 @@ fn a_loss_retires_the_producer_id_and_keeps_a_decision() {
     }
 }
 
+#[test]
+fn a_commit_becomes_an_abort_after_a_participants_loss_and_the_producer_continues() {
+    let offsets = Participant::Offsets(key(GROUP).partition(GROUPS_TOPIC_PARTITIONS));
+    for (protocol, lost) in [(V1, orders(0)), (V2, orders(0)), (V2, offsets)] {
+        let mut harness = harness();
+        let producer = harness.producer(init(None));
+        harness.serial(producer, orders(0));
+        let transaction = harness.add_offsets(producer);
+        harness.stage(&transaction, None, 5).unwrap();
+        harness.set_loss_epoch(lost, 3);
+        // The participant's new leader adds it again.
+        harness.serial(producer, lost);
+        harness.restart();
+
+        harness.commits_paused = true;
+        let ticket = harness.submit(end(producer, Commit, protocol));
+        assert_eq!(harness.result(ticket), None);
+        harness.commits_paused = false;
+        harness.advance(1);
+        let rejected = Err(TransactionError::RecordsLost);
+        assert_eq!(harness.result(ticket), Some(rejected.clone()));
+        assert_eq!(harness.complete_calls()[0].outcome, Abort);
+        assert_eq!(harness.progress(true), Progress::NoOffset);
+        harness.restart();
+        assert_eq!(harness.call(end(producer, Commit, protocol)), rejected);
+
+        let next = harness.producer(end(producer, Abort, protocol));
+        harness.serial(next, lost);
+        let last = harness.producer(end(next, Commit, protocol));
+        assert_eq!(harness.producer(end(next, Commit, protocol)), last);
+    }
+}
+
+#[test]
+fn a_commit_ignores_earlier_losses_and_those_of_other_partitions() {
+    let mut harness = harness();
+    let producer = harness.producer(init(None));
+    harness.set_loss_epoch(orders(0), 3);
+    harness.serial(producer, orders(0));
+    harness.set_loss_epoch(orders(1), 4);
+    harness.submit(end(producer, Commit, V2));
+    assert_eq!(harness.complete_calls()[0].outcome, Commit);
+}
+
+#[test]
+fn a_loss_after_the_decision_does_not_change_it() {
+    let mut harness = harness();
+    let producer = harness.producer(init(None));
+    harness.serial(producer, orders(0));
+    harness.submit(end(producer, Commit, V1));
+    harness.set_loss_epoch(orders(0), 3);
+    assert_eq!(harness.producer(end(producer, Commit, V1)), producer);
+}
+
+#[test]
+fn a_participant_that_was_added_below_the_feature_level_has_no_loss_epoch() {
+    let mut harness = harness();
+    harness.change_topology(|it| it.is_below_gaps_level = true);
+    harness.set_loss_epoch(orders(0), 3);
+    let producer = harness.producer(init(None));
+    harness.serial(producer, orders(0));
+    harness.change_topology(|it| it.is_below_gaps_level = false);
+    harness.set_loss_epoch(orders(0), 4);
+    harness.restart();
+    assert_eq!(harness.producer(end(producer, Commit, V2)), at_epoch(1));
+}
+
 #[cfg(feature = "planted")]
 #[test]
 fn each_planted_bug_is_found() {
@@ -524,6 +601,10 @@ fn each_planted_bug_is_found() {
     planted::assert_found(
         Bug::PendingOffsetsIgnored,
         pending_offsets_apply_only_with_the_commit_and_late_ones_are_rejected,
+    );
+    planted::assert_found(
+        Bug::CommitIgnoresLoss,
+        a_commit_becomes_an_abort_after_a_participants_loss_and_the_producer_continues,
     );
     planted::assert_found(
         Bug::MarkersBeforeDecision,

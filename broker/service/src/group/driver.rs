@@ -97,6 +97,9 @@ impl DriverTask {
             let capacity = self.driver.capacity();
             tokio::select! {
                 Some(query) = queries.recv(), if capacity > 0 => {
+                    // The notification below waits for the reconciler, but a commit must not miss
+                    // a loss that is already in this broker's metadata.
+                    self.refresh_topology();
                     let more = std::iter::from_fn(|| queries.try_recv().ok());
                     for query in std::iter::once(query).chain(more).take(capacity) {
                         self.register(query);
@@ -109,10 +112,7 @@ impl DriverTask {
                     let more = std::iter::from_fn(|| self.call_results.try_recv().ok());
                     self.inputs.extend(std::iter::once(result).chain(more).map(DriverInput::Coordinator));
                 }
-                Ok(()) = topology.changed() => if self.driver.is_active() {
-                    let input = Input::Topology(self.topology());
-                    self.inputs.push(DriverInput::Coordinator(input));
-                },
+                Ok(()) = topology.changed() => self.refresh_topology(),
                 _ = replica_waiter.updated() => {}
                 _ = tick.tick(), if !self.driver.is_idle() => self.collect_cancelled(),
                 _ = stop.changed(), if !is_stopping => {
@@ -139,6 +139,14 @@ impl DriverTask {
             .extract_if(|_, reply| reply.is_closed());
         let input = |(ticket, _)| DriverInput::Coordinator(Input::Cancelled(ticket));
         self.inputs.extend(cancelled.map(input));
+    }
+
+    /// Passes the newest topology to the coordinator. One that is loaded later starts with it.
+    fn refresh_topology(&mut self) {
+        if self.driver.is_active() {
+            let input = Input::Topology(self.topology());
+            self.inputs.push(DriverInput::Coordinator(input));
+        }
     }
 
     fn topology(&self) -> Arc<Topology> {

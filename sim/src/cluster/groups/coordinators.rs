@@ -179,7 +179,10 @@ impl Simulation {
         requester: Requester,
         input: impl FnOnce(Ticket) -> Input,
     ) {
-        if let Some(coordinators) = self.coordinators(broker) {
+        if let Some(image) = self.accepting_image(broker)
+            && let Some(coordinators) = self.coordinators(broker)
+        {
+            coordinators.update_topology(&image);
             let ticket = coordinators.new_ticket();
             coordinators
                 .slot(partition)

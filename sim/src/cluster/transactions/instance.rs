@@ -315,8 +315,13 @@ impl Simulation {
         };
         let is_first = batches[..position].iter().all(|it| it.key != request.key);
         match result {
-            Ok(_) if batches.len() == 1 => self.complete_step(index, 0),
-            Ok(_) => drop(batches.remove(position)),
+            Ok(_) => {
+                batches.remove(position);
+                if batches.is_empty() {
+                    self.complete_step(index, 0);
+                }
+                self.on_participant_acknowledged(index, Participant::Partition(request.key));
+            }
             Err(_) if request.attempt != instance.attempt => {}
             Err(Rejection::Transaction(
                 TransactionError::Unavailable | TransactionError::StillEnding,
@@ -363,7 +368,11 @@ impl Simulation {
                         Some(progress.committed().map_or(Offset::ZERO, |it| it.offset))
                 }
             },
-            Ok(group::Response::Partitions(results)) if results.iter().all(Result::is_ok) => {}
+            Ok(group::Response::Partitions(results)) if results.iter().all(Result::is_ok) => {
+                if let Step::CommitOffset(participant, _) = instance.steps[0] {
+                    self.on_participant_acknowledged(index, participant);
+                }
+            }
             Ok(group::Response::Partitions(_)) => return self.retry_step(index),
             Ok(group::Response::Transaction(Response::PartitionsAdded(serial, _))) => {
                 instance.connection = instance
@@ -424,6 +433,7 @@ impl Simulation {
             }
             (
                 TransactionError::Aborted
+                | TransactionError::RecordsLost
                 | TransactionError::PartitionNotAdded
                 | TransactionError::InvalidState,
                 step,
@@ -437,6 +447,10 @@ impl Simulation {
                     instance.sent_count > 1,
                 );
                 let number = instance.transaction.expect("a transaction is open");
+                if error == TransactionError::RecordsLost {
+                    let counts = &mut self.check.counts;
+                    counts.count("transactions: commits rejected after a loss");
+                }
                 // With version 1 of the transaction protocol, a delayed `AddPartitions` may have
                 // opened another transaction since the first attempt. The retry's error and the
                 // producer's abort then refer to that other transaction, and say nothing about this

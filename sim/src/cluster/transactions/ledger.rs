@@ -16,6 +16,8 @@ use headwater_core::transaction::{Decision, Producer, Serial, TransactionOutcome
 use headwater_log::PartitionKey;
 use headwater_record::{Marker, Offset};
 
+use super::losses::KnownLosses;
+use crate::cluster::check::Exemption;
 use crate::cluster::check::TransactionChange;
 use crate::cluster::clients::BatchId;
 use crate::cluster::faults::Fault;
@@ -97,6 +99,7 @@ pub(super) struct Ledger {
     pub(super) ended_offsets: BTreeMap<(i64, Serial), CoordinatorRecords>,
     /// The highest serial that a partition's leader has received for a producer id.
     verifications: BTreeMap<(i64, PartitionKey), Serial>,
+    pub(super) losses: KnownLosses,
 }
 
 impl Ledger {
@@ -201,12 +204,18 @@ impl Simulation {
             .records
             .partition;
         let committed_end = self.committed_records(coordinator).end;
-        let transaction = &mut self.transactions.ledger.transactions[number];
-        let is_possible = transaction.may_commit || outcome == TransactionOutcome::Abort;
+        let ledger = &mut self.transactions.ledger;
+        let transaction = &mut ledger.transactions[number];
+        let must_abort = ledger.losses.must_abort(number, transaction.producer);
         assert!(
-            is_exempt
-                || (is_possible
-                    && (may_differ || transaction.outcome.is_none_or(|first| first == outcome))),
+            is_exempt || may_differ || !must_abort || outcome == TransactionOutcome::Abort,
+            "transaction {number} commits for {witness}, although its coordinator knew of a loss"
+        );
+        let is_possible = transaction.may_commit || outcome == TransactionOutcome::Abort;
+        let is_same = transaction.outcome.is_none_or(|first| first == outcome);
+        assert!(
+            (is_possible && (is_same || Exemption::LostCoordinatorRecord.applies_if(may_differ)))
+                || Exemption::LateRequestOfVersion1.applies_if(is_exempt),
             "transaction {number} has the outcome {outcome:?} for {witness}: {transaction:?}"
         );
         if transaction.outcome.replace(outcome).is_none() {

@@ -7,6 +7,7 @@
 mod disaster;
 mod instance;
 mod ledger;
+mod losses;
 mod plan;
 mod rpc;
 

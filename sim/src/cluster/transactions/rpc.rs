@@ -160,6 +160,9 @@ impl Simulation {
             return self.respond_to_rpc(id, requester, UNAVAILABLE);
         }
         self.exempt_late_request(&target, &requester);
+        let image = self.accepting_image(id).expect("the broker serves");
+        let losses = &mut self.transactions.ledger.losses;
+        losses.on_request(&image, &target, &requester);
         match target {
             Target::Coordinator(partition, request) => {
                 let input = |ticket| Input::Transaction { ticket, request };

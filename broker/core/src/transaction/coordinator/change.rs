@@ -1,17 +1,22 @@
 //! The changes that the records of transactions store.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use headwater_log::PartitionKey;
+use headwater_record::LeaderEpoch;
 
 use crate::names::TransactionalId;
 use crate::transaction::{Participant, Phase, Producer, Receipt};
+
+/// Each participant with its loss epoch at the time it was added. That is `None` if the feature
+/// level was below 14.
+pub(crate) type Participants = BTreeMap<Participant, Option<LeaderEpoch>>;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Change {
     Id(TransactionalId, Box<IdState>),
     /// Adds participants to the open transaction.
-    PartitionsAdded(TransactionalId, Vec<Participant>),
+    PartitionsAdded(TransactionalId, Participants),
     Forgotten(TransactionalId),
     Barrier,
     /// The new receipts of a producer id.
@@ -30,7 +35,9 @@ pub(crate) struct IdState {
     pub(crate) phase: Phase,
     /// See [`Description::since_ms`](crate::transaction::Description::since_ms).
     pub(crate) since_ms: i64,
-    pub(crate) participants: BTreeSet<Participant>,
+    pub(crate) participants: Participants,
+    /// Whether the last commit became an abort, because a participant had lost records.
+    pub(crate) has_lost_records: bool,
 }
 
 impl IdState {

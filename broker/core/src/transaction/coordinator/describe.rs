@@ -25,7 +25,7 @@ impl TransactionCoordinator<'_> {
         let state = self.state.ids.state(id).ok_or(TransactionError::NotFound)?;
         let participants = match (state.phase, self.state.progress.get(id)) {
             (Phase::Ending(_), Some(progress)) => progress.unmarked.keys().copied().collect(),
-            _ => state.participants.iter().copied().collect(),
+            _ => state.participants.keys().copied().collect(),
         };
         Ok(description(id, state, participants))
     }

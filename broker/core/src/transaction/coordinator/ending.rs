@@ -1,6 +1,6 @@
 //! Times out open transactions, and sends the markers of ending ones until all are committed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use headwater_log::planted::{self, Bug};
 use headwater_record::Offset;
@@ -51,7 +51,7 @@ impl TransactionCoordinator<'_> {
                 let left_ms = u64::from(state.timeout_ms).saturating_sub(elapsed_ms.unwrap_or(0));
                 (now.monotonic_ms + left_ms, BTreeMap::new())
             }
-            Phase::Ending(_) => (0, state.participants.iter().map(|it| (*it, 0)).collect()),
+            Phase::Ending(_) => (0, state.participants.keys().map(|it| (*it, 0)).collect()),
         };
         self.state.progress.entry(id.clone()).or_default().unmarked = unmarked;
         self.set_deadline(id, |_| deadline_ms);
@@ -177,7 +177,7 @@ impl TransactionCoordinator<'_> {
                 last: Some(decision.outcome),
             },
             since_ms: self.context.now.wall_ms,
-            participants: BTreeSet::new(),
+            participants: BTreeMap::new(),
             ..*state
         };
         for receipts in progress.receipts.chunks(RECEIPTS_PER_RECORD_MAX) {

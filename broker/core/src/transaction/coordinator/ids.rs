@@ -5,10 +5,10 @@ use std::ops::Bound::{Excluded, Unbounded};
 
 use headwater_record::Offset;
 
-use super::change::{Change, IdState};
+use super::change::{Change, IdState, Participants};
 use crate::coordinator::Ledger;
 use crate::names::TransactionalId;
-use crate::transaction::{Participant, Phase};
+use crate::transaction::Phase;
 
 /// Upper bounds on the memory of one item, excluding the id's text.
 const ID_BYTES: usize = 384;
@@ -50,7 +50,7 @@ impl TransactionalIds {
     pub(super) fn add_partitions(
         &mut self,
         id: &TransactionalId,
-        participants: Vec<Participant>,
+        participants: Participants,
         end: Offset,
     ) {
         let entry = self.entries.get_mut(id);

@@ -16,6 +16,7 @@ pub(crate) use self::record::{decode, encode};
 pub(crate) use self::state::State;
 use super::{Call, Response, TransactionError};
 use crate::coordinator::Writer;
+use crate::group::Topology;
 use crate::security::TenantCache;
 use crate::step::{StepContext, Ticket};
 
@@ -27,6 +28,7 @@ pub(crate) struct TransactionCoordinator<'a> {
     pub(crate) context: StepContext,
     pub(crate) config: Config,
     pub(crate) tenants: &'a TenantCache,
+    pub(crate) topology: &'a Topology,
 }
 
 pub(crate) struct Config {

@@ -4,7 +4,7 @@
 use headwater_log::PartitionKey;
 use headwater_record::{LeaderEpoch, Offset};
 
-use super::change::{Change, IdState};
+use super::change::{Change, IdState, Participants};
 use crate::coordinator::record::{encode_envelope, malformed, topic_id};
 use crate::ids::PartitionIdx;
 use crate::metadata::WireError;
@@ -61,15 +61,22 @@ fn id_message(id: &TransactionalId, state: &IdState) -> pb::Transaction {
         is_commit: outcome.map(|it| it == TransactionOutcome::Commit),
         marker_producer: marker_producer.map(producer),
         participants: state.participants.iter().map(participant_message).collect(),
+        has_lost_records: state.has_lost_records,
     }
 }
 
-fn participant_message(participant: &Participant) -> pb::TransactionParticipant {
+fn participant_message(
+    (participant, loss_epoch): (&Participant, &Option<LeaderEpoch>),
+) -> pb::TransactionParticipant {
     let (topic, partition) = match participant {
         Participant::Partition(key) => (key.topic.as_bytes().to_vec(), key.index),
         Participant::Offsets(partition) => (Vec::new(), partition.0),
     };
-    pb::TransactionParticipant { topic, partition }
+    pb::TransactionParticipant {
+        topic,
+        partition,
+        loss_epoch: loss_epoch.map(|it| it.0),
+    }
 }
 
 fn receipt_message((key, receipt): &(PartitionKey, Receipt)) -> pb::MarkerReceipt {
@@ -171,20 +178,19 @@ fn read_state(message: pb::Transaction) -> Result<IdState, WireError> {
         phase,
         since_ms: message.since_ms,
         participants: read_participants(&message.participants)?,
+        has_lost_records: message.has_lost_records,
     })
 }
 
-fn read_participants<T: FromIterator<Participant>>(
-    messages: &[pb::TransactionParticipant],
-) -> Result<T, WireError> {
+fn read_participants(messages: &[pb::TransactionParticipant]) -> Result<Participants, WireError> {
     let read = |message: &pb::TransactionParticipant| {
         let partition = PartitionIdx(message.partition);
-        if message.topic.is_empty() {
-            return Ok(Participant::Offsets(partition));
-        }
-        Ok(Participant::Partition(
-            topic_id(&message.topic)?.partition(partition),
-        ))
+        let participant = if message.topic.is_empty() {
+            Participant::Offsets(partition)
+        } else {
+            Participant::Partition(topic_id(&message.topic)?.partition(partition))
+        };
+        Ok((participant, message.loss_epoch.map(LeaderEpoch)))
     };
     messages.iter().map(read).collect()
 }

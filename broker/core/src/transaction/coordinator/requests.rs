@@ -1,10 +1,9 @@
 //! Starts producers, and opens and decides their transactions.
 
-use std::collections::BTreeSet;
-
+use headwater_log::planted::{self, Bug};
 use headwater_log::tenant_limit;
 
-use super::change::{Change, IdState};
+use super::change::{Change, IdState, Participants};
 use super::ids::PARTICIPANT_BYTES;
 use super::{Output, Rejection, TransactionCoordinator};
 use crate::names::TransactionalId;
@@ -133,7 +132,7 @@ impl TransactionCoordinator<'_> {
             } => {
                 let ids = &self.state.ids;
                 let state = ids.active_id(producer_id).and_then(|id| ids.state(id));
-                let is_owned = state.is_some_and(|it| it.participants.contains(&participant));
+                let is_owned = state.is_some_and(|it| it.participants.contains_key(&participant));
                 if confirms && !is_owned {
                     self.check_storage()?;
                     self.write(Change::Barrier);
@@ -195,7 +194,8 @@ impl TransactionCoordinator<'_> {
             timeout_ms,
             phase: Phase::Idle { last: None },
             since_ms: self.context.now.wall_ms,
-            participants: BTreeSet::new(),
+            participants: Participants::new(),
+            has_lost_records: false,
         };
         self.set_state(id, state);
         Ok(Attempt::Done(Response::Producer(producer)))
@@ -220,8 +220,9 @@ impl TransactionCoordinator<'_> {
             .and_then(|first| self.state.receipts.get(producer.id, *first));
         let missing = participants
             .iter()
-            .filter(|it| !state.participants.contains(it));
-        let missing: Vec<Participant> = missing.copied().collect();
+            .filter(|it| !state.participants.contains_key(it));
+        let with_loss_epoch = |it: &Participant| (*it, self.topology.loss_epoch(*it));
+        let missing: Participants = missing.map(with_loss_epoch).collect();
         let open = match state.phase {
             Phase::Open(serial) if missing.is_empty() => {
                 return Ok(Attempt::Done(Response::PartitionsAdded(serial, receipt)));
@@ -247,7 +248,8 @@ impl TransactionCoordinator<'_> {
                 timeout_ms,
                 phase: Phase::Open(serial),
                 since_ms: self.context.now.wall_ms,
-                participants: missing.into_iter().collect(),
+                participants: missing,
+                has_lost_records: false,
             };
             self.set_state(id, state);
         }
@@ -266,12 +268,20 @@ impl TransactionCoordinator<'_> {
             EndProtocol::V1 { .. } => Some(state.producer),
             EndProtocol::V2 { .. } => state.previous,
         };
+        let is_commit = outcome == TransactionOutcome::Commit;
         if ended_by == Some(producer) && state.outcome() == Some(outcome) {
             return self.repeat_end(id, protocol);
         }
+        if ended_by == Some(producer) && is_commit && state.has_lost_records {
+            return Err(TransactionError::RecordsLost.into());
+        }
         state.check_producer(producer)?;
         self.check_storage()?;
-        let mut state = state.clone();
+        let has_lost_records = is_commit && self.has_participant_lost_records(state);
+        let mut state = IdState {
+            has_lost_records,
+            ..state.clone()
+        };
         let marked = match (state.phase, protocol) {
             (Phase::Open(open), EndProtocol::V1 { serial })
                 if serial.is_some_and(|it| it != open) =>
@@ -281,7 +291,7 @@ impl TransactionCoordinator<'_> {
             (Phase::Open(_), EndProtocol::V1 { .. }) => producer,
             (_, EndProtocol::V1 { .. }) => return Err(TransactionError::InvalidState.into()),
             (Phase::Ending(_), _) => return Ok(STILL_ENDING),
-            (Phase::Idle { .. }, _) if outcome == TransactionOutcome::Commit => {
+            (Phase::Idle { .. }, _) if is_commit => {
                 return Err(TransactionError::InvalidState.into());
             }
             (_, EndProtocol::V2 { fresh_id }) => {
@@ -293,7 +303,11 @@ impl TransactionCoordinator<'_> {
             state.phase = Phase::Ending(Decision {
                 producer: marked,
                 serial,
-                outcome,
+                outcome: if has_lost_records {
+                    TransactionOutcome::Abort
+                } else {
+                    outcome
+                },
             });
         } else {
             (state.phase, state.since_ms) = (
@@ -304,7 +318,20 @@ impl TransactionCoordinator<'_> {
             );
         }
         self.set_state(id, state);
+        if has_lost_records {
+            tracing::warn!(%id, "aborting a transaction, because a participant has lost records");
+            return Err(TransactionError::RecordsLost.into());
+        }
         self.repeat_end(id, protocol)
+    }
+
+    /// Whether a participant has had a loss since it was added, which may have taken a part of the
+    /// transaction.
+    fn has_participant_lost_records(&self, state: &IdState) -> bool {
+        let has_lost = state.participants.iter().any(|(participant, when_added)| {
+            when_added.is_some() && self.topology.loss_epoch(*participant) > *when_added
+        });
+        planted::substitute(Bug::CommitIgnoresLoss, has_lost, false)
     }
 
     /// Responds to the end of a transaction whose decision is written.

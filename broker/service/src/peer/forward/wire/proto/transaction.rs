@@ -133,6 +133,7 @@ oneof!(TransactionError => TransactionError in transaction_error {
     UnknownProducer => UnknownProducer(Empty {}),
     Fenced => Fenced(Empty {}),
     Aborted => Aborted(Empty {}),
+    RecordsLost => RecordsLost(Empty {}),
     PartitionNotAdded => NotEnrolled(Empty {}),
     InvalidState => InvalidState(Empty {}),
     StaleEnd => StaleEnd(Empty {}),
