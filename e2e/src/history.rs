@@ -1,6 +1,6 @@
 //! A history of acknowledged writes, and a checker that compares the consumed records with it.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use bytes::Bytes;
 use headwater_client::{Client, ConsumerRecord, Position};
@@ -15,6 +15,8 @@ pub struct History {
     collisions: Vec<String>,
     /// Number of records sent with an unknown outcome.
     unknown_count: u64,
+    /// The partitions and offsets at which a gap must start.
+    gap_starts: BTreeSet<(u32, u64)>,
 }
 
 impl History {
@@ -32,6 +34,15 @@ impl History {
         self.unknown_count += 1;
     }
 
+    /// Expects a gap after each partition's last acknowledged record, as a restore or a quorum
+    /// recovery leaves it.
+    pub fn expect_gaps(&mut self) {
+        let last_offsets: BTreeMap<u32, u64> = self.acked.keys().copied().collect();
+        let starts = last_offsets.into_iter();
+        self.gap_starts
+            .extend(starts.map(|(partition, last)| (partition, last + 1)));
+    }
+
     pub fn acked_count(&self) -> usize {
         self.acked.len()
     }
@@ -47,6 +58,7 @@ impl History {
         }
         self.collisions.extend(other.collisions);
         self.unknown_count += other.unknown_count;
+        self.gap_starts.extend(other.gap_starts);
     }
 
     /// Returns the violations in `read`: lost or moved acknowledged records, duplicates, and offset
@@ -61,7 +73,11 @@ impl History {
             let expected = next_offsets
                 .insert(record.partition, record.offset + 1)
                 .unwrap_or(0);
-            if record.offset != expected {
+            if self.gap_starts.contains(&(record.partition, expected)) {
+                if record.offset <= expected {
+                    violations.push(format!("{position:?} was read where a gap was expected"));
+                }
+            } else if record.offset != expected {
                 violations.push(format!(
                     "{position:?} was read where offset {expected} was expected"
                 ));
@@ -162,6 +178,21 @@ mod tests {
     #[test]
     fn a_gap_is_detected() {
         check(&[], &[(0, "a"), (2, "b")], &["was expected"]);
+    }
+
+    #[test]
+    fn an_expected_gap_is_required_and_allows_no_other() {
+        let mut history = History::default();
+        history.record_acked(0, 0, Bytes::from("a"));
+        history.expect_gaps();
+        for (offsets, violation_count) in [([5, 6], 0), ([1, 2], 1), ([5, 7], 1)] {
+            let read = [
+                record(0, "a"),
+                record(offsets[0], "b"),
+                record(offsets[1], "c"),
+            ];
+            assert_eq!(history.violations(&read).len(), violation_count);
+        }
     }
 
     #[test]

@@ -79,14 +79,17 @@ async fn a_stale_survivor_gets_the_newer_topics_settings_and_offsets_from_the_bu
         produce(&site.client().await, topic, 0..200).await;
     }
     site.run("group reset later --topic new --to 150 --yes");
-    let has_all = |report: &_| {
-        topics
-            .iter()
-            .all(|topic| restored_end(report, topic) == 200)
-    };
     site.wait_for_bucket("all is uploaded", |report| {
-        has_all(report) && report["groups"] == 2
+        let mut ends = topics.iter().map(|topic| restored_end(report, topic));
+        ends.all(|end| end == 200) && report["groups"] == 2
     });
+    let assert_has_all = async |site: &Site| {
+        let client = site.client().await;
+        for topic in topics {
+            let found = numbers(&client, topic).await;
+            assert_eq!(found, Vec::from_iter(0..200), "{topic}");
+        }
+    };
 
     site.recover(survivor);
     let listed = site.run("topic list");
@@ -95,16 +98,10 @@ async fn a_stale_survivor_gets_the_newer_topics_settings_and_offsets_from_the_bu
         "{listed}"
     );
     site.run_cleanup().await;
-    let client = site.client().await;
-    for topic in topics {
-        assert_eq!(
-            numbers(&client, topic).await,
-            Vec::from_iter(0..200),
-            "{topic}"
-        );
-    }
-    assert_eq!(committed(&client, "later").await, 150);
-    assert!(has_all(&site.preview_restore()));
+    assert_has_all(&site).await;
+    assert_eq!(committed(&site.client().await, "later").await, 150);
+    site.restore(&[]);
+    assert_has_all(&site).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -70,7 +70,7 @@ async fn lost_brokers_flights_are_restored_from_its_bucket() {
     let now = restored.run(&["topic", "describe", "flights", "-o", "json"]);
     assert_eq!(config(&now), config(&described));
 
-    // The new broker continues where the old one ended, in the same bucket.
+    // The new broker continues after a gap, in the same bucket.
     restored.run(&["produce", "flights", "--file", file.to_str().unwrap()]);
     restored.await_only_active_segments_local("flights").await;
     let found = restored.run(&["consume", "flights", "-o", "ndjson"]);

@@ -39,6 +39,7 @@ pub mod connect;
 mod cpu_share;
 pub mod fixtures;
 pub mod forwarding;
+pub mod gaps;
 pub mod groups;
 mod harness;
 pub mod issuer;

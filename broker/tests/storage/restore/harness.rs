@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use headwater_api_tests::gaps::await_gaps;
 use headwater_broker::RunningBroker;
 use headwater_broker::config::Settings;
 use headwater_broker::program::restore::TestHooks;
@@ -31,9 +32,9 @@ const SEGMENT_BYTES: i64 = 64 << 10;
 /// Number of records in a batch.
 const BATCH_RECORDS: usize = 10;
 
-/// Returns the value of the record at an offset.
-pub(crate) fn value(offset: usize) -> String {
-    format!("{offset:06}-{}", "x".repeat(1_000))
+/// Returns the value of the record with this number. Up to the first gap, that is its offset.
+pub(crate) fn value(number: usize) -> String {
+    format!("{number:06}-{}", "x".repeat(1_000))
 }
 
 /// Returns the values of a range of batches.
@@ -253,6 +254,7 @@ impl TestBroker {
         bucket: &Bucket,
         temp_dir: Option<TempDir>,
     ) -> TestBroker {
+        await_gaps(&running).await;
         let address = format!("http://{}", running.client_address());
         let channel = Channel::from_shared(address)
             .unwrap()
@@ -374,7 +376,7 @@ impl TestBroker {
     }
 
     /// Produces the batch with index `number` as `producer`. If batches are produced in order, each
-    /// record's value contains its offset.
+    /// record's value contains its position in the log.
     pub(crate) async fn produce_as(
         &mut self,
         producer: i64,
@@ -537,13 +539,14 @@ impl TestBroker {
         let mut next = v1::position::Position::Bound(v1::Bound::Earliest.into());
         loop {
             let data = self.fetch(topic, partition, next).await.unwrap();
-            if data.records.is_empty() {
-                return values;
-            }
+            assert_eq!(data.error, None);
             let text = |record: &v1::Record| {
                 String::from_utf8(record.value.clone().unwrap().to_vec()).unwrap()
             };
             values.extend(data.records.iter().map(text));
+            if data.next_offset >= data.high_watermark {
+                return values;
+            }
             next = v1::position::Position::Offset(data.next_offset);
         }
     }

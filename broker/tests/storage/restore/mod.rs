@@ -12,12 +12,13 @@ mod unfinished;
 
 use std::collections::BTreeMap;
 
+use headwater_api_tests::gaps::last_gap;
 use headwater_broker::program::restore::{RestoreOptions, restore};
 
 use harness::{Bucket, TestBroker, batch_values, value};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn everything_up_to_the_tiers_end_is_restored_and_appends_continue_there() {
+async fn everything_up_to_the_tiers_end_is_restored_and_appends_continue_after_a_gap() {
     let bucket = Bucket::new();
     let mut old = TestBroker::start(&bucket).await;
     old.create("orders", 2).await;
@@ -88,9 +89,12 @@ async fn everything_up_to_the_tiers_end_is_restored_and_appends_continue_there()
     for (topic, partition, start) in [("orders", 0, 0), ("orders", 1, 0), ("payments", 0, 150)] {
         let end = ends[&(format!("default/{topic}"), partition)];
         assert!(end > 200, "{topic}/{partition} ends at {end}");
+        // The gap covers the offsets of the records that did not reach the tier.
+        let gap = last_gap(&new.running, topic, partition as usize);
+        assert!(gap.start == end && gap.end >= 600, "{gap:?} after {end}");
         assert_eq!(
             new.offsets(topic, partition).await,
-            (start, end),
+            (start, gap.end),
             "{topic}/{partition}"
         );
         let expected: Vec<String> = (start..end).map(|n| value(n as usize)).collect();
@@ -100,7 +104,9 @@ async fn everything_up_to_the_tiers_end_is_restored_and_appends_continue_there()
             "{topic}/{partition}"
         );
     }
-    assert_eq!(new.offsets("empty", 0).await, (0, 0));
+    let gap = last_gap(&new.running, "empty", 0);
+    assert_eq!(new.offsets("empty", 0).await, (gap.start, gap.end));
+    assert_eq!(new.values("empty", 0).await, [""; 0]);
 
     // A retry of the last tiered batch is recognised as a duplicate, and the next sequence is
     // accepted.
@@ -114,7 +120,8 @@ async fn everything_up_to_the_tiers_end_is_restored_and_appends_continue_there()
         .await
         .unwrap();
     assert!(!ack.duplicate);
-    assert_eq!(ack.base_offset, end);
+    let gap_end = last_gap(&new.running, "orders", 0).end;
+    assert_eq!(ack.base_offset, gap_end);
     let fresh = new.init_producer().await;
     assert!(fresh > producer + 1_000_000, "{fresh} after {producer}");
 
@@ -124,7 +131,7 @@ async fn everything_up_to_the_tiers_end_is_restored_and_appends_continue_there()
         new.fill("orders", 0, number).await;
     }
     let status = new.wait_until_tiered(&["orders"]).await;
-    assert!(status[0].tier_end_offset.unwrap() > end);
+    assert!(status[0].tier_end_offset.unwrap() > gap_end);
     let expected: Vec<String> = (0..(last + 40) * 10).map(value).collect();
     assert_eq!(new.values("orders", 0).await, expected);
     let mut new = new.restart(&bucket).await;
@@ -207,6 +214,7 @@ async fn a_restored_cluster_is_restored_again_with_what_both_wrote() {
         second.fill("t", 0, number).await;
     }
     second.wait_until_tiered(&["t"]).await;
+    let gap_end = last_gap(&second.running, "t", 0).end as usize;
     second.stop().await;
     let options = RestoreOptions {
         cluster: Some(report.new_cluster_id),
@@ -215,7 +223,7 @@ async fn a_restored_cluster_is_restored_again_with_what_both_wrote() {
     };
     let again = restore(options).await.unwrap();
     assert_eq!(again.problems_total, 0, "{again:#?}");
-    let last = again.topics[0].partitions[0].end_offset as usize / 10;
+    let last = end + (again.topics[0].partitions[0].end_offset as usize - gap_end) / 10;
     assert!(last > end);
     let mut third = TestBroker::start_on(third_dir, &bucket, &[]).await;
     assert_eq!(third.values("t", 0).await, batch_values(0..last));

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
+use headwater_api_tests::gaps::last_gap;
 use headwater_broker::config::Settings;
 use headwater_broker::program::restore::{OffsetChoice, RestoreOptions, restore};
 use headwater_wait::Wait;
@@ -13,7 +14,7 @@ fn now_ms() -> i64 {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_restore_ends_inside_a_segment_and_the_new_cluster_continues_there() {
+async fn a_restore_ends_inside_a_segment_and_the_new_cluster_continues_after_a_gap() {
     let bucket = Bucket::new();
     let mut old = TestBroker::start(&bucket).await;
     old.create("t", 1).await;
@@ -66,14 +67,14 @@ async fn a_restore_ends_inside_a_segment_and_the_new_cluster_continues_there() {
     assert_eq!(second.values("t", 0).await, batch_values(0..23));
     assert_eq!(second.committed("readers").await[0].offset, 230);
 
-    // The old object has other records at these offsets.
+    // The old object has the omitted records at the first offsets of the gap.
+    let gap = last_gap(&second.running, "t", 0);
+    assert!(gap.start == 230 && gap.end >= 600, "{gap:?}");
     for number in 23..60 {
         second.fill("t", 0, number).await;
     }
-    let end = second.wait_until_tiered(&["t"]).await[0]
-        .tier_end_offset
-        .unwrap() as usize
-        / 10;
+    let tier_end = second.wait_until_tiered(&["t"]).await[0].tier_end_offset;
+    let end = 23 + usize::try_from(tier_end.unwrap() - gap.end).unwrap() / 10;
     assert_eq!(second.values("t", 0).await, batch_values(0..60));
     second.stop().await;
     let again = restore(RestoreOptions {

@@ -1,6 +1,7 @@
 //! A queue is restored with its settings and its start offsets.
 
 use headwater_api_tests::cluster::empty_dir;
+use headwater_api_tests::gaps::last_gap;
 use headwater_api_tests::queues::{delivered_offsets, delivered_values};
 use headwater_api_tests::tier::WAIT;
 use headwater_broker::program::restore::{OffsetChoice, RestoreOptions, restore};
@@ -77,8 +78,9 @@ async fn a_queue_delivers_everything_from_its_start_offset_again() {
     again.retain(|it| it.record.as_ref().unwrap().partition == 0);
     assert_eq!(delivered_offsets(&again), Vec::from_iter(30..end));
 
-    // In the old cluster, the queue had already accepted a different record at this offset. The new
-    // record must still be delivered.
-    assert_eq!(new.produce("t", 0, &["new"]).await, end);
+    // In the old cluster, the queue had already accepted records at the first offsets of the gap.
+    let gap = last_gap(&new.broker, "t", 0);
+    assert!(gap.start == end && gap.end >= 200, "{gap:?}");
+    assert_eq!(new.produce("t", 0, &["new"]).await, gap.end);
     assert_eq!(delivered_values(&new.pull("q", 1).await), ["new"]);
 }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use headwater_api_tests::gaps::last_gap;
 use headwater_broker::program::restore::{RestoreOptions, RestoreReport, restore};
 use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
@@ -217,7 +218,10 @@ async fn a_partition_without_a_manifest_starts_after_its_former_records() {
         new.values("t", 0).await,
         batch_values(end as usize / 10..end as usize / 10 + 1)
     );
-    assert_eq!(new.offsets("t", 1).await.1, complete.end_offset as i64);
+    assert_eq!(
+        last_gap(&new.running, "t", 1).start,
+        complete.end_offset as i64
+    );
     new.stop().await;
 }
 

@@ -209,7 +209,7 @@ async fn the_guide_restores_a_namespace_that_is_lost_twice() {
         assert_eq!(BTreeSet::from_iter(consumed), stored);
 
         produce(&client, "orders", 3, 100).await;
-        await_tiered(&kube, &client, "orders", stored.len() + 100).await;
+        await_tiered(&kube, &client, "orders").await;
         let before = contents(&client).await;
         destroy(namespace);
         restore(&kube, &guide, namespace, &second).await;

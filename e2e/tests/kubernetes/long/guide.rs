@@ -1,8 +1,8 @@
 //! Runs the commands of docs/operations/disaster-recovery.md, as the page has them.
 
-use headwater_client::Client;
+use headwater_client::{Client, ConsumerRecord};
 use headwater_e2e::kubernetes::{Kubernetes, ObjectStorage, shell};
-use headwater_e2e::repository;
+use headwater_e2e::{read_all, repository};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -61,15 +61,18 @@ pub(super) fn example(storage: &ObjectStorage, prefix: &str, recovery_point_seco
     cluster
 }
 
-/// Waits until the tier has `count` records of a topic.
-pub(super) async fn await_tiered(kube: &Kubernetes, client: &Client, topic: &str, count: usize) {
+/// Waits until the tier has all records of a topic. Its producers must have stopped.
+pub(super) async fn await_tiered(kube: &Kubernetes, client: &Client, topic: &str) {
+    let records = read_all(client, topic).await;
     let is_tiered = async || {
         let status = client.admin().tier_status(&[topic]).await.ok()?;
-        let ends = status
-            .partitions
-            .iter()
-            .filter_map(|partition| partition.tier_end_offset);
-        (ends.sum::<i64>() >= count as i64).then_some(())
+        let has = |record: &ConsumerRecord| {
+            status.partitions.iter().any(|partition| {
+                partition.partition == record.partition as i32
+                    && partition.tier_end_offset > Some(record.offset as i64)
+            })
+        };
+        records.iter().all(has).then_some(())
     };
     kube.eventually("the records are in the tier", is_tiered)
         .await;

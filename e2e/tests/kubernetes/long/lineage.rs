@@ -48,7 +48,7 @@ impl Shop {
         let client = forward.client().await;
         assert_eq!(read_all(&client, "sales").await.len(), count);
         produce(&client, "sales", 1, 100).await;
-        await_tiered(kube, &client, "sales", count + 100).await;
+        await_tiered(kube, &client, "sales").await;
         kube.get::<Cluster>(NAMESPACE, "shop").await.status.unwrap()
     }
 
@@ -128,7 +128,7 @@ async fn a_cluster_that_is_older_than_its_tier_is_found_by_its_name() {
     let forward = kube.forward("shop").await;
     let client = forward.client().await;
     produce(&client, "sales", 1, 100).await;
-    await_tiered(kube, &client, "sales", 100).await;
+    await_tiered(kube, &client, "sales").await;
     kube.patch::<Cluster>(NAMESPACE, "shop", json!({"spec": {"restoreFrom": {}}}))
         .await;
     kube.await_not_ready::<Cluster>(NAMESPACE, "shop", Reason::RestoreIgnored)

@@ -66,6 +66,7 @@ async fn two_lost_volumes_are_recovered_from_the_third_with_every_record() {
     eprintln!("recovered after {:.1?}", start.elapsed());
     fixture.await_all_in_sync().await;
     let client = forward.client().await;
+    history.expect_gaps();
     history.merge(produce(&client, &fixture.topic(), PARTITIONS, 600).await);
 
     // The new brokers have complete copies.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use headwater_api_tests::gaps::{await_gaps, last_gap};
 use headwater_api_tests::kafka;
 use headwater_api_tests::tier::shorten_gc;
 use headwater_api_tests::transactions::{ABORT, COMMIT, Committed, Till, Uncommitted};
@@ -30,7 +31,9 @@ async fn start(dir: TempDir, bucket: &Path, form: &str) -> Harness {
         ("compaction.check_interval", "200ms"),
     ];
     settings.extend(SHORT_INTERVALS);
-    Harness::start_with_overrides(dir, &settings, shorten_gc).await
+    let harness = Harness::start_with_overrides(dir, &settings, shorten_gc).await;
+    await_gaps(&harness.broker).await;
+    harness
 }
 
 async fn start_with_topic(bucket: &Path) -> Harness {
@@ -202,7 +205,15 @@ async fn a_restored_cluster_reads_and_compacts_the_old_clusters_objects() {
     assert!(resumed.unwrap().into_inner().was_paused);
     overwrite(&mut new, 200..210).await;
     seal(&mut new).await;
-    wait_for_records(&mut new, &latest(190..210)).await;
+    let gap = last_gap(&new.broker, "t", 0);
+    assert_eq!(gap.start, 200);
+    let mut expected = latest(190..210);
+    for (offset, _) in expected.values_mut().flatten() {
+        if *offset >= gap.start {
+            *offset += gap.end - gap.start;
+        }
+    }
+    wait_for_records(&mut new, &expected).await;
     assert_eq!(new.verify(true).await.0, []);
     assert!(
         old_objects.iter().all(|file| file.exists()),

@@ -1,0 +1,46 @@
+//! The gaps that a restore or a loss leaves in the offsets.
+
+use std::ops::Range;
+
+use headwater_broker::RunningBroker;
+use headwater_proto::v1;
+use headwater_proto::v1::topic_service_client::TopicServiceClient;
+use headwater_wait::{Wait, observe};
+
+/// Waits until a single broker has filled the gaps of all its topics. It serves no reads of a
+/// partition before that, and the tests' clients do not retry.
+pub async fn await_gaps(broker: &RunningBroker) {
+    let address = format!("http://{}", broker.client_address());
+    let mut client = TopicServiceClient::connect(address).await.unwrap();
+    let are_filled = async || {
+        for topic in broker.image().topics() {
+            let request = v1::ListPartitionsRequest {
+                topic: topic.name.as_str().to_owned(),
+            };
+            let listed = client.list_partitions(request).await.unwrap().into_inner();
+            for (partition, listed) in topic.partitions.iter().zip(listed.partitions) {
+                observe(listed, |listed| {
+                    partition.bounds.as_deref().is_none_or(|bounds| {
+                        bounds.pending_loss.is_none()
+                            && listed.high_watermark >= bounds.gap_end().get() as i64
+                    })
+                })?;
+            }
+        }
+        Ok::<(), String>(())
+    };
+    let wait = Wait::seconds(60).every_ms(10);
+    wait.until("the gaps are filled", are_filled).await;
+}
+
+/// Returns the offsets of a partition's last gap.
+pub fn last_gap(broker: &RunningBroker, topic: &str, partition: usize) -> Range<i64> {
+    let name = broker.facade().topic_name("topic", topic).unwrap();
+    let image = broker.image();
+    let bounds = image.topic(&name).unwrap().partitions[partition]
+        .bounds
+        .as_deref();
+    let gap = bounds.and_then(|bounds| bounds.gaps.last());
+    let gap = gap.expect("the partition has a gap");
+    gap.start.get() as i64..gap.end.get() as i64
+}
