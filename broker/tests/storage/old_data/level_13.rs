@@ -1,4 +1,4 @@
-//! The stored data of feature level 13. The fixture has four parts. `bucket` is the tier. `broker`
+//! The stored data from feature level 13 on. Each fixture has four parts. `bucket` is the tier. `broker`
 //! was restored from it to a point in time. `drill` is a test restore from that broker's objects,
 //! and has never started. `untiered` is an unrelated broker without a tier.
 
@@ -28,6 +28,22 @@ use crate::{Harness, mirror};
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restored_brokers_of_level_13_open_and_their_bucket_restores() {
     verify(fixture("data-0.2-level-13").path()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn restored_brokers_of_level_14_open_with_their_gaps_and_findings() {
+    let root = fixture("data-0.3-level-14");
+    let dir = copy_of(&root.path().join("broker"));
+    let metadata = LocalBackend::open(Arc::new(OsDisk::open(dir.path()).unwrap())).unwrap();
+    let image = metadata.image();
+    let kept = image.topics().find(|it| it.name.as_str() == "default/kept");
+    let kept = kept.unwrap();
+    for partition in kept.partitions.iter() {
+        let starts = partition.gaps().map(|gap| gap.start.get());
+        assert_eq!(Vec::from_iter(starts), [20]);
+    }
+    assert_eq!(image.recorded_findings(Some(kept.id)).len(), 2);
+    verify(root.path()).await;
 }
 
 /// Also saves the fixture, if `HEADWATER_FIXTURE` names an archive that does not exist.
