@@ -22,12 +22,13 @@ fn key(index: u32) -> PartitionKey {
 
 #[test]
 fn a_follower_copies_its_leaders_log_byte_for_byte() {
-    let image = cluster_image(2, 2, 1);
+    let mut image = cluster_image(2, 2, 1);
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
     // Small batches, and one that needs its own frame.
     for bytes in [10, 1_000, 200_000, 1] {
-        nodes.run(leader.append(key(0), Acks::All, bytes)).unwrap();
+        let append = leader.append(key(0), Acks::All, bytes);
+        nodes.run_with_quorum(&mut image, append).unwrap();
     }
     let end = Offset::new(4);
     nodes.run(follower.wait_until(key(0), |published| published.view.end() == end));
@@ -62,15 +63,17 @@ fn the_largest_batches_of_several_leaders_are_replicated_with_little_follower_me
         let (leader, _) = nodes.leader_and_follower(key(index));
         leader.append(key(index), Acks::All, MESSAGE_BYTES_MAX as usize - 1_024)
     });
-    nodes.run(futures::future::try_join_all(appends)).unwrap();
+    let appends = futures::future::try_join_all(appends);
+    nodes.run_with_quorum(&mut image, appends).unwrap();
 }
 
 #[test]
 fn acks_all_waits_for_the_follower_and_a_broken_connection_is_reopened() {
-    let image = cluster_image(2, 2, 1);
+    let mut image = cluster_image(2, 2, 1);
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
-    nodes.run(leader.append(key(0), Acks::All, 10)).unwrap();
+    let append = leader.append(key(0), Acks::All, 10);
+    nodes.run_with_quorum(&mut image, append).unwrap();
     leader.proxy.stall();
     leader.proxy.disconnect_all();
     nodes.run(async {
@@ -95,7 +98,8 @@ fn a_deposed_leaders_divergent_records_are_truncated() {
     let nodes = Nodes::start(&image, 2);
     let (deposed, leader) = nodes.leader_and_follower(key(0));
     for _ in 0..3 {
-        nodes.run(deposed.append(key(0), Acks::All, 10)).unwrap();
+        let append = deposed.append(key(0), Acks::All, 10);
+        nodes.run_with_quorum(&mut image, append).unwrap();
     }
     deposed.proxy.stall();
     deposed.proxy.disconnect_all();
@@ -107,7 +111,8 @@ fn a_deposed_leaders_divergent_records_are_truncated() {
     image.apply(&Command::FenceBroker(fenced)).unwrap();
     leader.reconcile(&image);
     for _ in 0..2 {
-        nodes.run(leader.append(key(0), Acks::All, 30)).unwrap();
+        let append = leader.append(key(0), Acks::All, 30);
+        nodes.run_with_quorum(&mut image, append).unwrap();
     }
     image.apply(&Command::UnfenceBroker(fenced)).unwrap();
     nodes.reconcile(&image);
@@ -123,7 +128,8 @@ fn a_removed_replica_leaves_no_files_and_a_new_one_starts_at_the_leaders_local_s
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
     for _ in 0..3 {
-        nodes.run(leader.append(key(0), Acks::All, 10)).unwrap();
+        let append = leader.append(key(0), Acks::All, 10);
+        nodes.run_with_quorum(&mut image, append).unwrap();
     }
     set_replication_factor(&mut image, 1);
     for (broker, key) in [(leader.peer, key(0)), (follower.peer, key(1))] {
@@ -148,9 +154,11 @@ fn a_removed_replica_leaves_no_files_and_a_new_one_starts_at_the_leaders_local_s
         "the broker leads partition 1 and keeps it"
     );
 
-    nodes.run(leader.append(key(0), Acks::All, 20)).unwrap();
+    let append = leader.append(key(0), Acks::All, 20);
+    nodes.run_with_quorum(&mut image, append).unwrap();
     let handle = leader.handle(key(0)).unwrap();
-    nodes.run(handle.delete_records(None)).unwrap();
+    let deletion = handle.delete_records(None);
+    nodes.run_with_quorum(&mut image, deletion).unwrap();
     nodes.run(leader.append(key(0), Acks::All, 30)).unwrap();
     set_replication_factor(&mut image, 2);
     nodes.reconcile(&image);
@@ -174,7 +182,7 @@ fn set_replication_factor(image: &mut Image, replication_factor: u32) {
 
 #[test]
 fn a_thousand_idle_partitions_cost_no_messages() {
-    let image = cluster_image(2, 2, 1_000);
+    let mut image = cluster_image(2, 2, 1_000);
     let nodes = Nodes::start(&image, 2);
     let (leader, _) = nodes.leader_and_follower(key(0));
     // Repeat until the initial fetches of all partitions have been sent and the traffic drops. The
@@ -183,7 +191,8 @@ fn a_thousand_idle_partitions_cost_no_messages() {
     while 10_000 < transferred_bytes {
         let before = leader.proxy.forwarded_bytes();
         for _ in 0..10 {
-            nodes.run(leader.append(key(0), Acks::All, 1)).unwrap();
+            let append = leader.append(key(0), Acks::All, 1);
+            nodes.run_with_quorum(&mut image, append).unwrap();
         }
         transferred_bytes = leader.proxy.forwarded_bytes() - before;
     }

@@ -3,11 +3,13 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
+use futures::future::{Either, select, select_all};
 use headwater_core::ids::{BrokerId, ClusterId, IncarnationId, StorageId, TopicId};
 use headwater_core::limits::RESERVED_OFFSETS_MIN;
 use headwater_core::metadata::{
@@ -116,7 +118,7 @@ pub(super) struct Node {
     image: Arc<ArcSwap<Image>>,
     registry: Arc<Registry>,
     reconciler: Mutex<(Reconciler, Replicas)>,
-    /// The ISR changes that this broker's partition leaders propose.
+    /// The ISR changes and reservations that this broker's partition leaders propose.
     pub(super) proposals: Arc<SharedProposals>,
     peers: Arc<Peers>,
     dir: tempfile::TempDir,
@@ -159,6 +161,23 @@ impl Nodes {
     pub(super) fn run<T>(&self, task: impl Future<Output = T>) -> T {
         let task = async { tokio::time::timeout(TIMEOUT, task).await };
         self.runtime.block_on(task).expect("the task timed out")
+    }
+
+    /// Like [`Nodes::run`], but applies the leaders' proposals meanwhile. The first append of a leader
+    /// epoch and a deletion need that. Only the proposing broker learns of the new image.
+    pub(super) fn run_with_quorum<T>(&self, image: &mut Image, task: impl Future<Output = T>) -> T {
+        let mut task = pin!(task);
+        loop {
+            let nodes = self.nodes.iter();
+            let proposals = nodes.map(|node| Box::pin(node.proposals.next_command(node.id)));
+            match self.run(select(task.as_mut(), select_all(proposals))) {
+                Either::Left((result, _)) => return result,
+                Either::Right(((command, index, _), _)) => {
+                    image.apply(&command).unwrap();
+                    self.nodes[index].reconcile(image);
+                }
+            }
+        }
     }
 
     pub(super) fn node(&self, id: BrokerId) -> &Node {
