@@ -28,13 +28,15 @@ impl Default for SearchPermits {
 }
 
 impl Broker {
-    /// Whether compaction, transactions or a loss may have left offsets without a record.
+    /// Whether compaction, transactions, a loss or a mirror's source may have left offsets without a
+    /// record.
     pub(super) fn may_have_gaps(&self, key: PartitionKey) -> bool {
         let image = self.image();
         let topic = image.topic_by_id(TopicId(key.topic));
         let head = image.partition(key).and_then(|partition| partition.tier);
         let replica = self.registry.get(key).and_then(|handle| handle.published());
         topic.is_some_and(|it| self.effective_config(it).cleanup_policy != CleanupPolicy::Delete)
+            || topic.is_some_and(|it| it.link.is_some())
             || !image.gaps(key).is_empty()
             || head.is_some_and(|head| head.first_dirty_offset > head.start)
             || replica.is_some_and(|it| {

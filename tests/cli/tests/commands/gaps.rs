@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use headwater_test_support::cli::{Shell, program_path};
-use headwater_test_support::{BrokerOptions, BrokerProcess};
+use headwater_test_support::cli::{Broker, Shell, add_source, program_path};
+use headwater_test_support::{BrokerOptions, BrokerProcess, free_port};
 use headwater_wait::{Wait, observe};
 use serde_json::Value;
 
@@ -16,6 +16,7 @@ fn start(dir: &Path, name: &str) -> (BrokerProcess, Shell) {
         settings: vec![
             format!("tier.url=fs://{}/bucket", dir.display()),
             "tier.recovery_point=10s".to_owned(),
+            format!("listen.kafka=127.0.0.1:{}", free_port()),
         ],
         ..BrokerOptions::default()
     };
@@ -128,4 +129,16 @@ fn a_gap_counts_neither_as_records_nor_as_lag() {
         103
     );
     assert_eq!(backlog(), 0);
+
+    // A mirror copies the gap.
+    let standby = Broker::start();
+    add_source(&standby, "primary", broker.setting("listen.kafka"));
+    let sh = Shell::new(&standby.endpoint);
+    sh.out("headwater mirror create copy --source primary --topics orders");
+    sh.out("headwater mirror describe copy --wait");
+    sh.prints("headwater mirror verify copy", "orders 1 103 equal");
+    assert_eq!(
+        sh.out("headwater consume orders --from -4"),
+        "99\na\nb\nc\n"
+    );
 }
