@@ -8,6 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::tier::{fill, start_with_tier, wait_for_file, wait_for_offset};
 use crate::fixture::{WAIT, health, remedies, restart};
+use crate::no_loss::partition;
 
 const RECORDS: usize = 200;
 /// One topic for each code path that deletes records.
@@ -73,12 +74,17 @@ fn retention_and_compaction_wait_after_a_restore_until_they_are_resumed() {
             "produce {topic} --key-separator = --batch-size 8KiB --file {file}"
         ));
     }
+    let gap_end = WAIT.until_blocking("the restore's gap is filled", || {
+        partition(&broker)["high_watermark"]
+            .as_u64()
+            .filter(|end| *end > 0)
+    });
     // While cleanup is paused, the broker still drops local copies of tiered segments. Waiting for
     // such a drop takes longer than the topics' retention time. So if retention were running, it
     // would have deleted records by then.
-    let assert_all_kept = |broker: &Broker, local_start| {
+    let assert_all_kept = |broker: &Broker, local_start: u64| {
         fill(broker);
-        wait_for_offset(broker, "local_start_offset", local_start);
+        wait_for_offset(broker, "local_start_offset", gap_end + local_start);
         assert_eq!(
             TOPICS.map(|(topic, _)| record_count(broker, topic)),
             [Some(RECORDS); 4]
@@ -93,7 +99,8 @@ fn retention_and_compaction_wait_after_a_restore_until_they_are_resumed() {
     restart(&mut broker);
     assert_all_kept(&broker, 300);
     assert_eq!(end_of_pause(&broker), end);
-    broker.run("topic delete-records t --before 390 --yes");
+    let before = gap_end + 390;
+    broker.run(&format!("topic delete-records t --before {before} --yes"));
     assert_eq!(record_count(&broker, "t"), Some(10));
 
     remedies(&broker).apply("CLEANUP_PAUSED", "cluster resume-cleanup");

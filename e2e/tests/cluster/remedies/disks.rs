@@ -27,26 +27,26 @@ fn lose_log_start() -> Broker {
     broker.kill();
     fs::write(file, "damaged").unwrap();
     broker.restart();
-    assert_eq!(consume(&broker).len(), 10);
+    // The metadata has recorded the deletion, so the broker repeats it before it serves.
+    assert_eq!(consume(&broker).len(), 6);
     broker
 }
 
 #[test]
-fn a_lost_log_start_is_shown_and_set_again() {
+fn a_lost_log_start_is_shown_and_set_again_from_the_metadata() {
     let mut broker = lose_log_start();
     let remedies = remedies(&broker);
     let describe = remedies.printed("LOG_START_LOST", "topic describe");
     let description = describe.run(0);
     assert!(description.contains("LOG START"), "{description}");
-    assert_eq!(partition(&broker)["log_start_offset"], 0);
-    broker.run("topic delete-records t --partition 0 --before 4 --yes");
+    assert_eq!(partition(&broker)["log_start_offset"], 4);
     restart(&mut broker);
     assert_eq!(consume(&broker).len(), 6);
     describe.wait_until_cleared();
 }
 
 #[test]
-fn a_restart_clears_a_lost_log_start_without_a_deletion() {
+fn a_restart_clears_a_lost_log_start() {
     assert_restart_clears(&mut lose_log_start(), "LOG_START_LOST");
 }
 
