@@ -178,5 +178,6 @@ fn a_survivor_recovers_the_quorum_and_then_the_replicas() {
         observe(health(&new), |report| report.contains("paused until"))
     });
     crate::fixture::remedies(&new).apply("CLEANUP_PAUSED", "cluster resume-cleanup");
+    crate::fixture::remedies(&new).apply("DATA_LOSS_POSSIBLE", "cluster clear-findings");
     assert_eq!(consume(&new).len(), 10);
 }

@@ -160,7 +160,8 @@ pub(super) async fn call(
         }
         "ClearFindings" => {
             let request = message!(ClearFindingsRequest { validate_only });
-            errors(&send!(ClusterServiceClient.clear_findings, request))
+            // The reasons of the listed findings are not errors of the call.
+            errors(&send!(ClusterServiceClient.clear_findings, request).selected_count)
         }
         "UpgradeCluster" => {
             let request = message!(UpgradeClusterRequest { validate_only });
