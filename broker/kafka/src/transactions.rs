@@ -24,6 +24,7 @@ use super::Caller;
 use super::commits::{CheckedPartitions, committed_offset, partition_key};
 use super::error::coordinator_code;
 use super::group_ids::member;
+use super::software::Software;
 use super::topic_ref::TopicRef;
 
 /// The first versions that know `PRODUCER_FENCED`: of `InitProducerId`, and of the other requests to
@@ -34,12 +35,25 @@ const FENCED_SINCE: i16 = 2;
 const COMMIT_ABORTABLE_SINCE: i16 = 4;
 /// The first version of `EndTxn` and `TxnOffsetCommit` that uses version 2 of the protocol.
 const PROTOCOL_2_SINCE: i16 = 5;
+/// Makes a producer of version 1 abort, and get a new epoch (KIP-360). That also restarts its
+/// sequence numbers. Clients treat a fencing error or an invalid state as fatal.
+const RENEW_EPOCH: ErrorCode = ErrorCode::UnknownProducerId;
 
 impl Caller {
     /// Authorises writes under a transactional id, which is in the default namespace.
     pub(super) fn transaction(&self, id: &str, adds: bool) -> Result<TransactionRef, BrokerError> {
         let id = self.broker.transactional_id("", id)?;
         self.broker.authorize_transaction(&self.principal, id, adds)
+    }
+
+    /// Whether the error is a transaction's timeout that must not fence this client.
+    ///
+    /// By default, librdkafka gives up on a frozen broker just as its transaction times out. Kafka
+    /// checks timeouts only every 10 s, so it usually still accepts the client's next request.
+    /// Other clients are fenced as in Kafka, because Kafka Streams relies on that error.
+    fn outlives_timeout(&self, error: &BrokerError) -> bool {
+        self.software == Software::Librdkafka
+            && error.transaction_error() == Some(TransactionError::Aborted)
     }
 
     async fn add_to_transaction(
@@ -68,6 +82,7 @@ fn producer(id: i64, epoch: i16) -> Result<Producer, BrokerError> {
 
 fn error_code(caller: &Caller, error: &BrokerError, knows_fenced: bool) -> i16 {
     match (coordinator_code(caller, error), error.transaction_error()) {
+        _ if caller.outlives_timeout(error) => RENEW_EPOCH.into(),
         (_, Some(TransactionError::Fenced | TransactionError::Aborted)) if knows_fenced => {
             ErrorCode::ProducerFenced.into()
         }
@@ -217,7 +232,10 @@ pub(super) async fn commit_offsets(
     request: TxnOffsetCommitRequest,
 ) -> TxnOffsetCommitResponse {
     let (broker, principal) = (&caller.broker, &caller.principal);
-    let to_code = |error: BrokerError| coordinator_code(caller, &error);
+    let to_code = |error: BrokerError| match coordinator_code(caller, &error) {
+        _ if caller.outlives_timeout(&error) => RENEW_EPOCH.into(),
+        code => code,
+    };
     let authorized = caller
         .transaction(&request.transactional_id, version >= PROTOCOL_2_SINCE)
         .and_then(|transaction| {
@@ -342,6 +360,20 @@ pub(super) async fn end(
             ..Default::default()
         }),
         Err(error) if error.transaction_error() == Some(TransactionError::StaleEnd) => None,
+        // The producer keeps its old epoch, so its next transaction gets `RENEW_EPOCH`.
+        Err(error) if !request.committed && caller.outlives_timeout(&error) => {
+            Some(EndTxnResponse::default())
+        }
+        Err(error) if error.transaction_error() == Some(TransactionError::RecordsLost) => {
+            let code = match version {
+                PROTOCOL_2_SINCE.. => ErrorCode::TransactionAbortable,
+                _ => RENEW_EPOCH,
+            };
+            Some(EndTxnResponse {
+                error_code: code.into(),
+                ..Default::default()
+            })
+        }
         Err(error) => Some(EndTxnResponse {
             error_code: error_code(caller, &error, version >= FENCED_SINCE),
             ..Default::default()
