@@ -18,7 +18,12 @@ func run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, client.Close()) }()
+	defer func() {
+		if errors.Is(err, context.Canceled) {
+			err = nil // A signal has ended ctx.
+		}
+		err = errors.Join(err, client.Close())
+	}()
 
 	order := headwater.Record{Key: []byte("alice"), Value: []byte("tea")}
 	if _, err := client.Producer("orders", nil).Send(ctx, order).Wait(ctx); err != nil {
@@ -34,7 +39,7 @@ func run(ctx context.Context) (err error) {
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := run(ctx); err != nil && !errors.Is(err, context.Canceled) {
-		log.Fatal(err)
+	if err := run(ctx); err != nil {
+		log.Fatal(err) // This skips deferred calls, so run has closed the client.
 	}
 }

@@ -71,10 +71,14 @@ func (s *site) connect(config headwater.Config) *headwater.Client {
 	if config.Endpoint == "" {
 		config.Endpoint = s.broker.Endpoint
 	}
-	config.Logger = slog.New(slog.NewTextHandler(s, nil))
+	config.Logger = s.logger()
 	client := must(headwater.NewClient(&config))
 	s.Cleanup(func() { client.Close() })
 	return client
+}
+
+func (s *site) logger() *slog.Logger {
+	return slog.New(slog.NewTextHandler(s, nil))
 }
 
 func (s *site) Write(line []byte) (int, error) {

@@ -34,8 +34,11 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	defer client.Close()
-	if err := run(ctx, client); err != nil && !errors.Is(err, context.Canceled) {
+	if err = run(ctx, client); errors.Is(err, context.Canceled) {
+		err = nil // A signal has ended ctx.
+	}
+	// Close is not deferred, because log.Fatal skips deferred calls.
+	if err := errors.Join(err, client.Close()); err != nil {
 		log.Fatal(err)
 	}
 }
