@@ -172,6 +172,23 @@ func TestAPartitionsErrorFollowsItsRecordsAndAPermanentOneEndsTheIteration(t *te
 	})
 }
 
+func TestAMemberWithoutPartitionsFailsOnlyIfItsLoginMayNotRead(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		result := f.poll(f.group(nil))
+		stream := f.join(1, 0)
+		f.automate("GetMetadata", func() any { return rejection(codes.PermissionDenied, "DENIED") })
+		stream.assign(2)
+		synctest.Wait()
+		equal(f, len(result), 0)
+		contains(f, f.log(), "version 0.3.0")
+
+		denied := &v1.PartitionData{Error: &v1.Error{Code: int32(codes.PermissionDenied), Reason: "DENIED"}}
+		f.automate("Fetch", func() any { return &v1.FetchResponse{Partitions: []*v1.PartitionData{denied}} })
+		stream.assign(3)
+		contains(f, <-result, "DENIED")
+	})
+}
+
 func TestClosingRejoinsEvenIfTheLeaveAfterAProcessingTimeoutIsUnconfirmed(t *testing.T) {
 	withCluster(t, Config{}, func(f *fakeCluster) {
 		group := f.group(&GroupOptions{ProcessingTimeout: time.Second})

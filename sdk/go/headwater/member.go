@@ -212,11 +212,11 @@ func (m *member) openMessage() (*v1.ConsumeOpen, map[partitionKey]int64) {
 // checkTopics fails for a missing topic, whose name is probably misspelt. Consume would wait for it.
 func (m *member) checkTopics(ctx context.Context, open *v1.ConsumeOpen) error {
 	response, err := v1.NewClusterServiceClient(m.caller).GetMetadata(ctx, &v1.GetMetadataRequest{Topics: open.Topics})
-	if err != nil || len(response.GetMetadata().GetMissingTopics()) == 0 {
+	if Reason(err) != "DENIED" && len(response.GetMetadata().GetMissingTopics()) == 0 {
 		return err
 	}
-	// Poll confirms the broker's metadata with the quorum, and suggests similar names. If the topics
-	// exist after all, the stream takes over its membership.
+	// Poll confirms the broker's metadata with the quorum, suggests similar names, and needs no right to
+	// describe. If the topics exist after all, the stream takes over its membership.
 	_, err = v1.NewConsumerServiceClient(m.caller).Poll(ctx, &v1.PollRequest{
 		Namespace:           open.Namespace,
 		Group:               open.Group,

@@ -154,8 +154,8 @@ func (s *session) checkStartOffsets(ctx context.Context, added []*assignedPartit
 	})
 }
 
-// checkUnassignedTopics ends the member if its login may no longer describe a topic. The broker then
-// assigns none of that topic's partitions, and gives no reason.
+// checkUnassignedTopics looks for a missing right, for which the broker assigns none of a topic's
+// partitions and gives no reason.
 func (s *session) checkUnassignedTopics(ctx context.Context, assignment *v1.ConsumeAssignment) {
 	assigned := map[string]bool{}
 	for _, partition := range assignment.Partitions {
@@ -167,8 +167,31 @@ func (s *session) checkUnassignedTopics(ctx context.Context, assignment *v1.Cons
 	request := &v1.GetMetadataRequest{Topics: s.open.Topics}
 	s.check(ctx, v1.ClusterService_GetMetadata_FullMethodName, request, &v1.GetMetadataResponse{}, func(failure *Error) error {
 		if failure != nil && failure.Reason == "DENIED" {
+			s.checkReadRight(ctx, failure)
+		}
+		return nil
+	})
+}
+
+// checkReadRight ends the member if its login may not read a topic. One that is only denied describe
+// may be waiting for a free partition.
+func (s *session) checkReadRight(ctx context.Context, describeFailure *Error) {
+	request := &v1.FetchRequest{MaxBytes: 1, Encoding: v1.Encoding_ENCODING_BATCHES, AcceptsGaps: true}
+	for _, topic := range s.open.Topics {
+		request.Partitions = append(request.Partitions, &v1.FetchPartition{Topic: topic, Position: Latest().encode()})
+	}
+	response := &v1.FetchResponse{}
+	s.check(ctx, v1.ConsumerService_Fetch_FullMethodName, request, response, func(failure *Error) error {
+		if failure != nil && failure.Reason == "DENIED" {
 			return failure
 		}
+		for _, data := range response.Partitions {
+			if data.Error.GetReason() == "DENIED" {
+				return entryError(data.Error)
+			}
+		}
+		s.group.log.logger.Warn("headwater: the member has no partition of a topic; without the right to describe, it needs a broker of version 0.3.0 to get one",
+			"group", s.group.name, "error", describeFailure)
 		return nil
 	})
 }

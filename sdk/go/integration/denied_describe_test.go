@@ -63,23 +63,53 @@ func TestALoginThatIsDeniedDescribeLosesOnlyABadRecordAndFollowsAReplacedTopic(t
 	equal(s, must(producer.Send(s.ctx, numbered(3)).Wait(s.ctx)).Offset, 0)
 }
 
-func TestAGroupWhoseLoginIsDeniedDescribeFails(t *testing.T) {
+func TestAGroupWhoseLoginIsDeniedDescribeConsumesSeeksAndCommits(t *testing.T) {
 	s := newSite(t, partitions(1))
-	s.fill(0, 1)
-	group := s.shop().Group("billing", []string{"orders"}, nil)
+	s.fill(0, 10)
+	shop := s.shop()
 	s.denyDescribe()
-	err := errorOf(group.Poll(s.ctx, 5*time.Second))
-	equal(s, headwater.Reason(err), "DENIED")
-	contains(s, err, "describe")
+	group := shop.Group("billing", []string{"orders"}, nil)
+	equal(s, numbers(s.take(group, 10)), sequence(0, 10))
+	succeeds(s, group.Seek(s.ctx, group.Assignment()[0], headwater.Earliest()))
+	equal(s, numbers(s.take(group, 10)), sequence(0, 10))
+	succeeds(s, group.CommitAndClose())
+	equal(s, s.committed(), 10)
+
+	s.fill(0, 1)
+	equal(s, s.take(shop.Group("billing", []string{"orders"}, nil), 1)[0].Offset, 10)
 }
 
-func TestAGroupWhoseLoginIsDeniedDescribeAfterItHasJoinedFails(t *testing.T) {
+func TestAGroupWhoseLoginIsDeniedDescribeAfterItHasJoinedContinues(t *testing.T) {
 	s := newSite(t, partitions(1))
 	s.fill(0, 1)
 	group := s.shop().Group("billing", []string{"orders"}, nil)
 	s.take(group, 1)
+	succeeds(s, group.CommitAll(s.ctx))
 	s.denyDescribe()
 	s.broker.Restart()
 	s.fill(0, 1)
-	equal(s, headwater.Reason(errorOf(group.Poll(s.ctx, 20*time.Second))), "DENIED")
+	equal(s, s.take(group, 1)[0].Offset, 1)
+}
+
+func TestAStandbyMemberWhoseLoginIsDeniedDescribeTakesOver(t *testing.T) {
+	s := newSite(t, partitions(1))
+	s.fill(0, 1)
+	shop, active := s.shop(), s.group(nil)
+	s.denyDescribe()
+	s.take(active, 1)
+	standby := shop.Group("billing", []string{"orders"}, nil)
+	must(standby.Poll(s.ctx, 0))
+	s.untilLogged("version 0.3.0")
+	succeeds(s, active.Close())
+	equal(s, numbers(s.take(standby, 1)), []int{0})
+}
+
+func TestAGroupWhoseLoginIsDeniedDescribeFailsForAMissingOrUnreadableTopic(t *testing.T) {
+	s := newSite(t, partitions(1))
+	shop := s.shop()
+	s.denyDescribe()
+	succeeds(s, s.client.DeleteTopic(s.ctx, "orders"))
+	for topic, reason := range map[string]string{"orders": "TOPIC_NOT_FOUND", "invoices": "DENIED"} {
+		equal(s, headwater.Reason(errorOf(shop.Group("billing", []string{topic}, nil).Poll(s.ctx, 0))), reason)
+	}
 }
