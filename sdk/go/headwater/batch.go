@@ -43,6 +43,8 @@ type batch struct {
 	partition int32
 	serial    uint64
 	createdAt time.Time
+	// The memory of its partition, or of the unrouted records, in which the batch is counted.
+	share *int
 	// The size of the partition's previous batch. Starting at that saves the copies of a growing buffer.
 	expectedBytes int
 	// Room for the header, then the uncompressed records.
@@ -137,6 +139,7 @@ func (b *batch) split(class func(*Record) bool) (pieces []*batch) {
 			piece = &batch{
 				partition:   b.partition,
 				createdAt:   b.createdAt,
+				share:       b.share,
 				isSealed:    true,
 				result:      b.result,
 				first:       b.first + int(record.Offset),

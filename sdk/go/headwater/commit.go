@@ -3,7 +3,6 @@ package headwater
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -119,8 +118,9 @@ func (g *Group) commit(ctx context.Context, partitions []*assignedPartition) err
 	}
 	if !request.isDone {
 		g.unsent = slices.DeleteFunc(g.unsent, func(other *commitRequest) bool { return other == request })
-		return fmt.Errorf("headwater: a commit of group %s has no response, so its records may be delivered again: %w",
-			g.name, errors.Join(timeoutError("the broker is unavailable"), limited.Err()))
+		failure := timeoutError("a commit of group %s has no response, so its records may be delivered again: %v", g.name, limited.Err())
+		failure.related = limited.Err()
+		return failure
 	}
 	return request.err
 }
@@ -196,10 +196,11 @@ func (g *Group) leave(commitsDelivered bool) error {
 	g.wake.signal()
 	for g.abort != nil && g.wait(ctx) {
 	}
+	cause := g.memberErr
 	if g.abort != nil && g.hasJoined {
-		errs = append(errs, timeoutError("group %s did not confirm the leave within %v", g.name, budget))
+		cause = timeoutError("group %s did not confirm the leave within %v", g.name, budget)
 	}
-	return errors.Join(append(errs, g.memberErr)...)
+	return mergeErrors(append([]error{cause}, errs...))
 }
 
 // halt locks the mutex. Handlers whose Send is rejected could otherwise have their records committed.
@@ -269,7 +270,7 @@ func (g *Group) regainProgress(ctx context.Context, isExplicit bool) error {
 			errs = append(errs, g.notAssigned(TopicPartition{former.topicName, former.index}))
 		}
 	}
-	err := errors.Join(errs...)
+	err := mergeErrors(errs)
 	if err != nil && !isExplicit {
 		g.log.logger.Warn("headwater: finished records are delivered again", "group", g.name, "error", err)
 		return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -25,6 +26,24 @@ var ErrLockLost = errors.New("headwater: the delivery's lock is lost")
 // it again can store it twice. Any other failed record is not stored. Test for it with [errors.Is].
 var ErrMayBeStored = errors.New("the record may be stored")
 
+// mayBeStoredError has a single cause, so that [errors.Unwrap] reaches it.
+type mayBeStoredError struct {
+	topic string
+	cause error
+}
+
+func (e *mayBeStoredError) Error() string {
+	return fmt.Sprintf("headwater: %v in %s, but its acknowledgement is missing: %v", ErrMayBeStored, e.topic, e.cause)
+}
+
+func (e *mayBeStoredError) Is(target error) bool {
+	return target == ErrMayBeStored
+}
+
+func (e *mayBeStoredError) Unwrap() error {
+	return e.cause
+}
+
 // Error is the failure of a call or of one partition. It may be wrapped, so use [errors.As].
 type Error struct {
 	// Code is the gRPC status code.
@@ -40,6 +59,8 @@ type Error struct {
 	retryDelay time.Duration
 	// An earlier attempt reached a broker, and may have taken effect.
 	isRepeat bool
+	// Further errors of the same call, or nil.
+	related error
 }
 
 // Error returns the reason, or else the code, and the message.
@@ -50,6 +71,32 @@ func (e *Error) Error() string {
 // Is matches the reason RECORD_NOT_LOCKED with [ErrLockLost].
 func (e *Error) Is(target error) bool {
 	return target == ErrLockLost && e.Reason == "RECORD_NOT_LOCKED"
+}
+
+// Unwrap returns further errors of the same call, such as its context's, or nil.
+func (e *Error) Unwrap() error {
+	return e.related
+}
+
+// mergeErrors is like [errors.Join], but keeps the first error's type if that is [Error], because
+// programs assert it.
+func mergeErrors(errs []error) error {
+	errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil })
+	if len(errs) < 2 {
+		return cmp.Or(errs...)
+	}
+	first, ok := errs[0].(*Error)
+	if !ok {
+		return errors.Join(errs...)
+	}
+	merged := *first
+	merged.related = errors.Join(errs...)
+	for _, other := range errs[1:] {
+		if other != errs[0] {
+			merged.Message += "; " + other.Error()
+		}
+	}
+	return &merged
 }
 
 // Reason returns the reason of the [Error] in err's tree, or the empty string.

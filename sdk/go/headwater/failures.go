@@ -112,7 +112,7 @@ func (l *failureLog) write() {
 	l.mu.Unlock()
 
 	for kind, line := range lines {
-		remedy := "remove the cause and send the records again; Future.Wait and Flush tell which they are"
+		remedy := "remove the cause and send the records again; Future.Wait and FlushAndReport tell which they are"
 		if kind.mayBeStored {
 			remedy = "read the topic before sending the records again, unless duplicates are harmless"
 		}

@@ -18,7 +18,7 @@ const (
 )
 
 // FlushError reports the records of a flush that are not known to be stored. It wraps their errors,
-// and the context's error if records are pending.
+// and the context's error if records are pending. [Producer.FlushAndReport] returns one.
 type FlushError struct {
 	// Failed is the number of failed records.
 	Failed int
@@ -29,6 +29,8 @@ type FlushError struct {
 
 	causes  []error
 	timeout error
+	// The timeout is the error of the caller's context.
+	isInterrupted bool
 }
 
 // FailedRecord identifies a record in a [FlushError].
@@ -65,6 +67,25 @@ func (e *FlushError) Unwrap() []error {
 		return e.causes
 	}
 	return append(slices.Clip(e.causes), e.timeout)
+}
+
+// flushResult turns a report into the error of a call, and tells whether that reports its failures.
+type flushResult func(*FlushError) (reportsFailures bool, err error)
+
+func (e *FlushError) whole() (bool, error) {
+	return true, e
+}
+
+// first wraps neither the context's error nor a record's, because programs compare them with ==.
+func (e *FlushError) first() (bool, error) {
+	switch {
+	case e.isInterrupted:
+		return false, e.timeout
+	case e.Pending > 0:
+		return true, e
+	default:
+		return true, e.causes[0]
+	}
 }
 
 func (e *FlushError) add(failed *failure) {
@@ -114,7 +135,7 @@ type runningFlush struct {
 }
 
 // flush also reports the failures of caller that other flushes have reported. The caller may be nil.
-func (p *Producer) flush(ctx, caller context.Context) error {
+func (p *Producer) flush(ctx, caller context.Context, result flushResult) error {
 	pipeline, state := p.pipeline, &p.flushes
 	pipeline.mu.Lock()
 	defer pipeline.mu.Unlock()
@@ -131,12 +152,14 @@ func (p *Producer) flush(ctx, caller context.Context) error {
 	if state.pending > 0 {
 		p.await(ctx, flush)
 	}
-	if flush.report.Failed > 0 {
-		p.markReported(flush.generation, caller)
-	} else if flush.report.Pending == 0 {
+	if flush.report.Failed == 0 && flush.report.Pending == 0 {
 		return nil
 	}
-	return &flush.report
+	reportsFailures, err := result(&flush.report)
+	if reportsFailures && flush.report.Failed > 0 {
+		p.markReported(flush.generation, caller)
+	}
+	return err
 }
 
 func (p *Producer) await(ctx context.Context, flush *runningFlush) {
@@ -152,7 +175,8 @@ func (p *Producer) await(ctx context.Context, flush *runningFlush) {
 		return
 	}
 	flush.report.timeout = ctx.Err()
-	if ctx.Err() == nil {
+	flush.report.isInterrupted = flush.report.timeout != nil
+	if !flush.report.isInterrupted {
 		flush.report.timeout = fmt.Errorf("FlushTimeout is %v: %w", pipeline.flushTimeout, limited.Err())
 	}
 }

@@ -39,8 +39,21 @@ func readChunk(batches []byte, position int64) (records []Record, err error) {
 func TestACompactedBatchIsReadFromThePosition(t *testing.T) {
 	records := must(readChunk(encodedBatch(CompressionNone, 0, 4, 300), 2))
 	equal(t, []int64{int64(len(records)), records[0].Offset, records[1].Offset}, []int64{2, 4, 300})
-	_ = append(records[0].Key, "overwrite"...)
-	equal(t, string(records[0].Value), "tea")
+}
+
+func TestAppendingToAConsumedRecordChangesNoOther(t *testing.T) {
+	var batch []byte
+	for offset := range int64(2) {
+		batch = appendRecord(batch, &Record{Key: []byte{}, Value: []byte("tea"), Headers: []Header{{"a", []byte("1")}, {"b", []byte("2")}}}, 0, offset)
+	}
+	intact, reader := bytes.Clone(batch), recordReader{fields: fieldReader{bytes: batch}, remaining: 2}
+	var first, second Record
+	equal(t, []error{reader.read(&first), reader.read(&second)}, []error{nil, nil})
+	for _, field := range [][]byte{first.Key, first.Value, first.Headers[0].Value, first.Headers[1].Value} {
+		_ = append(field, 0xff)
+	}
+	_ = append(first.Headers, Header{})
+	equal(t, []any{batch, second.Headers}, []any{intact, first.Headers})
 }
 
 func TestDamagedBytesAreErrorsAndNeverPanic(t *testing.T) {

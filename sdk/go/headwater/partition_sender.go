@@ -30,6 +30,8 @@ type partitionQueue struct {
 	// The pipeline's mutex guards these. Only the last waiting batch takes records.
 	waiting  []*batch
 	isActive bool
+	// The memory of the waiting and the in-flight batches.
+	memory int
 	// The size of the last batch that was sealed.
 	sealedBytes int
 
@@ -50,6 +52,8 @@ type partitionQueue struct {
 	sendAfter time.Time
 	// Nothing is sent until the sender has metadata from after this time.
 	suspectedAt time.Time
+	// The next attempt has requested such metadata. See [partitionQueue.needsTopicCheck].
+	isTopicChecked bool
 
 	// The last transient failure, and the time of the first. A stored batch clears them.
 	failure      *timedFailure
@@ -77,6 +81,12 @@ func (q *partitionQueue) needsIdentity() bool {
 
 func (q *partitionQueue) awaitsView(viewAt time.Time) bool {
 	return viewAt.Before(q.suspectedAt)
+}
+
+// needsTopicCheck reports whether a new topic of the same name would store the next batch, whose keys
+// may belong to other partitions there. It rejects any sequence number but 0 with UNKNOWN_PRODUCER.
+func (q *partitionQueue) needsTopicCheck() bool {
+	return q.sequence == 0 && q.outstanding == 0 && !q.isTopicChecked
 }
 
 func (q *partitionQueue) onResponse(b *batch) {
@@ -122,6 +132,12 @@ func (s *sender) sendBatches(q *partitionQueue, now time.Time) {
 		if !s.hasCredit(q, b.encoding.chargedBytes) {
 			return
 		}
+		if q.needsTopicCheck() && !s.pipeline.hasPartition {
+			q.isTopicChecked = true
+			q.suspectedAt = now
+			continue
+		}
+		q.isTopicChecked = false
 		s.send(q, b, now)
 	}
 }
@@ -316,7 +332,7 @@ func (s *sender) isolate(q *partitionQueue, rejection *Error) {
 	defer p.mu.Unlock()
 	if pieces[0] != b {
 		for _, piece := range pieces {
-			p.memory += piece.memory()
+			p.charge(piece, piece.memory())
 		}
 		p.release(b)
 	}
@@ -401,7 +417,7 @@ func (s *sender) retireIdentity(q *partitionQueue) {
 func (s *sender) fail(b *batch, cause error) {
 	topic := s.pipeline.topic
 	if b.mayBeStored {
-		s.pipeline.fail(b, fmt.Errorf("headwater: %w in %s, but its acknowledgement is missing: %w", ErrMayBeStored, topic, cause))
+		s.pipeline.fail(b, &mayBeStoredError{topic, cause})
 		return
 	}
 	if failure, ok := cause.(*Error); ok && isOutcomeUnknown(failure) {

@@ -40,7 +40,8 @@ type pipeline struct {
 	mu    sync.Mutex
 	clock time.Time
 	// Records that wait for the topic's metadata, each in a batch of its own.
-	unrouted []*batch
+	unrouted       []*batch
+	unroutedMemory int
 	// After this time, the metadata is too old to choose a partition by.
 	routableUntil time.Time
 	partitions    []*partitionQueue
@@ -60,6 +61,8 @@ type pipeline struct {
 	// Ends the sender's goroutine. Nil while that is not running.
 	abort    context.CancelFunc
 	isClosed bool
+
+	hasWarnedOfEmptyFlush bool
 }
 
 func newPipeline(caller caller, settings pipelineSettings) *pipeline {
@@ -84,8 +87,8 @@ func (p *pipeline) now() time.Time {
 	return p.clock
 }
 
-func (p *pipeline) isFull() bool {
-	return p.memory >= p.queueBytes
+func (p *pipeline) isRoutable(now time.Time) bool {
+	return len(p.unrouted) == 0 && now.Before(p.routableUntil)
 }
 
 func (p *pipeline) endLinger() {
@@ -99,7 +102,7 @@ func (p *pipeline) accept(record *Record, from origin, now time.Time) (future Fu
 		ctx, p.abort = context.WithCancel(context.Background())
 		go p.sender.run(ctx)
 	}
-	if len(p.unrouted) == 0 && now.Before(p.routableUntil) {
+	if p.isRoutable(now) {
 		future = p.route(record, from, now)
 	} else {
 		future = p.holdUnrouted(record, from, now)
@@ -111,7 +114,7 @@ func (p *pipeline) accept(record *Record, from origin, now time.Time) (future Fu
 }
 
 func (p *pipeline) holdUnrouted(record *Record, from origin, sentAt time.Time) Future {
-	single := p.newBatch(noPartition, sentAt)
+	single := p.newBatch(noPartition, &p.unroutedMemory, sentAt)
 	p.unrouted = append(p.unrouted, single)
 	return p.append(single, record, record.sizeBound(), from)
 }
@@ -129,8 +132,7 @@ func (p *pipeline) route(record *Record, from origin, sentAt time.Time) Future {
 	case p.keylessBatch != nil && p.fits(p.keylessBatch, record, size, sentAt):
 		queue = p.partitions[p.keylessBatch.partition]
 	default:
-		p.keylessTurn = (p.keylessTurn + 1) % len(p.keylessChoices)
-		queue = p.partitions[p.keylessChoices[p.keylessTurn]]
+		queue = p.nextKeylessPartition()
 	}
 	if len(queue.waiting) == 0 || !p.fits(queue.waiting[len(queue.waiting)-1], record, size, sentAt) {
 		p.startBatch(queue, sentAt)
@@ -151,7 +153,7 @@ func (p *pipeline) startBatch(queue *partitionQueue, createdAt time.Time) {
 	if len(queue.waiting) > 0 {
 		queue.seal(queue.waiting[len(queue.waiting)-1])
 	}
-	started := p.newBatch(queue.index, createdAt)
+	started := p.newBatch(queue.index, &queue.memory, createdAt)
 	// Unused capacity is not counted as memory, so all partitions together get at most one more queue.
 	started.expectedBytes = min(queue.sealedBytes, p.batchBytesMax, p.queueBytes/len(p.partitions))
 	queue.waiting = append(queue.waiting, started)
@@ -161,10 +163,10 @@ func (p *pipeline) startBatch(queue *partitionQueue, createdAt time.Time) {
 	}
 }
 
-func (p *pipeline) newBatch(partition int32, createdAt time.Time) *batch {
+func (p *pipeline) newBatch(partition int32, share *int, createdAt time.Time) *batch {
 	p.serial++
-	b := &batch{partition: partition, serial: p.serial, createdAt: createdAt, result: newBatchResult()}
-	p.memory += b.memory()
+	b := &batch{partition: partition, serial: p.serial, createdAt: createdAt, share: share, result: newBatchResult()}
+	p.charge(b, b.memory())
 	if partition != noPartition || len(p.unrouted) == 0 {
 		p.wake.signal()
 	}
@@ -175,7 +177,7 @@ func (p *pipeline) append(b *batch, record *Record, size int, from origin) Futur
 	memory, wasSmall := b.memory(), len(b.buffer) < pipelinedBytesMin
 	b.append(record, size, from)
 	b.result.unresolved++
-	p.memory += b.memory() - memory
+	p.charge(b, b.memory()-memory)
 	if wasSmall && len(b.buffer) >= pipelinedBytesMin {
 		p.wake.signal()
 	}
@@ -204,7 +206,7 @@ func (p *pipeline) take(queue *partitionQueue, now time.Time) (*batch, time.Time
 		return nil, time.Time{}
 	}
 	b := queue.waiting[0]
-	if !b.isSealed && b.serial > p.dueSerial && len(b.buffer) < p.batchBytesMax {
+	if !b.isSealed && b.serial > p.dueSerial && len(b.buffer) < p.batchBytesMax && !p.exceedsShare(queue.memory) {
 		if lingersUntil := b.createdAt.Add(p.linger); now.Before(lingersUntil) && p.linger > 0 {
 			return nil, lingersUntil
 		}
@@ -251,7 +253,7 @@ func (p *pipeline) describe(record *Record, partition int32, err error) FailedRe
 
 // release frees a batch that no stream still reads.
 func (p *pipeline) release(b *batch) {
-	p.memory -= b.memory()
+	p.charge(b, -b.memory())
 	putBuffer(b.buffer)
 	*b = batch{isSealed: true}
 	p.released.broadcast()

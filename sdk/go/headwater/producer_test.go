@@ -205,8 +205,7 @@ func TestAReplacedTopicGetsOnlyTheRecordsThatCannotBeDuplicates(t *testing.T) {
 func TestAStalledPartitionLeavesCreditAndExpiresAlone(t *testing.T) {
 	withCluster(t, Config{Endpoint: firstBroker, RetryTimeout: 30 * time.Second}, func(f *fakeCluster) {
 		producer, began := f.producer(2, ProducerOptions{}), time.Now()
-		stalledKey, otherKey := []byte("a"), []byte("d")
-		equal(f, partitionOf(stalledKey, 2) != partitionOf(otherKey, 2), true)
+		equal(f, partitionOf(stalledKey, 2) != partitionOf(healthyKey, 2), true)
 		var last *Future
 		for range 10 {
 			last = producer.Send(f.Context(), Record{Key: stalledKey, Value: make([]byte, 900)})
@@ -214,7 +213,7 @@ func TestAStalledPartitionLeavesCreditAndExpiresAlone(t *testing.T) {
 		stream := f.openProduce(4000)
 		first, second := stream.receive(), stream.receive()
 		stream.expectNothing()
-		other := producer.Send(f.Context(), Record{Key: otherKey, Value: make([]byte, 900)})
+		other := producer.Send(f.Context(), Record{Key: healthyKey, Value: make([]byte, 900)})
 		stream.store(stream.receive(), 0)
 		equal(f, f.failure(other), nil)
 
@@ -321,7 +320,7 @@ func TestAFailureReachesEveryFlushThatCoversItAndItsSender(t *testing.T) {
 		producer := f.producer(1, ProducerOptions{})
 		flush := func(ctx context.Context) <-chan error {
 			defer synctest.Wait()
-			return start(func() error { return producer.Flush(ctx) })
+			return start(func() error { return producer.FlushAndReport(ctx) })
 		}
 		sender, cancel := context.WithCancel(f.Context())
 		defer cancel()
@@ -342,6 +341,22 @@ func TestAFailureReachesEveryFlushThatCoversItAndItsSender(t *testing.T) {
 	})
 }
 
+func TestFlushingANewHandleWarnsOnceThatItCoversNoPendingRecord(t *testing.T) {
+	withCluster(t, Config{}, func(f *fakeCluster) {
+		used := f.producer(1, ProducerOptions{})
+		f.send(used, 1)
+		stream := f.openProduce(1 << 20)
+		stream.store(stream.receive(), 0)
+		equal(f, errors.Join(used.Flush(f.Context()), f.producer(1, ProducerOptions{}).Flush(f.Context())), nil)
+		f.send(f.producer(1, ProducerOptions{}), 1)
+		equal(f, []any{used.Flush(f.Context()), f.log()}, []any{nil, ""})
+		for range 2 {
+			equal(f, f.producer(1, ProducerOptions{}).Flush(f.Context()), nil)
+		}
+		equal(f, strings.Count(f.log(), "Flush covers no record"), 1)
+	})
+}
+
 // uncomparableContext makes == panic.
 type uncomparableContext struct {
 	context.Context
@@ -357,7 +372,7 @@ func TestFailuresBeyondTheListsRemainInTheCounts(t *testing.T) {
 				producer.Send(ctx, Record{Headers: []Header{{Name: "\xff"}}})
 			}
 		}
-		failure, _ := errors.AsType[*FlushError](reported.Flush(ctx))
+		failure, _ := errors.AsType[*FlushError](reported.FlushAndReport(ctx))
 		equal(f, []int{failure.Failed, len(failure.Records)}, []int{failuresMax + 10, failedRecordsMax})
 		equal(f, reported.Flush(ctx), nil)
 		contains(f, f.client.Close(), "4106 records failed; the header name")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -197,7 +198,7 @@ func TestABadRecordFailsAlone(t *testing.T) {
 		last[location.Partition]++
 	}
 	equal(s, len(values), 100)
-	contains(s, flushed, "5 records failed")
+	equal(s, slices.Contains(slices.Collect(maps.Values(bad)), headwater.Reason(flushed)), true)
 }
 
 func TestTheOneLinerKeepsAKeysOrder(t *testing.T) {

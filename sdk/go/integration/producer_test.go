@@ -141,8 +141,9 @@ func TestHandlesShareAProducerIDAndCloseSeparately(t *testing.T) {
 	second.Send(s.ctx, numbered(1))
 	succeeds(s, second.Flush(s.ctx))
 
-	failure := flushError(s, first.Close())
+	failure := flushError(s, first.FlushAndReport(s.ctx))
 	equal(s, []any{failure.Failed, string(failure.Records[0].Key), len(failure.Records[0].Value)}, []any{1, "large", 128})
+	succeeds(s, first.Close())
 	equal(s, errorOf(first.Send(s.ctx, numbered(9)).Wait(s.ctx)), headwater.ErrClosed)
 	must(second.Send(s.ctx, numbered(2)).Wait(s.ctx))
 	equal(s, numbers(s.stored()), sequence(0, 3))
@@ -181,6 +182,21 @@ func TestAProducerFollowsAddedPartitionsAndAReplacedTopic(t *testing.T) {
 	equal(s, headwater.Reason(errorOf(producer.Send(s.ctx, numbered(0)).Wait(s.ctx))), "TOPIC_NOT_FOUND")
 }
 
+func TestAKeyGoesToItsPartitionOfAReplacedTopicAtOnce(t *testing.T) {
+	s := newSite(t, partitions(2))
+	producer := s.client.Producer("orders", nil)
+	must(producer.Send(s.ctx, headwater.Record{Key: []byte("a")}).Wait(s.ctx))
+	// This key takes the partitions 1, 3 and 7. The producer has used the stale one only in the second round.
+	record := headwater.Record{Key: []byte("d")}
+	for _, count := range []int32{5, 11} {
+		succeeds(s, s.client.DeleteTopic(s.ctx, "orders"))
+		must(s.client.CreateTopic(s.ctx, "orders", &headwater.TopicOptions{Partitions: count}))
+		got := must(producer.Send(s.ctx, record).Wait(s.ctx))
+		request := &v1.ProduceRecordsRequest{Topic: "orders", Records: []*v1.Record{{Key: record.Key}}}
+		equal(s, got.Partition, must(v1.NewProducerServiceClient(s.stubs()).ProduceRecords(s.ctx, request)).Records[0].Partition)
+	}
+}
+
 func TestOnlyASentRecordMayBeStoredAndItsSequenceIsNotReused(t *testing.T) {
 	s := newSite(t, partitions(1))
 	link := s.proxy()
@@ -193,7 +209,7 @@ func TestOnlyASentRecordMayBeStoredAndItsSequenceIsNotReused(t *testing.T) {
 	queued := producer.Send(s.ctx, numbered(9))
 	equal(s, errors.Is(errorOf(sent.Wait(s.ctx)), headwater.ErrMayBeStored), true)
 	contains(s, errorOf(queued.Wait(s.ctx)), "was not stored")
-	equal(s, flushError(s, producer.Flush(s.ctx)).Failed, 2)
+	equal(s, flushError(s, producer.FlushAndReport(s.ctx)).Failed, 2)
 
 	link.reset()
 	equal(s, must(producer.Send(s.ctx, numbered(2)).Wait(s.ctx)).Offset, 2)
@@ -307,7 +323,7 @@ func TestJSONValues(t *testing.T) {
 	producer.Send(s.ctx, headwater.Record{Value: []byte("tea")})
 	contains(s, errorOf(producer.SendJSON(s.ctx, headwater.Record{}, math.NaN()).Wait(s.ctx)), "unsupported value: NaN")
 	contains(s, errorOf(producer.SendJSON(s.ctx, numbered(0), 1).Wait(s.ctx)), "already has a Value")
-	equal(s, flushError(s, producer.Flush(s.ctx)).Failed, 2)
+	equal(s, flushError(s, producer.FlushAndReport(s.ctx)).Failed, 2)
 
 	var decoded order
 	stored := s.stored()
