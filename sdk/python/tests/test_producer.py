@@ -1,5 +1,6 @@
 """Faults that one real broker cannot show. The fake hides the topic's codec, so batches arrive as plain records."""
 
+import asyncio
 import queue
 import threading
 from contextlib import suppress
@@ -9,6 +10,7 @@ from grpc import StatusCode
 
 import headwater
 from fake import TIMEOUT, acknowledge
+from headwater import aio
 
 # A record of one byte exceeds such a batch.
 ONE_RECORD = 93
@@ -129,6 +131,51 @@ def test_a_partition_that_hangs_leaves_credit_to_the_others(client, broker):
         result = producer.send(b"x" * 900, key="d")
         assert acknowledge(stream, stream.expect("batch")).partition == 1
         result.result(TIMEOUT)
+
+
+@pytest.mark.parametrize("fault", ["hangs", "is offline"])
+def test_a_stalled_partition_leaves_a_part_of_the_queue_to_the_others(broker, background, fault):
+    broker.serve_topic(leaders=[1, 1])
+    has_recovered = threading.Event()
+    stored = []
+
+    def serve():
+        stream = broker.accept_producer()
+        unanswered = []
+        while len(stored) < 200:
+            with suppress(queue.Empty):
+                unanswered.append(stream.requests.get(timeout=0.01).batch)
+            for batch in unanswered.copy():
+                if batch.partition == 1 or (has_recovered.is_set() and batch.base_sequence == len(stored)):
+                    stored.extend(int(it.value) for it in batch.records if batch.partition == 0)
+                    unanswered.remove(acknowledge(stream, batch))
+                elif fault == "is offline":
+                    unanswered.remove(acknowledge(stream, batch, error="PARTITION_OFFLINE", retriable=True))
+            if stream.ended.done():
+                return
+
+    async def produce():
+        client = aio.Client(broker.address, namespace="shop")
+        producer = client.producer("orders", queue_bytes=100_000)
+        stalled = [asyncio.create_task(producer.send(f"{number:900}", key="a")) for number in range(200)]
+
+        async def send_others():
+            for key in ("d", None) * 50:
+                assert (await (await producer.send(b"x" * 900, key=key))).partition == 1
+
+        try:
+            await asyncio.wait_for(send_others(), TIMEOUT)
+            # A record takes 1,333 bytes, so the 61st is the first beyond four fifths of the queue.
+            assert sum(task.done() for task in stalled) == 61
+        finally:
+            has_recovered.set()
+            await asyncio.gather(*stalled)
+            await client.close(TIMEOUT)
+
+    serving = background(serve)
+    asyncio.run(produce())
+    serving.result(TIMEOUT)
+    assert stored == list(range(200))
 
 
 @pytest.mark.parametrize(("batch_bytes", "credit_bytes"), [(127, 1 << 20), (1 << 20, 127)])

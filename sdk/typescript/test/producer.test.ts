@@ -1,6 +1,7 @@
 // Faults that a real broker cannot produce on demand. `real/producer.test.ts` has the other cases.
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { status } from "@grpc/grpc-js";
 import { Field } from "../src/batch/format.js";
 import { BatchReader } from "../src/batch/reader.js";
@@ -133,6 +134,89 @@ test("a partition that does not answer holds neither the credit nor the records 
     assert.equal((await stored).partition, 1);
   }
   await assert.rejects(producer.flush({ timeoutMs: 0 }), { reason: "FLUSH_TIMEOUT", pendingCount: 20 });
+});
+
+/** Stores the batches of partition 1, and those of partition 0 only after `recover`. */
+async function startStalled(t: TestContext, fault: string, queueBytes: number, clientOptions: ClientOptions = {}) {
+  const { producer, accept } = await start(t, { queueBytes }, clientOptions, [1, 1]);
+  const first = producer.send("first", { key: KEYS[1] });
+  const { receive } = await accept();
+  const recovered: number[] = [];
+  const unanswered: Awaited<ReturnType<typeof receive>>[] = [];
+  let isStalled = true;
+  const answer = (request: (typeof unanswered)[number]) => {
+    const isNext = request.batch.readInt32BE(Field.BASE_SEQUENCE) === recovered.length;
+    if (request.partition === 1) request.respond();
+    else if (isStalled && fault === "hangs") unanswered.push(request);
+    else if (isStalled || !isNext) request.respond(OFFLINE);
+    else {
+      recovered.push(...String(describe(request.batch).split(":")[1]).split(",").map(Number));
+      request.respond();
+    }
+  };
+  void (async () => {
+    for (;;) answer(await receive());
+  })().catch(() => {});
+  await first;
+  const recover = () => {
+    isStalled = false;
+    unanswered.forEach(answer);
+  };
+  const sendToHealthy = async (key: string | null | undefined = KEYS[1]) =>
+    assert.equal((await producer.send("free".padEnd(900), { key })).partition, 1);
+  return { producer, sendToHealthy, recover, recovered };
+}
+
+for (const fault of ["hangs", "is offline"]) {
+  test(`a partition that ${fault} leaves a part of the queue to the others, and enqueue keeps its order`, async (t) => {
+    const { producer, sendToHealthy, recover, recovered } = await startStalled(t, fault, 100_000);
+    const numbers = [...Array(200).keys()];
+    let queuedCount = 0;
+    for (const number of numbers) {
+      void producer.enqueue(String(number).padEnd(900), { key: KEYS[0] }).then(() => queuedCount++);
+    }
+    for (let count = 0; count < 50; count++) {
+      await sendToHealthy();
+      await sendToHealthy(null);
+    }
+    // A record takes 1,446 bytes, and the share is four fifths of the queue.
+    assert.equal(queuedCount, 56);
+    recover();
+    await producer.flush();
+    assert.deepEqual(recovered, numbers);
+  });
+
+  test(`send rejects only the records of a partition that ${fault}, once that has used its share`, async (t) => {
+    const { producer, sendToHealthy } = await startStalled(t, fault, 100_000, { requestTimeoutMs: 2000 });
+    const errors: unknown[] = [];
+    // At this pace, the partition counts as stalled before it has its share.
+    while (errors.length < 20) {
+      producer.send("stuck".padEnd(900), { key: KEYS[0] }).catch((error: unknown) => errors.push(error));
+      await Promise.all([sendToHealthy(), sleep(errors.length > 0 ? 0 : 20)]);
+    }
+    assert.match(String(errors[0]), /partition 0 has used its share of queueBytes/);
+  });
+}
+
+test("calls of enqueue that wait for an offline partition are bounded, and fail no other", async (t) => {
+  const { producer, sendToHealthy } = await startStalled(t, "is offline", 10 << 20);
+  const errors: unknown[] = [];
+  for (let count = 0; count < 100; count++) {
+    const queued = producer.enqueue(Buffer.alloc(1 << 19), { key: KEYS[0] });
+    queued.then(({ stored }) => stored).catch((error: unknown) => errors.push(error));
+    await sendToHealthy();
+  }
+  // The share has 16 records, and 64 may wait.
+  assert.equal(errors.length, 20);
+  assert.match(String(errors[0]), /too many calls of enqueue/);
+});
+
+test("a burst of send for one healthy partition may fill the whole queue", async (t) => {
+  const { producer, recover, recovered } = await startStalled(t, "hangs", 100_000);
+  recover();
+  for (let number = 0; number < 70; number++) void producer.send(String(number).padEnd(900), { key: KEYS[0] });
+  await producer.flush();
+  assert.equal(recovered.length, 70);
 });
 
 test("records without a key take turns among the partitions with a leader", async (t) => {

@@ -9,6 +9,12 @@ import { partitionOfKey } from "./murmur2.js";
 import { PartitionSender } from "./partition-sender.js";
 import type { RecordQueue } from "./queue.js";
 
+/**
+ * One of several partitions takes no more records while it holds more than this multiple of the queue's free space.
+ * So `n` stalled partitions leave about `1 / (4n + 1)` of the queue to the others.
+ */
+const SHARE_RATIO = 4;
+
 interface Settings {
   partition: number | undefined;
   batchBytes: number;
@@ -51,17 +57,41 @@ export class Accumulator {
     return this.#batchBytesMax;
   }
 
+  /** The bytes beyond which a partition takes no more records. */
+  get shareBytes(): number {
+    const isAlone = this.#settings.partition !== undefined || this.#layout?.partitionCount === 1;
+    return isAlone ? Infinity : SHARE_RATIO * this.#queue.freeBytes;
+  }
+
+  /** Returns nothing if there is a choice, or if no layout is known. */
+  partitionOf(key: RecordContent["key"]): number | undefined {
+    const layout = this.#layout;
+    return this.#settings.partition ?? (key && layout ? partitionOfKey(key, layout.partitionCount) : undefined);
+  }
+
+  isFull(partition: number): boolean {
+    return this.#heldBytes(partition) > this.shareBytes;
+  }
+
+  /** The unrouted records count too, because all of them may belong to this partition. */
+  hasShare(partition: number | undefined): boolean {
+    return (partition === undefined ? 0 : this.#heldBytes(partition)) + this.unrouted.heldBytes <= this.shareBytes;
+  }
+
+  isStalled(partition: number): boolean {
+    return this.#senders[partition]?.isStalled ?? false;
+  }
+
   append(content: RecordContent, recordBytes: number, ticket: Ticket, createdAt?: number): void {
     const layout = this.#layout;
     if (!layout || !this.#isLayoutValid) {
       this.unrouted.append(content, recordBytes, ticket, this.#batchBytesMax, createdAt);
       return;
     }
-    const { key } = content;
-    const partition = this.#settings.partition ?? (key ? partitionOfKey(key, layout.partitionCount) : undefined);
+    const partition = this.partitionOf(content.key);
     const sender = partition === undefined ? this.#keylessSender(layout) : this.#sender(partition);
     if (sender.isEmpty) this.active.add(sender);
-    const isSticky = partition === undefined && this.#keyless?.batch.isOpen;
+    const isSticky = this.#keyless?.sender === sender && this.#keyless.batch.isOpen;
     const batch = sender.append(content, recordBytes, ticket, this.#batchBytesMax, createdAt);
     if (partition === undefined && !isSticky) this.#keyless = { sender, batch };
   }
@@ -119,9 +149,18 @@ export class Accumulator {
     return (this.#senders[partition] ??= new PartitionSender(partition, this.#queue, this.#settings.retryTimeoutMs));
   }
 
-  #keylessSender({ keylessPartitions }: Layout): PartitionSender {
-    if (this.#keyless?.batch.isOpen) return this.#keyless.sender;
-    return this.#sender(keylessPartitions[this.#keylessTurn++ % keylessPartitions.length] as number);
+  #heldBytes(partition: number): number {
+    return this.#senders[partition]?.heldBytes ?? 0;
+  }
+
+  /** Skips the full partitions. If all are full, it takes the one that holds the least. */
+  #keylessSender({ keylessPartitions: choices }: Layout): PartitionSender {
+    if (this.#keyless?.batch.isOpen && !this.isFull(this.#keyless.sender.partition)) return this.#keyless.sender;
+    for (let count = 0; count < choices.length; count++) {
+      const partition = choices[this.#keylessTurn++ % choices.length] as number;
+      if (!this.isFull(partition)) return this.#sender(partition);
+    }
+    return this.#sender(choices.reduce((a, b) => (this.#heldBytes(a) <= this.#heldBytes(b) ? a : b)));
   }
 }
 

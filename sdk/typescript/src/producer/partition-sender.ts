@@ -7,12 +7,14 @@ import type { RecordContent } from "../batch/builder.js";
 import { fromEntry, hasReason, type HeadwaterError, isTransient } from "../errors.js";
 import type { PartitionAck, RecordMetadata } from "../gen/headwater/v1/producer_service.js";
 import type { Producer } from "../gen/headwater/v1/types.js";
-import { Batch } from "./batch.js";
+import { Batch, queuedBytes } from "./batch.js";
 import type { Ticket } from "./ledger.js";
 import { MAY_BE_STORED, NOT_SENT, NOT_STORED, type RecordQueue } from "./queue.js";
 
 /** The broker detects duplicates among a producer's last 16 batches. */
 const BATCHES_IN_FLIGHT_MAX = 5;
+/** A batch that has no response at the second tick has waited for at least a whole one. */
+const STALLED_TICKS = 2;
 const CAPACITY_MARGIN = 1.25;
 const SEQUENCE_LIMIT = 2 ** 31;
 /** One record can cause these, so the others of its batch are resent. */
@@ -35,6 +37,8 @@ export class PartitionSender {
   window = 0;
   /** The stream credit that its batches hold. */
   creditBytes = 0;
+  /** Its part of `queueBytes`. */
+  heldBytes = 0;
   /** Nothing is sent before this time. */
   retryAt = 0;
   identity: Producer | undefined;
@@ -52,6 +56,7 @@ export class PartitionSender {
   /** One batch at a time is sent until one is stored, so that a failing partition takes little credit. */
   #isProbing = false;
   #storedAt = 0;
+  #silentTicks = 0;
   #lastBatchBytes = 0;
 
   constructor(partition: number, queue: RecordQueue, retryTimeoutMs: number) {
@@ -62,6 +67,15 @@ export class PartitionSender {
 
   get isEmpty(): boolean {
     return this.#batches.length === 0;
+  }
+
+  /** Its first batch awaits a retry, or has been unanswered for seconds. */
+  get isStalled(): boolean {
+    return !this.isEmpty && (this.retryAt > this.#storedAt || this.#silentTicks >= STALLED_TICKS);
+  }
+
+  tick(): void {
+    if (this.#outstandingCount > 0) this.#silentTicks++;
   }
 
   /** Returns the batch that has taken the record. */
@@ -81,6 +95,7 @@ export class PartitionSender {
       this.#batches.push(batch);
     }
     batch.append(content, recordBytes, ticket);
+    this.heldBytes += queuedBytes(recordBytes);
     return batch;
   }
 
@@ -169,12 +184,15 @@ export class PartitionSender {
   }
 
   takeAll(): Batch[] {
+    this.heldBytes = 0;
     return this.#batches.splice(0);
   }
 
   #onStored(batch: Batch): void {
     this.#batches.splice(this.#batches.indexOf(batch), 1);
+    this.heldBytes -= batch.queuedBytes;
     this.#storedAt = performance.now();
+    this.#silentTicks = 0;
     this.#isProbing = false;
     this.#backoff.reset();
   }
@@ -208,7 +226,9 @@ export class PartitionSender {
       this.#queue.fail(Batch.from(keyless, batch), error, NOT_STORED);
       parts = [entries.filter(({ content }) => content.key !== null)];
     }
-    this.#batches.unshift(...parts.filter((part) => part.length > 0).map((part) => Batch.from(part, batch)));
+    const batches = parts.filter((part) => part.length > 0).map((part) => Batch.from(part, batch));
+    this.#batches.unshift(...batches);
+    for (const part of batches) this.heldBytes += part.queuedBytes;
   }
 
   #failFirst(error: unknown): void {
@@ -221,9 +241,15 @@ export class PartitionSender {
     this.#queue.fail(this.#takeUnstored(), error, outcome);
   }
 
+  #takeFirst(): Batch {
+    const first = this.#batches.shift() as Batch;
+    this.heldBytes -= first.queuedBytes;
+    return first;
+  }
+
   /** Removes the first batch, which is not stored. A leader stores in sequence, so the later ones are not either. */
   #takeUnstored(): Batch {
-    const first = this.#batches.shift() as Batch;
+    const first = this.#takeFirst();
     if (first.sequence !== undefined) {
       this.#nextSequence = first.sequence;
       this.#unnumber();
@@ -233,7 +259,7 @@ export class PartitionSender {
 
   /** Fails the batches that may be stored. Their sequence numbers cannot be reused, so the rest needs a new identity. */
   #retire(error: unknown): void {
-    while (this.#batches[0]?.mayBeStored) this.#queue.fail(this.#batches.shift() as Batch, error, MAY_BE_STORED);
+    while (this.#batches[0]?.mayBeStored) this.#queue.fail(this.#takeFirst(), error, MAY_BE_STORED);
     this.retiredIdentity = this.identity ?? this.retiredIdentity;
     this.identity = undefined;
     this.#nextSequence = 0;

@@ -6,6 +6,7 @@ import { hasReason, HeadwaterError, isTransient, messageOf } from "../errors.js"
 import { ProducerServiceService } from "../gen/headwater/v1/producer_service.js";
 import type { Producer as Identity } from "../gen/headwater/v1/types.js";
 import { Accumulator } from "./accumulator.js";
+import { Admission } from "./admission.js";
 import { CursorSender } from "./cursor-sender.js";
 import { FailureLog } from "./failure-log.js";
 import { type Layout, LayoutSource, type Target } from "./layout.js";
@@ -31,6 +32,7 @@ export interface Settings extends Target {
 export class Pipeline {
   isRetired = false;
   readonly queue: RecordQueue;
+  readonly admission: Admission;
   readonly #connection: Connection;
   readonly #settings: Settings;
   readonly #onRetire: () => void;
@@ -65,8 +67,13 @@ export class Pipeline {
     this.#log = new FailureLog(connection, settings.topic);
     this.queue = new RecordQueue(settings.queueBytes, this.#log);
     this.#accumulator = new Accumulator({ ...settings, retryTimeoutMs: connection.retryTimeoutMs }, this.queue);
+    this.admission = new Admission(settings.queueBytes, this.queue, this.#accumulator);
     this.#layouts = new LayoutSource(connection, settings);
     this.#sleep();
+  }
+
+  get #recordCount(): number {
+    return this.queue.count + this.admission.count;
   }
 
   /** Adds a record whether or not the queue is full. */
@@ -84,12 +91,14 @@ export class Pipeline {
 
   /** Resolves once the record is in the queue, or has failed. */
   async addLater(content: RecordContent, ticket: Ticket): Promise<void> {
-    if (this.#isFailing && this.queue.hasTooManyWaiters) {
-      const error = this.queue.fullError("too many calls of enqueue wait for the broker; await each before the next");
-      this.queue.refuse(ticket, content.key, error);
+    const refusal = this.admission.refusalToWait(content.key, this.#isFailing);
+    if (refusal) {
+      this.queue.refuse(ticket, content.key, refusal);
       return;
     }
-    await this.queue.wait(content, recordBytesMax(content), ticket);
+    // A waiter ends the linger.
+    if (this.admission.count === 0) this.#schedule();
+    await this.admission.wait(content, recordBytesMax(content), ticket);
   }
 
   /** Ends the linger while a flush waits. */
@@ -101,7 +110,7 @@ export class Pipeline {
 
   /** Waits for all records, and fails those that remain at the deadline. */
   async close(timeoutMs: number): Promise<void> {
-    if (this.queue.count > 0) {
+    if (this.#recordCount > 0) {
       const message = `the client was closed, and the broker has not confirmed the record within ${timeoutMs} ms`;
       const error = new HeadwaterError(message, { code: status.DEADLINE_EXCEEDED, reason: "FLUSH_TIMEOUT" });
       const timer = setTimeout(() => this.#failAll(error), timeoutMs);
@@ -113,8 +122,8 @@ export class Pipeline {
 
   onProcessExit(): void {
     this.#log.write();
-    if (this.queue.count === 0) return;
-    const lost = `${this.queue.count} unconfirmed records for ${this.#settings.topic}, which may be lost`;
+    if (this.#recordCount === 0) return;
+    const lost = `${this.#recordCount} unconfirmed records for ${this.#settings.topic}, which may be lost`;
     this.#connection.log(`the process exits with ${lost}; await client.close() or producer.flush() first`);
   }
 
@@ -132,8 +141,8 @@ export class Pipeline {
   #advance(): void {
     if (!this.#watchdog) return;
     clearTimeout(this.#wakeTimer);
-    this.queue.admit((content, ticket) => this.add(content, ticket));
-    if (this.queue.count === 0) {
+    this.admission.admit(({ content, ticket }) => this.add(content, ticket));
+    if (this.#recordCount === 0) {
       this.#sleep();
       return;
     }
@@ -180,7 +189,7 @@ export class Pipeline {
   }
 
   #mayLinger(batchBytes: number): boolean {
-    const hasCapacity = !this.queue.isFull && batchBytes < this.#accumulator.batchBytesMax;
+    const hasCapacity = !this.admission.isUnderPressure && batchBytes < this.#accumulator.batchBytesMax;
     return this.#settings.lingerMs > 0 && this.#flushCount === 0 && hasCapacity;
   }
 
@@ -258,7 +267,7 @@ export class Pipeline {
       },
       onFailure: (error) => {
         this.#link = undefined;
-        if (this.queue.count > 0) this.#onFailure(error);
+        if (this.#recordCount > 0) this.#onFailure(error);
       },
     });
   }
@@ -283,7 +292,7 @@ export class Pipeline {
     // The topic may be replaced during the outage, and a stream cannot tell.
     this.#accumulator.invalidate();
     this.#accumulator.expire(error, this.#retryAt);
-    if (this.queue.count > 0) this.#onRetry(error);
+    if (this.#recordCount > 0) this.#onRetry(error);
     this.#schedule();
   }
 
@@ -297,15 +306,20 @@ export class Pipeline {
     this.#cursorSender?.close();
     this.#cursorSender = undefined;
     this.#accumulator.failAll(error);
-    this.queue.failWaiters(error);
+    this.admission.failAll(error);
     this.#schedule();
   }
 
   #wake(): void {
     clearTimeout(this.#idleTimer);
-    this.#watchdog = setInterval(() => this.#link?.tick(), this.#connection.requestTimeoutMs / TICKS_PER_TIMEOUT);
+    this.#watchdog = setInterval(() => this.#tick(), this.#connection.requestTimeoutMs / TICKS_PER_TIMEOUT);
     // The topic may have changed during the pause.
     if (performance.now() - this.#lookedUpAt > LAYOUT_AGE_MAX_MS) this.#accumulator.invalidate();
+  }
+
+  #tick(): void {
+    for (const sender of this.#accumulator.active) sender.tick();
+    this.#link?.tick();
   }
 
   #sleep(): void {

@@ -56,7 +56,8 @@ export class Producer implements AsyncDisposable {
 
   /**
    * Queues a record, and resolves once it is stored. The promise may be ignored, because failures are also logged, and
-   * reported by `flush` and `close`. If the queue is full, it rejects with `QUEUE_FULL`; `enqueue` waits instead.
+   * reported by `flush` and `close`. If the queue is full, or a stalled partition has used its share of it, this
+   * rejects with `QUEUE_FULL`; `enqueue` waits instead.
    */
   send(value: Data, options?: SendOptions): Promise<RecordMetadata> {
     return this.#send(value, options, false);
@@ -73,7 +74,8 @@ export class Producer implements AsyncDisposable {
     const pipeline = this.#currentPipeline();
     const ticket = this.#ledger.issue();
     const content = this.#validate(ticket, value, options, false);
-    if (content && pipeline.queue.isFull) return pipeline.addLater(content, ticket).then(() => ticket);
+    if (content && pipeline.admission.mustWait(content.key))
+      return pipeline.addLater(content, ticket).then(() => ticket);
     if (content) pipeline.add(content, ticket);
     return Promise.resolve(ticket);
   }
@@ -108,12 +110,11 @@ export class Producer implements AsyncDisposable {
 
   #send(value: unknown, options: SendOptions | undefined, isJson: boolean): Promise<RecordMetadata> {
     const pipeline = this.#currentPipeline();
-    const { queue } = pipeline;
     const ticket = this.#ledger.issue();
     const content = this.#validate(ticket, value, options, isJson);
     if (!content) return ticket.stored;
-    if (!this.#isOpen()) queue.refuse(ticket, content.key, closed("producer"));
-    else if (queue.isFull) queue.refuse(ticket, content.key, queue.fullError("await enqueue for capacity"));
+    const refusal = this.#isOpen() ? pipeline.admission.refusalWithoutWaiting(content.key) : closed("producer");
+    if (refusal) pipeline.queue.refuse(ticket, content.key, refusal);
     else pipeline.add(content, ticket);
     return ticket.stored;
   }

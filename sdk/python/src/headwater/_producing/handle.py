@@ -109,7 +109,8 @@ class Handle:
         entry = (key, value, encoded_headers, timestamp_ms, size, future, ledger.epoch, sender)
         pipeline = self.pipeline
         room = pipeline.room - size - OVERHEAD_BYTES
-        if room < 0 or pipeline.waiting:
+        # A waiter leaves `waiting` only after its partition has entered `blocked`, so these are read in this order.
+        if room < 0 or pipeline.waiting or (pipeline.blocked and pipeline.blocked_partition(key) is not None):
             return entry
         pipeline.room = room
         pipeline.staged.append(entry)

@@ -16,7 +16,7 @@ from grpc import StatusCode
 
 from headwater._batch_format import HEADER_BYTES, EncodedRecords
 from headwater._errors import Error
-from headwater._producing.entries import Entry, size_of
+from headwater._producing.entries import OVERHEAD_BYTES, Entry, size_of
 from headwater._transport import backoff
 from headwater.v1 import types_pb2
 
@@ -47,6 +47,8 @@ class Partition:
     def __init__(self, index: int, results: Results) -> None:
         self.index = index
         self.batches: deque[Batch] = deque()
+        # Its part of `queue_bytes`.
+        self.held_bytes = 0
         self.window = 0
         self.in_flight_count = 0
         self.identity: types_pb2.Producer | None = None
@@ -63,6 +65,7 @@ class Partition:
     def add(self, entries: list[Entry], bytes_max: int, now: float) -> None:
         last = self.batches[-1] if self.batches and self.batches[-1].is_open else None
         size = sum(map(size_of, entries))
+        self.held_bytes += size + len(entries) * OVERHEAD_BYTES
         if last is None:
             last = self._open_batch(now)
         if last.size + size <= bytes_max:
@@ -102,6 +105,7 @@ class Partition:
         self._failure_count = 0
         self._progressed_at = now
         self.last_error = None
+        self.held_bytes -= batch.size - HEADER_BYTES + len(batch.entries) * OVERHEAD_BYTES
         self._results.on_stored(batch, self.index, base_offset)
 
     def on_rejected(self, error: Error, now: float) -> None:
@@ -120,7 +124,7 @@ class Partition:
             if error.code == StatusCode.INVALID_ARGUMENT:
                 self._isolate(error)
             else:
-                self._results.on_failed(self.batches.popleft().entries, error)
+                self._fail_entries(self.batches.popleft().entries, error)
 
     def on_disconnected(self) -> None:
         self._end_window(may_be_stored=True)
@@ -140,7 +144,7 @@ class Partition:
         """Fails the batch of `next_batch`, which has never been sent."""
         batch = self.batches[self.in_flight_count]
         del self.batches[self.in_flight_count]
-        self._results.on_failed(batch.entries, error)
+        self._fail_entries(batch.entries, error)
 
     def is_overdue(self, cutoff: float) -> bool:
         """Whether the first batch has waited since `cutoff`, without any result in the partition."""
@@ -151,7 +155,7 @@ class Partition:
         self.on_disconnected()
         self.fail_in_doubt(error)
         while self.batches and self.batches[0].created_at <= cutoff:
-            self._results.on_failed(self.batches.popleft().entries, error)
+            self._fail_entries(self.batches.popleft().entries, error)
 
     def fail_in_doubt(self, cause: Exception) -> None:
         if not self._in_doubt_count:
@@ -160,7 +164,11 @@ class Partition:
         error = in_doubt(cause)
         while self._in_doubt_count:
             self._in_doubt_count -= 1
-            self._results.on_failed(self.batches.popleft().entries, error)
+            self._fail_entries(self.batches.popleft().entries, error)
+
+    def _fail_entries(self, entries: list[Entry], error: Exception) -> None:
+        self.held_bytes -= sum(map(size_of, entries)) + len(entries) * OVERHEAD_BYTES
+        self._results.on_failed(entries, error)
 
     def _open_batch(self, now: float) -> Batch:
         self.batches.append(Batch([], HEADER_BYTES, now))
@@ -187,9 +195,9 @@ class Partition:
         keyless = [it for it in batch.entries if it[0] is None] if error.reason == "KEY_REQUIRED" else []
         if keyless and len(keyless) < len(batch.entries):
             self.batches[0] = _closed_batch([it for it in batch.entries if it[0] is not None], batch.created_at)
-            self._results.on_failed(keyless, error)
+            self._fail_entries(keyless, error)
         elif keyless or not self.split_next():
-            self._results.on_failed(self.batches.popleft().entries, error)
+            self._fail_entries(self.batches.popleft().entries, error)
 
 
 def in_doubt(cause: Exception) -> Exception:

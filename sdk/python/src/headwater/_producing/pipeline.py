@@ -7,7 +7,7 @@ batches, and sends what the stream allows.
 import asyncio
 import itertools
 import math
-from collections import Counter, deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Coroutine, Iterable
 from time import monotonic
 from typing import Any
@@ -23,7 +23,7 @@ from headwater._producing.entries import OVERHEAD_BYTES, Entry, epoch_of, future
 from headwater._producing.failures import Failures
 from headwater._producing.ledger import Epoch, Ledger
 from headwater._producing.partition import Batch, Partition
-from headwater._producing.router import Layout, Options, Router
+from headwater._producing.router import Layout, Options, Router, partition_of_key
 from headwater._producing.sender import Sender
 from headwater._transport import Transport
 from headwater.v1 import types_pb2
@@ -38,6 +38,9 @@ _LAYOUT_REFRESH_AGE = 1.0
 _LAYOUT_AGE_MAX = 5.0
 # Records without a key change their partition at least this often.
 _CHUNK_RECORDS = 4096
+# One of several partitions takes no more records while it holds more than this multiple of the queue's free space.
+# So `n` stalled partitions leave about `1 / (4n + 1)` of the queue to the others.
+_SHARE_RATIO = 4
 
 
 class Pipeline:
@@ -46,6 +49,7 @@ class Pipeline:
     Attributes:
         room: The bytes that callers may still stage. They subtract without a lock, and each step corrects it.
         waiting: A token for each caller that waits for room. Later callers queue behind them.
+        blocked: The partitions that have used their share of the queue, or for which a caller waits.
         is_awake: Whether a step is about to run.
     """
 
@@ -59,14 +63,17 @@ class Pipeline:
 
     def _reset(self) -> None:
         self.staged: deque[Entry] = deque()
-        self.room = -1 if self.is_closed else self._options.queue_bytes
         self.waiting: set[object] = set()
+        self.blocked: set[int] = set()
         self.is_awake = False
         self._held_bytes = 0
         # The records without a result, by handle and epoch.
         self._pending: dict[Ledger, dict[int, int]] = {}
         self._progress = Notifier()
         self._admission = asyncio.Lock()
+        # The callers that wait for a partition's share do so apart from the others, and in their order.
+        self._share_turns: defaultdict[int, asyncio.Lock] = defaultdict(asyncio.Lock)
+        self._share_waiters: Counter[int] = Counter()
         self._unrouted: deque[tuple[float, list[Entry]]] = deque()
         self._router = Router(self._transport, self._options)
         self._layout: Layout | None = None
@@ -83,6 +90,9 @@ class Pipeline:
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._timer: asyncio.Handle | None = None
         self._busy_at = 0.0
+        self._unrouted_bytes = 0
+        self.room = -1
+        self._measure()
 
     def wake(self) -> None:
         """Runs in a caller's thread."""
@@ -94,23 +104,41 @@ class Pipeline:
             raise
 
     async def admit(self, entry: Entry, token: object) -> None:
-        """Stages a record once it fits, or once the queue is empty."""
-        ledger = epoch_of(entry).ledger
+        """Stages a record once its partition is within its share, and the record fits or the queue is empty."""
+        key = entry[0]
         needed = size_of(entry) + OVERHEAD_BYTES
 
+        def fits() -> bool:
+            return not self._held_bytes or self._held_bytes + needed <= self._options.queue_bytes
+
         def may_proceed() -> bool:
-            self._collect()
-            is_fitting = not self._held_bytes or self._held_bytes + needed <= self._options.queue_bytes
-            return is_fitting or self.is_closed or ledger.is_closed
+            return self.blocked_partition(key) is not None or (fits() and self._has_share(self._partition_of(key)))
 
         async with self._admission:
-            self._schedule()
-            await self._progress.wait_until(may_proceed)
-            if self.is_closed or ledger.is_closed:
-                raise closed("producer")
-            self.staged.append(entry)
+            await self._wait_to_admit(entry, may_proceed)
+            index = self.blocked_partition(key)
+            if index is None:
+                self._stage(entry, token)
+                return
+        self._share_waiters[index] += 1
+        try:
             self.waiting.discard(token)
-            self._schedule()
+            async with self._share_turns[index]:
+                await self._wait_to_admit(entry, lambda: self._has_share(index))
+                self.waiting.add(token)
+                async with self._admission:
+                    await self._wait_to_admit(entry, fits)
+                    self._stage(entry, token)
+        finally:
+            self.waiting.discard(token)
+            self._share_waiters[index] -= 1
+            if not self._share_waiters[index]:
+                del self._share_waiters[index]
+
+    def blocked_partition(self, key: bytes | None) -> int | None:
+        """Returns the key's partition if that is blocked. Runs in any thread."""
+        index = self._partition_of(key)
+        return index if index in self.blocked else None
 
     async def flush(self, ledger: Ledger, caller: object, timeout: float) -> None:
         with ledger.flush() as last_epoch:
@@ -163,6 +191,53 @@ class Pipeline:
         futures.reject(list(map(future_of, entries)), error)
         self._release(entries, sum(map(size_of, entries)))
 
+    async def _wait_to_admit(self, entry: Entry, condition: Callable[[], bool]) -> None:
+        ledger = epoch_of(entry).ledger
+
+        def has_ended() -> bool:
+            self._collect()
+            return condition() or self.is_closed or ledger.is_closed
+
+        self._schedule()
+        await self._progress.wait_until(has_ended)
+        if self.is_closed or ledger.is_closed:
+            raise closed("producer")
+
+    def _stage(self, entry: Entry, token: object) -> None:
+        self.staged.append(entry)
+        self.waiting.discard(token)
+        self._schedule()
+
+    def _partition_of(self, key: bytes | None) -> int | None:
+        """Returns None if the router has a choice, or does not know the partitions yet."""
+        layout = self._layout
+        if self._options.partition is None and key is not None and layout:
+            return partition_of_key(key, layout.partition_count)
+        return self._options.partition
+
+    def _share_bytes(self) -> float:
+        """The bytes beyond which a partition takes no more records."""
+        if self._options.partition is not None or (self._layout and self._layout.partition_count == 1):
+            return math.inf
+        return _SHARE_RATIO * max(self._options.queue_bytes - self._held_bytes, 0)
+
+    def _has_share(self, index: int | None) -> bool:
+        """The unrouted records count too, because all of them may belong to this partition."""
+        held_bytes = self._busy[index].held_bytes if index in self._busy else 0
+        return held_bytes + self._unrouted_bytes <= self._share_bytes()
+
+    def _measure(self) -> None:
+        """Callers do not partition their records, so `room` lasts only until any partition could exceed its share."""
+        share_bytes = self._share_bytes()
+        held = {index: it.held_bytes for index, it in self._busy.items()}
+        self._unrouted_bytes = self._held_bytes - sum(held.values())
+        self.blocked = {index for index, size in held.items() if size > share_bytes}.union(self._share_waiters)
+        largest = max((size for index, size in held.items() if index not in self.blocked), default=0)
+        # Each byte that a partition gains also shrinks the free space, and with it the share.
+        share_room = (share_bytes - largest - self._unrouted_bytes) / (_SHARE_RATIO + 1)
+        if not self.is_closed:
+            self.room = int(min(self._options.queue_bytes - self._held_bytes, share_room))
+
     def _release(self, entries: list[Entry], size: int) -> None:
         self._held_bytes -= size + len(entries) * OVERHEAD_BYTES
         for epoch, count in _count_by_epoch(entries).items():
@@ -185,8 +260,7 @@ class Pipeline:
             for epoch, added in _count_by_epoch(entries).items():
                 pending = self._pending.setdefault(epoch.ledger, {})
                 pending[epoch.number] = pending.get(epoch.number, 0) + added
-        if not self.is_closed:
-            self.room = self._options.queue_bytes - self._held_bytes
+        self._measure()
         return count > 0
 
     def _schedule(self, delay: float = 0) -> None:
@@ -248,15 +322,17 @@ class Pipeline:
         return min([_SUPERVISE_INTERVAL, *(time - now for time in times if time > now)])
 
     def _route(self, layout: Layout) -> None:
-        failing = {index for index, it in self._busy.items() if it.last_error}
+        avoided = {index: it.held_bytes for index, it in self._busy.items() if it.last_error or index in self.blocked}
         while self._unrouted:
             created_at, entries = self._unrouted[0]
-            for index, routed in self._router.route(entries, layout, failing).items():
+            for index, routed in self._router.route(entries, layout, avoided).items():
                 if index not in self._partitions:
                     self._partitions[index] = Partition(index, self)
                 partition = self._busy[index] = self._partitions[index]
                 partition.add(routed, layout.batch_bytes_max, created_at)
             self._unrouted.popleft()
+            # A caller may wait to learn which partitions these records belong to.
+            self._progress.notify()
 
     def _assign_identities(self) -> None:
         for partition in self._busy.values():

@@ -3,7 +3,7 @@
 import random
 import struct
 from collections import defaultdict
-from collections.abc import Container
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -73,8 +73,12 @@ class Router:
         batch_bytes_max = min(options.batch_bytes, topic.message_bytes_max)
         return Layout(topic.topic_id, topic.revision, len(topic.partitions), keyless, batch_bytes_max, codec)
 
-    def route(self, entries: list[Entry], layout: Layout, failing: Container[int]) -> dict[int, list[Entry]]:
-        """Groups entries by partition. Those without a key share one, which changes with each call."""
+    def route(self, entries: list[Entry], layout: Layout, avoided: Mapping[int, int]) -> dict[int, list[Entry]]:
+        """Groups entries by partition. Those without a key share one, which changes with each call.
+
+        Args:
+            avoided: The bytes that each failing or full partition holds.
+        """
         if self._options.partition is not None:
             return {self._options.partition: entries}
         count = layout.partition_count
@@ -88,14 +92,16 @@ class Router:
             key = entry[0]
             index = cache.get(key)
             if index is None:
-                index = self._next_keyless(layout, failing) if key is None else (murmur2(key) & 0x7FFFFFFF) % count
+                index = self._next_keyless(layout, avoided) if key is None else partition_of_key(key, count)
                 if key is None or len(key) <= _CACHED_KEY_BYTES_MAX:
                     cache[key] = index
             routed[index].append(entry)
         return routed
 
-    def _next_keyless(self, layout: Layout, failing: Container[int]) -> int:
-        choices = [it for it in layout.keyless_partitions if it not in failing] or layout.keyless_partitions
+    def _next_keyless(self, layout: Layout, avoided: Mapping[int, int]) -> int:
+        choices = [it for it in layout.keyless_partitions if it not in avoided]
+        if not choices:
+            return min(layout.keyless_partitions, key=avoided.__getitem__)
         self._turn += 1
         return choices[self._turn % len(choices)]
 
@@ -140,6 +146,10 @@ class Router:
         if response.nearest_address:
             probe = ProduceRecordsRequest(topic=options.topic, cursor=response.cursor)
             self._transport.prefer(response.nearest_address, probe)
+
+
+def partition_of_key(key: bytes, partition_count: int) -> int:
+    return (murmur2(key) & 0x7FFFFFFF) % partition_count
 
 
 def murmur2(key: bytes) -> int:

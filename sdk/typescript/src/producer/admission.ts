@@ -1,0 +1,181 @@
+import { status } from "@grpc/grpc-js";
+import type { RecordContent } from "../batch/builder.js";
+import { HeadwaterError } from "../errors.js";
+import type { Accumulator } from "./accumulator.js";
+import { type Entry, queuedBytes } from "./batch.js";
+import type { Ticket } from "./ledger.js";
+import type { RecordQueue } from "./queue.js";
+
+/** During an outage, the calls of `enqueue` that wait may hold this much, or `queueBytes` if that is more. */
+const WAITING_BYTES_MIN = 32 << 20;
+
+type Key = RecordContent["key"];
+
+interface Waiter extends Entry {
+  bytes: number;
+  onQueued: () => void;
+  next: Waiter | undefined;
+}
+
+/** Waiters in the order of their calls. */
+class Line {
+  first: Waiter | undefined;
+  bytes = 0;
+  #last: Waiter | undefined;
+
+  push(waiter: Waiter): void {
+    waiter.next = undefined;
+    if (this.#last) this.#last.next = waiter;
+    else this.first = waiter;
+    this.#last = waiter;
+    this.bytes += waiter.bytes;
+  }
+
+  /** The line must not be empty. */
+  shift(): Waiter {
+    const waiter = this.first as Waiter;
+    this.first = waiter.next;
+    if (!waiter.next) this.#last = undefined;
+    this.bytes -= waiter.bytes;
+    return waiter;
+  }
+}
+
+/** Decides whether the queue takes a record, and holds those that wait. None overtakes another of its partition. */
+export class Admission {
+  /** The records that wait. */
+  count = 0;
+  readonly #bytesMax: number;
+  readonly #queue: RecordQueue;
+  readonly #accumulator: Accumulator;
+  readonly #forCapacity = new Line();
+  /** By partition. These wait apart, so that they do not hold back the records of other partitions. */
+  readonly #forShare = new Map<number, Line>();
+  #bytes = 0;
+
+  constructor(bytesMax: number, queue: RecordQueue, accumulator: Accumulator) {
+    this.#bytesMax = bytesMax;
+    this.#queue = queue;
+    this.#accumulator = accumulator;
+  }
+
+  /** The queue is full, or a record waits for its share. */
+  get isUnderPressure(): boolean {
+    return this.#isQueueFull() || this.count > 0;
+  }
+
+  mustWait(key: Key): boolean {
+    if (this.#isQueueFull()) return true;
+    if (!this.#mayLimitPartitions()) return false;
+    const partition = this.#accumulator.partitionOf(key);
+    return this.#isBlocked(partition) || !this.#accumulator.hasShare(partition);
+  }
+
+  /**
+   * Returns the error for a record that cannot wait. A burst for a healthy partition may fill the whole queue, because
+   * its share would fail records that fit `queueBytes`.
+   */
+  refusalWithoutWaiting(key: Key): HeadwaterError | undefined {
+    const remedy = "await enqueue for capacity";
+    if (this.#isQueueFull()) return this.#queueFull(remedy);
+    const partition = this.#mayLimitPartitions() ? this.#accumulator.partitionOf(key) : undefined;
+    if (partition === undefined) return undefined;
+    const isStalled = this.#accumulator.isStalled(partition) && !this.#accumulator.hasShare(partition);
+    return isStalled || this.#forShare.has(partition) ? this.#shareUsed(partition, remedy) : undefined;
+  }
+
+  /** Returns the error for a record that must wait, if too many wait for a broker or a partition that is down. */
+  refusalToWait(key: Key, isFailing: boolean): HeadwaterError | undefined {
+    const limit = Math.max(this.#bytesMax, WAITING_BYTES_MIN);
+    if (this.#bytes < limit) return undefined;
+    const remedy = "too many calls of enqueue wait for the broker; await each before the next";
+    // A failure that concerns all partitions invalidates the layout.
+    if (isFailing && (!this.#accumulator.isLayoutValid || this.#forCapacity.bytes >= limit)) {
+      return this.#queueFull(remedy);
+    }
+    const partition = this.#accumulator.partitionOf(key);
+    const isStalled = partition !== undefined && this.#accumulator.isStalled(partition);
+    return isStalled ? this.#shareUsed(partition, remedy) : undefined;
+  }
+
+  /** Resolves when `admit` has passed the record on, or when it has failed. */
+  wait(content: RecordContent, recordBytes: number, ticket: Ticket): Promise<void> {
+    return new Promise((onQueued) => {
+      const bytes = queuedBytes(recordBytes);
+      this.#forCapacity.push({ content, bytes, ticket, onQueued, next: undefined });
+      this.#bytes += bytes;
+      this.count++;
+      this.#setBlockedAside();
+    });
+  }
+
+  /** Passes on waiting records while there is capacity. */
+  admit(accept: (entry: Entry) => void): void {
+    const hasCapacity = (partition?: number) => this.#queue.freeBytes > 0 && this.#accumulator.hasShare(partition);
+    for (const [partition, line] of this.#forShare) {
+      while (line.first && hasCapacity(partition)) accept(this.#take(line));
+      if (!line.first) this.#forShare.delete(partition);
+    }
+    for (
+      let first;
+      (first = this.#setBlockedAside()) && hasCapacity(this.#accumulator.partitionOf(first.content.key));
+    ) {
+      accept(this.#take(this.#forCapacity));
+    }
+  }
+
+  failAll(cause: unknown): void {
+    for (const line of [...this.#forShare.values(), this.#forCapacity]) {
+      while (line.first) {
+        const { content, ticket } = this.#take(line);
+        this.#queue.refuse(ticket, content.key, cause);
+      }
+    }
+    this.#forShare.clear();
+  }
+
+  #isQueueFull(): boolean {
+    return this.#queue.freeBytes === 0 || this.#forCapacity.first !== undefined;
+  }
+
+  /** Saves hashing each key twice while the queue has much space. */
+  #mayLimitPartitions(): boolean {
+    return this.#forShare.size > 0 || this.#bytesMax - this.#queue.freeBytes > this.#accumulator.shareBytes;
+  }
+
+  #isBlocked(partition: number | undefined): partition is number {
+    return partition !== undefined && (this.#forShare.has(partition) || this.#accumulator.isFull(partition));
+  }
+
+  /** Moves the first waiters to the lines of their blocked partitions, and returns the next waiter. */
+  #setBlockedAside(): Waiter | undefined {
+    for (let first; (first = this.#forCapacity.first);) {
+      const partition = this.#accumulator.partitionOf(first.content.key);
+      if (!this.#isBlocked(partition)) return first;
+      const line = this.#forShare.get(partition) ?? new Line();
+      this.#forShare.set(partition, line);
+      line.push(this.#forCapacity.shift());
+    }
+    return undefined;
+  }
+
+  #take(line: Line): Entry {
+    const waiter = line.shift();
+    this.#bytes -= waiter.bytes;
+    this.count--;
+    waiter.onQueued();
+    return waiter;
+  }
+
+  #queueFull(remedy: string): HeadwaterError {
+    return fullError(`the queue has reached queueBytes (${this.#bytesMax}); ${remedy}`);
+  }
+
+  #shareUsed(partition: number, remedy: string): HeadwaterError {
+    return fullError(`partition ${partition} has used its share of queueBytes (${this.#bytesMax}); ${remedy}`);
+  }
+}
+
+function fullError(message: string): HeadwaterError {
+  return new HeadwaterError(message, { code: status.RESOURCE_EXHAUSTED, reason: "QUEUE_FULL" });
+}
