@@ -135,6 +135,21 @@ def test_the_children_of_a_parent_with_busy_streams_produce(broker, client, topi
     assert sum(it.value == b"child" for it in client.read(topic)) == 45 * 3
 
 
+@pytest.mark.parametrize("strategy", [None, "epoll1"])
+def test_a_started_program_inherits_only_the_applications_poll_strategy(broker, monkeypatch, strategy):
+    monkeypatch.delenv("GRPC_POLL_STRATEGY", raising=False)
+    if strategy:
+        monkeypatch.setenv("GRPC_POLL_STRATEGY", strategy)
+    program = """
+import headwater, os
+print(os.environ.get("GRPC_POLL_STRATEGY"))
+with headwater.Client() as client:
+    client.topics.list()
+    os.system("echo ${GRPC_POLL_STRATEGY-None}")
+"""
+    assert run_program(broker.endpoint, "", "-c", program)[0].split() == [str(strategy)] * 2
+
+
 def test_a_killed_member_is_replaced_within_15_seconds(broker, client, topic):
     fill(client, topic, 1)
     with python(broker.endpoint, topic, "member.py") as member:

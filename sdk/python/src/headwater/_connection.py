@@ -36,8 +36,12 @@ CHANNEL_OPTIONS = (
 )
 
 # With epoll, gRPC aborts in some children of a process that forks during a call, and an open stream is always in one.
-# gRPC reads the variable when the process creates its first channel.
-os.environ.setdefault("GRPC_POLL_STRATEGY", "poll")
+# gRPC reads most of its variables together, when the process first uses it. Making it read them here would ignore
+# those that the program sets after its imports. So the variable stays until the SDK's first channel, and `putenv` keeps
+# it out of `os.environ`.
+_POLL_STRATEGY = "GRPC_POLL_STRATEGY"
+if _POLL_STRATEGY not in os.environ:
+    os.putenv(_POLL_STRATEGY, "poll")
 
 
 class Connection:
@@ -51,6 +55,8 @@ class Connection:
             self.channel = grpc.secure_channel(target, config.tls.credentials(), CHANNEL_OPTIONS)
         else:
             self.channel = grpc.insecure_channel(target, CHANNEL_OPTIONS)
+        if _POLL_STRATEGY not in os.environ:
+            os.unsetenv(_POLL_STRATEGY)
 
     async def call(
         self, request: Message, response_type: type[Response], timeout: float, authorization: str | None
