@@ -1,15 +1,18 @@
-"""A member's unary calls."""
+"""A member's unary calls.
+
+A login may be allowed to read a topic, and denied `describe`. Lookups then use `Fetch`, which needs only `read`.
+"""
 
 import asyncio
 
 from headwater._consuming.partition import Key
-from headwater._errors import Error
+from headwater._errors import Error, from_entry
 from headwater._reader import raise_lookup_error
 from headwater._transport import Transport
-from headwater.v1.consumer_service_pb2 import ConsumeOpen
+from headwater.v1.consumer_service_pb2 import ConsumeOpen, FetchRequest, FetchResponse
 from headwater.v1.group_service_pb2 import FetchOffsetsRequest, FetchOffsetsResponse
 from headwater.v1.topic_service_pb2 import GetTopicRequest, GetTopicResponse, ListOffsetsRequest, ListOffsetsResponse
-from headwater.v1.types_pb2 import Position
+from headwater.v1.types_pb2 import BOUND_LATEST, Position
 
 _METADATA_DELAY = 0.5
 _FETCH_TIMEOUT = 1.0
@@ -17,25 +20,42 @@ _FETCH_TIMEOUT = 1.0
 
 async def resolve_topic(transport: Transport, topic: str) -> str:
     """Returns `namespace/name`. A missing topic is an error, because its name is probably misspelt."""
-    request = GetTopicRequest(name=transport.config.qualify(topic))
+    name = transport.config.qualify(topic)
     try:
-        return (await transport.call(request, GetTopicResponse)).topic.name
+        return await _get_full_name(transport, name)
     except Error as error:
         if error.reason != "TOPIC_NOT_FOUND":
             raise
     # Another broker may just have created it.
     await asyncio.sleep(_METADATA_DELAY)
-    return (await transport.call(request, GetTopicResponse)).topic.name
+    return await _get_full_name(transport, name)
+
+
+async def is_describe_denied(transport: Transport, topic: str) -> bool:
+    """Takes any other failure for no denial."""
+    try:
+        await transport.call(GetTopicRequest(name=topic), GetTopicResponse)
+    except Error as error:
+        return error.reason == "DENIED"
+    return False
 
 
 async def resolve_position(transport: Transport, opening: ConsumeOpen, key: Key, position: Position) -> int:
     request = ListOffsetsRequest(topic=key[0], isolation=opening.isolation)
     request.partitions.add(partition=key[1], position=position)
-    return (await transport.call(request, ListOffsetsResponse, validate=raise_lookup_error)).offsets[0].offset
+    try:
+        return (await transport.call(request, ListOffsetsResponse, validate=raise_lookup_error)).offsets[0].offset
+    except Error as error:
+        if error.reason != "DENIED":
+            raise
+    fetch = _fetch_request(key, position)
+    fetch.isolation = opening.isolation
+    (data,) = (await transport.call(fetch, FetchResponse, validate=_raise_read_error)).partitions
+    return data.records[0].offset if data.records else data.next_offset
 
 
 async def fetch_committed(transport: Transport, opening: ConsumeOpen, keys: list[Key]) -> dict[Key, int]:
-    """Returns nothing if the broker cannot tell in time."""
+    """Returns nothing if the broker cannot tell in time, or if the login is denied `describe`."""
     request = FetchOffsetsRequest(namespace=opening.namespace, group=opening.group)
     for topic, index in keys:
         request.partitions.add(topic=topic, partitions=[index])
@@ -47,3 +67,29 @@ async def fetch_committed(transport: Transport, opening: ConsumeOpen, keys: list
         return {(it.topic, it.partition): it.offset for it in offsets}
     finally:
         fetching.cancel()
+
+
+async def _get_full_name(transport: Transport, name: str) -> str:
+    try:
+        return (await transport.call(GetTopicRequest(name=name), GetTopicResponse)).topic.name
+    except Error as error:
+        if error.reason != "DENIED":
+            raise
+    (data,) = (await transport.call(_fetch_request((name, 0), Position(bound=BOUND_LATEST)), FetchResponse)).partitions
+    # Other errors concern only that partition.
+    if data.error.reason in ("TOPIC_NOT_FOUND", "DENIED"):
+        raise from_entry(data.error)
+    return data.topic
+
+
+def _fetch_request(key: Key, position: Position) -> FetchRequest:
+    """Asks for at most one record, without waiting."""
+    request = FetchRequest(max_bytes=1)
+    request.partitions.add(topic=key[0], partition=key[1], position=position)
+    return request
+
+
+def _raise_read_error(response: FetchResponse) -> None:
+    (data,) = response.partitions
+    if data.HasField("error"):
+        raise from_entry(data.error)

@@ -9,7 +9,7 @@ from typing import Protocol
 from grpc import StatusCode
 
 from headwater._connection import Stream
-from headwater._consuming.lookups import resolve_topic
+from headwater._consuming.lookups import is_describe_denied, resolve_topic
 from headwater._consuming.partition import Key, Partition, describe, moved
 from headwater._errors import Error, from_entry
 from headwater._loop import Notifier
@@ -59,6 +59,7 @@ class Session:
         self._listener = listener
         self._task: asyncio.Task[None] | None = None
         self._stream: Stream[pb.ConsumeResponse] | None = None
+        self._check: asyncio.Task[None] | None = None
         # The application still holds these, so the latest epoch cannot be acknowledged.
         self._revoked: set[Partition] = set()
         self._epoch = 0
@@ -166,6 +167,8 @@ class Session:
         except Exception as error:
             self.failure = error
         finally:
+            if self._check:
+                self._check.cancel()
             self.notify()
 
     async def _serve_stream(self) -> None:
@@ -272,6 +275,20 @@ class Session:
         self._heartbeat()
         if self.paused:
             self._send_paused()
+        if self._check:
+            self._check.cancel()
+        unassigned = self.names.keys() - {topic for topic, _ in listed}
+        self._check = asyncio.create_task(self._check_unassigned(unassigned))
+
+    async def _check_unassigned(self, topics: set[str]) -> None:
+        """Brokers before 0.3.0 omit the partitions that the login may not describe, and give no reason."""
+        for topic in topics:
+            if await is_describe_denied(self._transport, topic):
+                message = (
+                    f"the member has no partition of {topic}; "
+                    "a login that is denied describe gets one only from a broker of version 0.3.0 or later"
+                )
+                self.warn(Error(StatusCode.PERMISSION_DENIED, "DENIED", message))
 
     def _on_data(self, data: pb.PartitionData, charged_bytes: int) -> None:
         partition = self.assigned.get((data.topic, data.partition))
