@@ -11,7 +11,7 @@ import type { Tracing } from "./tracing.js";
 const WARNING_INTERVAL_MS = 5000;
 const PROBE_INTERVAL_MS = 10_000;
 
-interface CallOptions<Response> {
+export interface CallOptions<Response> {
   signal?: AbortSignal;
   /** The time for which the request lets the broker wait. */
   waitMs?: number;

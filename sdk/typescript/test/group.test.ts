@@ -7,6 +7,7 @@ import {
   type ConsumeRequest,
   ConsumeResponse,
   ConsumerServiceService,
+  FetchResponse,
 } from "../src/gen/headwater/v1/consumer_service.js";
 import { FetchOffsetsResponse, GroupServiceService } from "../src/gen/headwater/v1/group_service.js";
 import { ListOffsetsResponse, TopicServiceService } from "../src/gen/headwater/v1/topic_service.js";
@@ -20,6 +21,7 @@ async function start(t: TestContext, options: GroupOptions = {}, group = "billin
   broker.answer(ClusterServiceService.getMetadata, GetMetadataResponse, () => ({}));
   broker.answer(GroupServiceService.fetchOffsets, FetchOffsetsResponse, () => ({}));
   const probe = broker.serve(TopicServiceService.listOffsets, ListOffsetsResponse);
+  const fetch = broker.serve(ConsumerServiceService.fetch, FetchResponse);
   const nextStream = broker.serveStream(ConsumerServiceService.consume, ConsumeResponse);
   const warnings: string[] = [];
   const client = broker.client({ namespace: "shop", logger: { warn: (message) => warnings.push(message) } });
@@ -43,7 +45,7 @@ async function start(t: TestContext, options: GroupOptions = {}, group = "billin
     const close = () => Promise.all([consumer.close(), receive("leave").then(() => stream.end())]);
     return { stream, open, receive, deliver, close };
   };
-  return { consumer, nextStream, assign, probe, warnings };
+  return { consumer, nextStream, assign, probe, fetch, warnings };
 }
 
 async function offsets(batch: Promise<ConsumerRecord[]>): Promise<string> {
@@ -125,6 +127,20 @@ test("a partition that fails while it is read continues at its position", async 
   const { stream, receive, deliver, close } = await assign({ nextOffset: 5n });
   stream.write({ data: { topic, nextOffset: 5n, error: { code: status.UNAVAILABLE, reason: "NOT_LEADER" } } });
   (await probe()).respond({ offsets: [{}] });
+  assert.equal((await receive("seek")).position?.offset, 5n);
+  stream.write({ sought: { topic, nextOffset: 5n } });
+  deliver(0, 5n);
+  assert.equal(await offsets(batch), "0@5");
+  await close();
+});
+
+test("a login that is denied describe probes a failed partition with Fetch", async (t) => {
+  const { consumer, assign, probe, fetch } = await start(t);
+  const batch = consumer.poll(60_000);
+  const { stream, receive, deliver, close } = await assign({ nextOffset: 5n });
+  stream.write({ data: { topic, nextOffset: 5n, error: { code: status.UNAVAILABLE, reason: "NOT_LEADER" } } });
+  (await probe()).fail(status.PERMISSION_DENIED, { reason: "DENIED" });
+  (await fetch()).respond({ partitions: [{}] });
   assert.equal((await receive("seek")).position?.offset, 5n);
   stream.write({ sought: { topic, nextOffset: 5n } });
   deliver(0, 5n);

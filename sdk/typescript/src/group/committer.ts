@@ -29,6 +29,24 @@ export class Committer {
     if (!this.#isRunning) void this.#run();
   }
 
+  /**
+   * Makes one attempt, and logs its failure. The member must have joined.
+   * Resolves with false if the stream has ended, or the signal was aborted, before the response.
+   */
+  async commitOnce(signal: AbortSignal): Promise<boolean> {
+    let isAnswered: boolean | undefined;
+    const attempt = this.#attempt([...this.#member.partitions.values()]).catch((error: unknown) => {
+      this.#warn(error);
+      return true;
+    });
+    void attempt.then((result) => {
+      isAnswered = result;
+      this.#member.notify();
+    });
+    while (isAnswered === undefined && !signal.aborted) await this.#member.changed();
+    return isAnswered ?? false;
+  }
+
   /** Resolves once the broker has stored the processed offsets. A member that was removed joins again first. */
   async commit(partitions: readonly Partition[]): Promise<void> {
     const member = this.#member;
@@ -86,10 +104,14 @@ export class Committer {
         await this.#pause();
       }
     } catch (error) {
-      this.#connection.warn("commit", `group ${this.#group}: a commit failed: ${messageOf(error)}`);
+      this.#warn(error);
       await this.#pause();
     }
     this.#isRunning = false;
+  }
+
+  #warn(error: unknown): void {
+    this.#connection.warn("commit", `group ${this.#group}: a commit failed: ${messageOf(error)}`);
   }
 
   async #pause(): Promise<void> {

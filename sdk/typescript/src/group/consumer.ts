@@ -209,10 +209,17 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
 
   async *#batches(): AsyncGenerator<ConsumerRecord[], void> {
     if (this.#closing) throw closed("consumer");
-    if (this.#feed.autoCommit && isCalledByStream()) this.#onReadAhead();
+    const isReadAhead = this.#feed.autoCommit && isCalledByStream();
+    // Automatic commits would skip the records that the stream has buffered, so only an explicit option keeps them.
+    if (isReadAhead) this.#feed.autoCommit = this.#options.autoCommit ?? false;
+    if (isReadAhead) this.#warnOfReadAhead();
     let hasFailed = false;
     try {
-      for (let batch; (batch = await this.#nextBatch(Infinity)).length > 0;) yield batch;
+      for (let batch; (batch = await this.#nextBatch(Infinity)).length > 0;) {
+        // Nothing else shows that the group makes no progress, so the warning repeats while records arrive.
+        if (isReadAhead && !this.#feed.autoCommit) this.#warnOfReadAhead();
+        yield batch;
+      }
     } catch (error) {
       hasFailed = true;
       throw error;
@@ -221,13 +228,16 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     }
   }
 
-  /** Automatic commits would skip the records that the stream has buffered, so only an explicit option keeps them. */
-  #onReadAhead(): void {
-    this.#feed.autoCommit = this.#options.autoCommit ?? false;
-    const effect = this.#feed.autoCommit ? "can commit unprocessed records" : "commits nothing";
-    this.#connection.log(
-      `group ${this.#settings.open.group} ${effect}, because a stream reads ahead of its sink; ` +
-        "use consumer.pipeTo(sink), or set autoCommit to false and call consumer.commit(record) in the sink",
+  #warnOfReadAhead(): void {
+    const { autoCommit } = this.#feed;
+    const effect = autoCommit
+      ? "can commit unprocessed records"
+      : "commits nothing and repeats its records at each start";
+    const problem = `group ${this.#settings.open.group} ${effect}, because a stream reads ahead of its sink`;
+    this.#connection.warn(
+      problem,
+      `${problem}; use consumer.pipeTo(sink), or set autoCommit to false and call consumer.commit(record) in the sink` +
+        (autoCommit ? "" : ", or set autoCommit to true if a failure may skip the buffered records"),
     );
   }
 

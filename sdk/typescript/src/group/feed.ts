@@ -52,12 +52,16 @@ export class Feed {
   finishBatch(): void {
     this.#pace.onFinished(this.#member.session.tickCount);
     this.#member.session.checkExpiry(performance.now());
-    this.#commitDelivered();
+    if (this.autoCommit) this.markDelivered();
   }
 
-  /** Returns an empty batch after the timeout, or once the consumer is stopped. */
+  /**
+   * Waits for the automatic commit of the previous batch, so that the application may end the process at any time.
+   * Returns an empty batch after the timeout, or once the consumer is stopped.
+   */
   async nextBatch(timeoutMs: number): Promise<ConsumerRecord[]> {
-    const batch = (await this.#next(() => this.#takeBatch(), timeoutMs)) ?? [];
+    if (!this.autoCommit) this.#committer.commitSoon();
+    const batch = (await this.#next(() => this.#takeBatch(), timeoutMs, this.autoCommit)) ?? [];
     if (batch.length > 0) this.#pace.onDelivered(batch.length, this.#member.session.tickCount);
     return batch;
   }
@@ -75,7 +79,8 @@ export class Feed {
   /** Starts the next partition's turn. Returns nothing once the consumer is stopped. */
   nextRecord(): Promise<ConsumerRecord | undefined> {
     this.finishBatch();
-    return this.#next(() => this.#startTurn(), Infinity);
+    this.#committer.commitSoon();
+    return this.#next(() => this.#startTurn(), Infinity, false);
   }
 
   finishRecord(): void {
@@ -96,7 +101,7 @@ export class Feed {
     this.#committer.commitSoon();
   }
 
-  async #next<T>(take: () => T | undefined, timeoutMs: number): Promise<T | undefined> {
+  async #next<T>(take: () => T | undefined, timeoutMs: number, commitsFirst: boolean): Promise<T | undefined> {
     const member = this.#member;
     const endsAt = performance.now() + timeoutMs;
     member.busySince = undefined;
@@ -104,12 +109,16 @@ export class Feed {
       if (!this.#hasCheckedTopics) await member.checkTopics(this.#stop);
       this.#hasCheckedTopics = true;
       if (performance.now() - this.#yieldedAt > TURN_MS) await this.#yield();
-      for (let hasWaited = false; !this.#isStopped;) {
+      for (let hasWaited = false, isCommitDue = commitsFirst; !this.#isStopped;) {
         member.join();
         const { session } = member;
         if (session.isJoined && member.hasChanged) {
           await this.#rebalancer.apply(this.#stop);
           this.#committer.commitSoon();
+          continue;
+        }
+        if (session.isJoined && isCommitDue) {
+          isCommitDue = !(await this.#committer.commitOnce(this.#stop));
           continue;
         }
         const taken = session.isJoined ? take() : undefined;

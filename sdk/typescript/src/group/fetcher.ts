@@ -3,9 +3,9 @@ import { verifyBatches } from "../batch/reader.js";
 import type { Connection } from "../connection.js";
 import { fromEntry, HeadwaterError, messageOf } from "../errors.js";
 import { type ConsumeSought, Encoding, type PartitionData } from "../gen/headwater/v1/consumer_service.js";
-import { ListOffsetsRequest, TopicServiceService } from "../gen/headwater/v1/topic_service.js";
 import { Bound, type Position } from "../gen/headwater/v1/types.js";
 import type { ConsumerRecord } from "../records.js";
+import { listOffsets } from "./lookups.js";
 import type { GroupSettings } from "./options.js";
 import { type Partition, UNKNOWN_OFFSET } from "./partition.js";
 import type { Session } from "./session.js";
@@ -137,8 +137,8 @@ export class Fetcher {
   /** Resolves a position to an offset. */
   async lookUp({ topic, partition }: Partition, position: Position, signal: AbortSignal): Promise<bigint> {
     const { isolation } = this.#settings.open;
-    const request = ListOffsetsRequest.create({ topic, partitions: [{ partition, position }], isolation });
-    const { offsets } = await this.#connection.call(TopicServiceService.listOffsets, request, {
+    const query = { topic, partitions: [{ partition, position }], isolation };
+    const { offsets } = await listOffsets(this.#connection, query, {
       signal,
       validate(response) {
         for (const { error } of response.offsets) if (error) throw fromEntry(error);
@@ -170,10 +170,9 @@ export class Fetcher {
     for (const topic of new Set(stopped.map((it) => it.topic))) {
       const probed = stopped.filter((it) => it.topic === topic);
       const partitions = probed.map(({ partition }) => ({ partition, position: { bound: Bound.EARLIEST } }));
-      const request = ListOffsetsRequest.create({ topic, partitions });
-      const response = await this.#connection
-        .call(TopicServiceService.listOffsets, request, { retries: false })
-        .catch((error: unknown) => this.#connection.warn("probe", `${topic} is unavailable: ${messageOf(error)}`));
+      const response = await listOffsets(this.#connection, { topic, partitions }, { retries: false }).catch(
+        (error: unknown) => this.#connection.warn("probe", `${topic} is unavailable: ${messageOf(error)}`),
+      );
       const recovered = probed.filter((it, index) => it.needs && response && !response.offsets[index]?.error);
       if (recovered.some((it) => it.needs === "stream")) {
         this.#session.reopen();

@@ -1,21 +1,16 @@
-import { setTimeout as sleep } from "node:timers/promises";
 import type { Connection } from "../connection.js";
-import { hasReason, INT32_MAX } from "../errors.js";
-import { ClusterServiceService } from "../gen/headwater/v1/cluster_service.js";
+import { INT32_MAX } from "../errors.js";
 import type {
   AssignedPartition,
   ConsumeAssignment,
   ConsumeOpen,
   ConsumeResponse,
 } from "../gen/headwater/v1/consumer_service.js";
-import { TopicServiceService } from "../gen/headwater/v1/topic_service.js";
 import { Fetcher } from "./fetcher.js";
+import { checkTopics, isDescribeDenied } from "./lookups.js";
 import type { GroupSettings } from "./options.js";
 import { Partition, UNKNOWN_OFFSET } from "./partition.js";
 import { Session } from "./session.js";
-
-/** A broker can learn of a new topic a moment after the one that has created it. */
-const TOPIC_LOOKUP_DELAYS_MS = [50, 150, 400];
 
 /** A member's partitions, as the broker assigns them. It runs in the background, and never calls the application. */
 export class Member {
@@ -52,22 +47,8 @@ export class Member {
     this.fetcher = new Fetcher(connection, settings, this.session, this.partitions);
   }
 
-  /** Rejects if a topic is missing, because its name is probably misspelt. */
-  async checkTopics(signal: AbortSignal): Promise<void> {
-    const request = { topics: this.#settings.open.topics, rack: "" };
-    if (request.topics.length === 0) return;
-    const { metadata } = await this.#connection.call(ClusterServiceService.getMetadata, request, { signal });
-    for (const name of metadata?.missingTopics ?? []) {
-      for (const delayMs of [...TOPIC_LOOKUP_DELAYS_MS, undefined]) {
-        try {
-          await this.#connection.call(TopicServiceService.getTopic, { name }, { signal });
-          break;
-        } catch (error) {
-          if (delayMs === undefined || !hasReason(error, "TOPIC_NOT_FOUND")) throw error;
-          await sleep(delayMs, undefined, { signal });
-        }
-      }
-    }
+  checkTopics(signal: AbortSignal): Promise<void> {
+    return checkTopics(this.#connection, this.#settings.open.topics, signal);
   }
 
   /** Joins the group if the member is not in it. Throws, once, the error that has stopped the session. */
@@ -150,6 +131,19 @@ export class Member {
     this.#assignedEpoch = epoch;
     this.hasChanged = true;
     this.#acknowledge();
+    void this.#checkUnassigned(partitions);
+  }
+
+  /** Brokers before 0.3.0 omit the partitions that the login may not describe, and give no reason. */
+  async #checkUnassigned(partitions: AssignedPartition[]): Promise<void> {
+    const isAssigned = (name: string) => partitions.some(({ topic }) => topic === name || topic.endsWith(`/${name}`));
+    const topics = this.#settings.open.topics.filter((name) => !isAssigned(name));
+    if (topics.length === 0 || !(await isDescribeDenied(this.#connection, topics))) return;
+    this.#warn(
+      "unassigned",
+      `the member has no partition of ${topics.join(", ")}; ` +
+        "a login that is denied describe gets one only from a broker of version 0.3.0 or later (DENIED)",
+    );
   }
 
   #assign(entry: AssignedPartition): Partition {

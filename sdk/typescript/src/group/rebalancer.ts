@@ -1,5 +1,5 @@
 import type { Connection } from "../connection.js";
-import { messageOf } from "../errors.js";
+import { hasReason, messageOf } from "../errors.js";
 import { GroupServiceService } from "../gen/headwater/v1/group_service.js";
 import type { Committer } from "./committer.js";
 import type { Member } from "./member.js";
@@ -119,7 +119,9 @@ export class Rebalancer {
         if (partition.position > 0n) partition.committed = stored.offset;
       }
     } catch (error) {
-      if (!signal.aborted) this.#warn(`cannot check that the committed offsets are in the log: ${messageOf(error)}`);
+      // A login that is denied `describe` can never read the offsets.
+      if (signal.aborted || hasReason(error, "DENIED")) return;
+      this.#warn(`cannot check that the committed offsets are in the log: ${messageOf(error)}`);
     }
   }
 

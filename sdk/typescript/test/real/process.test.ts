@@ -29,6 +29,19 @@ test("process.exit with unsent records prints a warning", async (t) => {
   assert.equal(status, 0);
 });
 
+for (const [name, reading] of [
+  ["polls", "for (let n = 0; n < 5; n++) await consumer.poll(60000);"],
+  ["a loop", "for await (const [{ offset }] of consumer) if (offset === 8n) process.exit();"],
+]) {
+  test(`process.exit after ${name} leaves only the last batch uncommitted`, async (t) => {
+    const { topic, fill, committed } = await start(t);
+    await fill(20);
+    const source = `const consumer = client.group("${topic}", "${topic}", { maxRecords: 2 }); ${reading} process.exit();`;
+    assert.deepEqual(await startScript(t, source).ended, { stdout: "", stderr: "", status: 0 });
+    assert.deepEqual(await committed(), [8]);
+  });
+}
+
 test("ignored promises of failed records are logged, and do not end the process", async (t) => {
   const source = `const producer = client.producer("missing");
     producer.send("tea"); producer.send(undefined); producer.sendJson(NaN); producer.enqueue("tea"); producer.enqueue(1);`;

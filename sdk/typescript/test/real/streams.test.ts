@@ -91,6 +91,24 @@ for (const [name, pipe] of [
   });
 }
 
+test("the warning of a stream that commits nothing repeats while records arrive", async (t) => {
+  const { client, topic, fill, warnings } = await start(t);
+  Readable.from(client.group(topic, topic)).resume();
+  await until("the warning is repeated", () => fill(1).then(() => warnings.length > 1));
+  assert.match(String(warnings[1]), /commits nothing.*set autoCommit to true/);
+});
+
+test("with an explicit autoCommit, a stream commits what it has read, and warns of that", async (t) => {
+  const { client, topic, fill, committed, warnings } = await start(t);
+  await fill(5);
+  Readable.from(client.group(topic, topic, { autoCommit: true })).resume();
+  await until(
+    "the records are committed",
+    async () => warnings.length > 0 && (await committed().catch(() => []))[0] === 5,
+  );
+  assert.match(warnings.join(), /can commit unprocessed records/);
+});
+
 test("a loop that starts in a stream's listener commits as usual", async (t) => {
   const { client, topic, fill, committed, warnings } = await start(t);
   await fill(5);
