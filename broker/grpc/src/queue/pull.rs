@@ -14,6 +14,7 @@ use headwater_broker_service::runtime::net::CloseHandle;
 use headwater_core::group::queue::Holder;
 use headwater_core::names::GroupKey;
 use headwater_proto::v1;
+use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response};
 use uuid::Uuid;
 
@@ -43,6 +44,7 @@ pub(super) async fn respond(
         session: 0,
         bytes_max: non_negative_or("max_bytes", request.max_bytes, RESPONSE_BYTES_DEFAULT)?,
         wait: deadline.map_or(wait, |it| wait.min(it)),
+        interrupt: CancellationToken::new(),
         reader,
     };
     let held = HeldMemory::default();
@@ -60,6 +62,8 @@ pub(super) struct Worker {
     pub(super) session: u64,
     pub(super) bytes_max: usize,
     pub(super) wait: Duration,
+    /// See [`QueueFetch::interrupt`].
+    pub(super) interrupt: CancellationToken,
     pub(super) reader: CloseHandle,
 }
 
@@ -96,6 +100,7 @@ impl Worker {
             completes_batch: false,
             bytes_max: self.bytes_max,
             wait: self.wait,
+            interrupt: self.interrupt.clone(),
             reader: self.reader.clone(),
         };
         broker.check_session(principal)?;

@@ -25,6 +25,7 @@ use headwater_proto::v1;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 use tokio_stream::wrappers::ReceiverStream;
+use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use super::convert::queue_key;
@@ -104,10 +105,10 @@ async fn open(
             principal,
             session: 0,
             wait: POLL_WAIT_DEFAULT,
+            interrupt: CancellationToken::new(),
             reader,
         },
         credit: watch::Sender::new(0),
-        is_drained: watch::Sender::new(false),
         events,
     };
     stream.apply(&first)?;
@@ -120,11 +121,10 @@ async fn open(
 }
 
 struct WorkerStream {
+    /// Its `interrupt` is cancelled once it has asked to drain, which permanently withdraws its
+    /// credit for further deliveries.
     worker: Worker,
     credit: watch::Sender<usize>,
-    /// Whether the worker has asked to drain, which permanently withdraws its credit for further
-    /// deliveries.
-    is_drained: watch::Sender<bool>,
     events: mpsc::Sender<Event>,
 }
 
@@ -177,19 +177,14 @@ impl WorkerStream {
         }
         self.credit.send_replace(credit);
         if request.drain {
-            self.is_drained.send_replace(true);
+            self.worker.interrupt.cancel();
         }
         Ok(())
     }
 
     async fn deliver_until_drained(&self) -> Result<Infallible, BrokerError> {
-        let mut is_drained = self.is_drained.subscribe();
-        loop {
-            tokio::select! {
-                biased;
-                _ = is_drained.wait_for(|it| *it) => break,
-                delivered = self.deliver() => delivered?,
-            }
+        while !self.worker.interrupt.is_cancelled() {
+            self.deliver().await?;
         }
         let lock_duration_ms = self
             .worker
@@ -200,12 +195,22 @@ impl WorkerStream {
         future::pending().await
     }
 
-    /// Waits until the worker has credit and the connection has taken the previous message, and
-    /// then fetches the next deliveries. Cancel safe.
+    /// Fetches once the worker has credit, and the connection has taken the previous message.
+    ///
+    /// A drain must not drop a running fetch, which may have locked records for this session. After
+    /// `drained`, the worker may crash or end the stream, and that would fail their deliveries. So
+    /// the fetch is interrupted, and its records are sent first.
     async fn deliver(&self) -> Result<(), BrokerError> {
-        drop(self.credit.subscribe().wait_for(|it| *it > 0).await);
-        let Ok(slot) = self.events.reserve().await else {
-            return future::pending().await;
+        let interrupt = &self.worker.interrupt;
+        let ready = async {
+            drop(self.credit.subscribe().wait_for(|it| *it > 0).await);
+            match self.events.reserve().await {
+                Ok(slot) => slot,
+                Err(_) => future::pending().await,
+            }
+        };
+        let Some(slot) = interrupt.run_until_cancelled(ready).await else {
+            return Ok(());
         };
         let records_max = RECEIVE_DELIVERIES_PER_MESSAGE_MAX.min(*self.credit.borrow());
         let started = Instant::now();
@@ -216,7 +221,8 @@ impl WorkerStream {
             slot.send(Event::Deliveries(Box::new(pulled)));
         }
         if count == 0 {
-            sleep_until(started + FAILOVER_RETRY_INTERVAL).await;
+            let pause = sleep_until(started + FAILOVER_RETRY_INTERVAL);
+            interrupt.run_until_cancelled(pause).await;
         }
         Ok(())
     }

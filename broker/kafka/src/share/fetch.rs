@@ -163,6 +163,7 @@ async fn acquire(caller: &Caller, session: &ShareSession, request: &ShareFetchRe
         completes_batch: request.share_acquire_mode == BATCH_OPTIMIZED,
         bytes_max: request.max_bytes as usize,
         wait: wait(request),
+        interrupt: Default::default(),
         reader: caller.close_handle.clone(),
     };
     let retry_at = Instant::now() + wait(request).min(FAILURE_DELAY_MAX);

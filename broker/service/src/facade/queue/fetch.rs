@@ -43,7 +43,8 @@ pub(in crate::facade) struct Dispatchers(Mutex<BTreeMap<GroupKey, UnboundedSende
 
 impl Broker {
     /// Locks and returns available records, or waits for some. Dropping the future makes the records
-    /// that it has locked available again.
+    /// that it has locked available again, but in the background. If their session closes first,
+    /// their deliveries count as failed. [`QueueFetch::interrupt`] leaves no such locks.
     #[boxed]
     pub async fn fetch_queue(
         self: &Arc<Self>,
@@ -116,13 +117,15 @@ impl Broker {
         topics.try_for_each(|it| self.authorize(principal, Action::Read, Resource::Topic(&it.name)))
     }
 
-    /// Returns `None` if the principal's quota allows no fetch within the wait.
+    /// Returns `None` if the principal's quota allows no fetch before the wait ends.
     async fn dispatch_fetch(
         self: &Arc<Self>,
         principal: &Principal,
         mut request: QueueFetch,
     ) -> Result<Option<QueueFetched>, BrokerError> {
         let deadline = Instant::now() + request.wait;
+        let group = request.group.clone();
+        let interrupt = request.interrupt.clone();
         let kind = QuotaKind::ConsumeBytes;
         request.bytes_max = request.bytes_max.min(self.limits().fetch_bytes_max);
         while let Some(rate) = self.quota(principal, kind) {
@@ -133,13 +136,21 @@ impl Broker {
             if debt.is_zero() {
                 break;
             }
-            if now >= deadline {
+            if now >= deadline || interrupt.is_cancelled() {
                 return Ok(None);
             }
-            sleep_until(deadline.min(now + debt.min(THROTTLE_STEP))).await;
+            let retry_at = deadline.min(now + debt.min(THROTTLE_STEP));
+            interrupt.run_until_cancelled(sleep_until(retry_at)).await;
         }
-        let (fetch, response) = PendingFetch::new(self, principal, request, deadline);
+        let (fetch, mut response) = PendingFetch::new(self, principal, request, deadline);
         self.submit_fetch(fetch);
+        let response = async {
+            if let Some(response) = interrupt.run_until_cancelled(&mut response).await {
+                return response;
+            }
+            self.notify_dispatcher(&group, Message::Interrupted);
+            response.await
+        };
         let Ok(Ok(acquired)) = timeout_at(deadline + FORWARD_TIMEOUT, response).await else {
             return Err(Rejection::NotCoordinator.into());
         };

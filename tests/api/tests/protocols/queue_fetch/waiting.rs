@@ -15,6 +15,7 @@ use super::*;
 direct_and_forwarded!(
     each_record_wakes_one_idle_worker,
     a_cancelled_fetch_returns_its_records,
+    an_interrupted_fetch_stops_waiting,
     a_waiting_fetch_sees_a_new_partition,
     a_full_queue_resumes_after_an_acknowledgement,
 );
@@ -139,13 +140,10 @@ async fn workers_on_two_brokers_get_each_record_once() {
     harness.await_backlog("q", 0).await;
 }
 
-async fn a_cancelled_fetch_returns_its_records(mut harness: Harness) {
-    harness.create_q(1).await;
-    harness.produce("t", 0, &["x"; 3]).await;
-    let broker = harness.broker.facade();
-    let principal = Principal::local();
-    let request = QueueFetch {
-        group: broker.group_key("", "q").unwrap(),
+/// Returns a fetch of one batch from `q`, which waits for 30 seconds.
+fn batch_fetch(harness: &Harness) -> QueueFetch {
+    QueueFetch {
+        group: harness.broker.facade().group_key("", "q").unwrap(),
         holder: Holder {
             owner: MemberId::new("worker").unwrap(),
             session: 0,
@@ -156,9 +154,31 @@ async fn a_cancelled_fetch_returns_its_records(mut harness: Harness) {
         completes_batch: true,
         bytes_max: 1 << 20,
         wait: Duration::from_secs(30),
+        interrupt: Default::default(),
         reader: Default::default(),
-    };
+    }
+}
+
+async fn an_interrupted_fetch_stops_waiting(mut harness: Harness) {
+    harness.create_q(1).await;
+    let broker = harness.broker.facade();
+    let principal = Principal::local();
+    let request = batch_fetch(&harness);
+    let interrupt = request.interrupt.clone();
+    let timeout = request.wait / 2;
     let mut fetch = Box::pin(broker.fetch_queue(&principal, request));
+    assert!(futures::poll!(&mut fetch).is_pending());
+    interrupt.cancel();
+    let fetched = tokio::time::timeout(timeout, fetch).await.unwrap();
+    assert!(fetched.unwrap().partitions.is_empty());
+}
+
+async fn a_cancelled_fetch_returns_its_records(mut harness: Harness) {
+    harness.create_q(1).await;
+    harness.produce("t", 0, &["x"; 3]).await;
+    let broker = harness.broker.facade();
+    let principal = Principal::local();
+    let mut fetch = Box::pin(broker.fetch_queue(&principal, batch_fetch(&harness)));
     assert!(futures::poll!(&mut fetch).is_pending());
     WAIT.until("the batch is locked", async || {
         observe(harness.queue("q").await, |it| it.partitions[0].locked == 3)

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use headwater_api_tests::connect::call;
+use headwater_broker::runtime::auth::Principal;
 use serde_json::json;
 use tonic::Streaming;
 
@@ -11,6 +12,7 @@ use super::*;
 direct_and_forwarded!(
     a_stream_delivers_its_credit_and_releases_its_locks_at_its_end,
     a_record_that_has_used_half_its_deliveries_is_to_run_alone,
+    a_drained_stream_has_locked_only_the_records_that_it_delivered,
 );
 
 /// Returns a stream that the broker has confirmed.
@@ -52,6 +54,44 @@ async fn a_record_that_has_used_half_its_deliveries_is_to_run_alone(mut harness:
         assert_eq!(response.run_alone, run_alone, "{response:?}");
         let release = v1::DeliveryOutcome::Release;
         let failures = harness.acknowledge("jobs", &response.deliveries, release);
+        assert_eq!(failures.await, [""; 0]);
+    }
+}
+
+/// A worker starts a job that must run alone once its stream is drained. If that job crashes it,
+/// every record that the stream has locked fails.
+async fn a_drained_stream_has_locked_only_the_records_that_it_delivered(mut harness: Harness) {
+    let settings = message!(QueueSettings {
+        backoff_ms: 0,
+        delivery_limit: 2
+    });
+    harness.create_jobs(&["a"; 32], settings).await;
+    let failed = harness.pull("jobs", 32).await;
+    let failures = harness.acknowledge("jobs", &failed, v1::DeliveryOutcome::Release);
+    assert_eq!(failures.await, [""; 0]);
+    let broker = harness.broker.facade();
+    let key = broker.group_key("", "jobs").unwrap();
+    let mut redeliveries = 0;
+    // The records now come one at a time, so a drain usually interrupts the fetch of another.
+    for _ in 0..20 {
+        let (requests, mut responses) = receive(&harness, "jobs", 32).await.unwrap();
+        let mut response = next(&mut responses).await;
+        let drain = message!(ReceiveRequest { drain: true });
+        requests.send(drain).unwrap();
+        let mut deliveries = Vec::new();
+        while !response.drained {
+            deliveries.extend(response.deliveries);
+            response = next(&mut responses).await;
+        }
+        let locked = harness.queue("jobs").await.partitions[0].locked;
+        assert_eq!(locked as usize, deliveries.len());
+        // The coordinator counts a redelivery when it locks the record. So that count also reveals
+        // a lock that was returned between `drained` and the check above.
+        redeliveries += deliveries.len() as u64;
+        let view = broker.queue_view(&Principal::local(), &key).await.unwrap();
+        let status = view.partitions[0].queue.as_ref().unwrap();
+        assert_eq!(status.redeliveries, redeliveries);
+        let failures = harness.acknowledge("jobs", &deliveries, v1::DeliveryOutcome::Return);
         assert_eq!(failures.await, [""; 0]);
     }
 }

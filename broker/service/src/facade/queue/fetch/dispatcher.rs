@@ -33,6 +33,8 @@ const CURSOR_BYTES: usize = 1024;
 
 pub(super) enum Message {
     Fetch(Box<PendingFetch>),
+    /// A fetch was interrupted. The message only wakes the dispatcher, whose next step responds.
+    Interrupted,
     Released,
     QueueChanged,
 }
@@ -187,6 +189,7 @@ impl Dispatcher {
                 }
                 self.waiting.push_back(fetch);
             }
+            Message::Interrupted => {}
             Message::Released => self.cursors.values_mut().for_each(Cursor::forget_position),
             Message::QueueChanged => {
                 self.status = Status::Loading;
@@ -344,7 +347,9 @@ impl Dispatcher {
             fetch.acquired.response.lock_duration_ms = self.settings.lock_duration_ms;
             fetch.acquired.response.has_no_topics =
                 matches!(self.status, Status::Serving) && self.topics.is_empty();
-            if matches!(self.status, Status::NoCoordinator) {
+            if matches!(self.status, Status::NoCoordinator)
+                && !fetch.request.interrupt.is_cancelled()
+            {
                 fetch.fail(Rejection::NotCoordinator.into());
             }
         }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use headwater_core::group::queue::{AcquiredRange, Holder};
 use headwater_core::names::GroupKey;
 use headwater_log::PartitionKey;
+use tokio_util::sync::CancellationToken;
 
 use crate::runtime::error::BrokerError;
 use crate::runtime::memory::ResponseMemory;
@@ -29,6 +30,9 @@ pub struct QueueFetch {
     /// Maximum size of the response. The first batch or record is returned even if it is larger.
     pub bytes_max: usize,
     pub wait: Duration,
+    /// Ends the fetch early. It completes a running acquisition, and returns all records that it
+    /// has locked.
+    pub interrupt: CancellationToken,
     /// The client's connection. The broker closes it if the client leaves the response unread while
     /// other requests wait for memory.
     pub reader: CloseHandle,

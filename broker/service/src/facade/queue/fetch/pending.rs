@@ -67,7 +67,7 @@ impl PendingFetch {
     }
 
     pub(super) fn is_open(&self) -> bool {
-        !self.is_complete && !self.reply.is_closed()
+        !self.is_complete && !self.reply.is_closed() && !self.request.interrupt.is_cancelled()
     }
 
     pub(super) fn includes(&self, key: PartitionKey) -> bool {
