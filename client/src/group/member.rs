@@ -4,6 +4,7 @@
 mod commits;
 mod lost;
 mod seeks;
+mod starts;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -104,6 +105,8 @@ pub(super) struct Member {
     state: MemberState,
     pub(super) partitions: BTreeMap<GroupPartition, AssignedPartition>,
     lost: BTreeMap<GroupPartition, LostPartition>,
+    /// Partitions that this stream has announced at offset 0, and for which an error may follow.
+    unconfirmed_starts: BTreeSet<GroupPartition>,
     pub(super) queue: VecDeque<Queued>,
     pace: Pace,
     in_progress: Option<InProgress>,
@@ -162,6 +165,7 @@ impl Member {
             state: MemberState::New,
             partitions: BTreeMap::new(),
             lost: BTreeMap::new(),
+            unconfirmed_starts: BTreeSet::new(),
             queue: VecDeque::new(),
             pace: Pace::new(settings.processing_max.min(settings.rebalance_timeout)),
             in_progress: None,
@@ -407,7 +411,7 @@ impl Member {
     pub(super) fn leave(&mut self) {
         match self.state {
             MemberState::Ended(_) | MemberState::Leaving => return,
-            MemberState::Idle => self.state = MemberState::Ended(None),
+            MemberState::Idle if !self.owes_lost_commit() => self.state = MemberState::Ended(None),
             _ => self.state = MemberState::Leaving,
         }
         self.forget_rejected_commits();
@@ -417,7 +421,10 @@ impl Member {
     pub(super) fn poll_leave(&mut self) -> Option<Result<(), Error>> {
         match &self.state {
             MemberState::Ended(error) => {
-                let error = error.clone().or(self.commit_error.take());
+                let mut error = error.clone().or(self.commit_error.take());
+                if self.has_auto_commit() {
+                    error = error.or(self.take_lost_error());
+                }
                 Some(error.map_or(Ok(()), Err))
             }
             _ => None,
@@ -467,6 +474,7 @@ impl Member {
         self.drop_queued(|_| true);
         self.credit_bytes = 0;
         self.has_assignment = false;
+        self.unconfirmed_starts.clear();
         self.needs_new_stream = false;
         self.leave_sent = false;
         self.forget_sent_seeks();
@@ -504,6 +512,7 @@ impl Member {
         if self.needs_new_stream {
             return Ok(());
         }
+        self.confirm_starts(&message);
         match message {
             ResponseMessage::Opened(opened) => {
                 self.open_message.member_id = opened.member_id;
@@ -567,6 +576,9 @@ impl Member {
             let start = entry.start.and_then(Position::from_wire);
             if entry.leader_address.is_none() {
                 owned.remote = None;
+                if entry.next_offset == 0 && (is_first_on_stream || !is_kept) {
+                    self.unconfirmed_starts.insert(partition.clone());
+                }
                 let seek = owned.seek.filter(|_| is_first_on_stream);
                 self.seeks
                     .extend(seek.map(|position| (partition.clone(), position)));
@@ -682,7 +694,7 @@ impl Member {
             self.lose_partitions(OVERDUE);
             self.state = MemberState::Idle;
             self.leave_sent = true;
-        } else if self.is_leaving() && self.commit_in_flight.is_none() {
+        } else if self.is_leaving() && !self.is_commit_pending() {
             self.leave_sent = true;
         } else if now >= self.heartbeat_at {
             self.heartbeat_at = next_heartbeat(now, self.heartbeat_interval);

@@ -270,7 +270,8 @@ impl GroupConsumer {
     /// # Errors
     ///
     /// Fails if the broker rejects the commit, or cannot be notified. In the latter case, other
-    /// members take over after this member's session timeout.
+    /// members take over after this member's session timeout. Fails with [`Error::PartitionLost`]
+    /// if processed records cannot be committed, because this member no longer has their partition.
     pub async fn close(self) -> Result<(), Error> {
         self.shared.update(|member| {
             // The last batch counts as processed only if the application never uses marks. If it

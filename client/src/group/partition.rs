@@ -20,8 +20,8 @@ pub(super) struct AssignedPartition {
     pub(super) committed_offset: u64,
     /// The group's actual committed offset, while `committed_offset` holds a rejected one.
     offset_before_rejection: Option<u64>,
-    /// The broker also announces offset 0 if it cannot look up the start. Until records or a seek
-    /// confirm that offset, it must not be read from elsewhere.
+    /// The position is also 0 if the broker could not look up the start. Until that offset is
+    /// confirmed, it must not be read from elsewhere, or be taken for the group's offset.
     pub(super) is_start_in_doubt: bool,
     /// The partition is being reassigned to another member.
     pub(super) is_revoked: bool,

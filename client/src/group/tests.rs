@@ -118,6 +118,28 @@ fn committed(partition: i32) -> ResponseMessage {
     })
 }
 
+fn commit_to_retry() -> ResponseMessage {
+    let ResponseMessage::Committed(mut response) = committed(0) else {
+        unreachable!("it is a commit's response");
+    };
+    response.offsets[0].error = Some(v1::Error {
+        retriable: true,
+        ..v1::Error::default()
+    });
+    ResponseMessage::Committed(response)
+}
+
+fn read_error(reason: &str) -> ResponseMessage {
+    ResponseMessage::Data(v1::PartitionData {
+        topic: "shop/orders".to_owned(),
+        error: Some(v1::Error {
+            reason: reason.to_owned(),
+            ..v1::Error::default()
+        }),
+        ..v1::PartitionData::default()
+    })
+}
+
 fn next_event(member: &mut Member) -> Option<GroupEvent> {
     member.finish_current();
     member

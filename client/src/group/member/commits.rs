@@ -78,12 +78,18 @@ impl Member {
         self.has_auto_commit() || self.commit_scope.as_ref().is_none_or(|it| it == partition)
     }
 
+    pub(super) fn is_commit_pending(&self) -> bool {
+        // The progress in a partition that was lost is committed once its new start is confirmed.
+        let is_awaited = |partition| self.unconfirmed_starts.contains(partition);
+        self.commit_requested || self.commit_in_flight.is_some() || self.lost.keys().any(is_awaited)
+    }
+
     /// Returns the result of the commit, or `None` while it is pending.
     pub(in crate::group) fn poll_commit(&mut self) -> Option<Result<(), Error>> {
         if let MemberState::Ended(error) = &self.state {
             return Some(Err(error.clone().unwrap_or(Error::Closed)));
         }
-        if self.commit_requested || self.commit_in_flight.is_some() {
+        if self.is_commit_pending() {
             return None;
         }
         self.is_commit_awaited = false;

@@ -85,7 +85,7 @@ impl Member {
                 continue;
             };
             let processed = lost.committed_offset..lost.processed_offset;
-            let is_within = owned.position().is_some_and(|it| processed.contains(&it));
+            let is_within = owned.is_resumable() && processed.contains(&owned.cursor.position);
             if is_within && owned.topic_id == lost.topic_id {
                 // The stream still delivers from the old position, but the decoder skips all
                 // records below the cursor.
@@ -102,6 +102,12 @@ impl Member {
             self.start_remote(&partition, Position::Offset(offset));
             self.reconcile_remote();
         }
+    }
+
+    /// Whether a lost partition has processed records that an automatic commit has yet to store.
+    pub(super) fn owes_lost_commit(&self) -> bool {
+        let has_progress = |lost: &LostPartition| lost.processed_offset > lost.committed_offset;
+        self.has_auto_commit() && self.lost.values().any(has_progress)
     }
 
     /// Returns an error if the commit that has just ended could not include some processed records,

@@ -21,17 +21,6 @@ fn recreated() -> ResponseMessage {
     ResponseMessage::Assignment(recreated)
 }
 
-fn read_error(reason: &str) -> ResponseMessage {
-    ResponseMessage::Data(v1::PartitionData {
-        topic: "shop/orders".to_owned(),
-        error: Some(v1::Error {
-            reason: reason.to_owned(),
-            ..v1::Error::default()
-        }),
-        ..v1::PartitionData::default()
-    })
-}
-
 /// Opens a new stream, and returns the offsets at which it asks to resume.
 fn reopen(member: &mut Member) -> Vec<i64> {
     let Some(RequestMessage::Open(open)) = member.open_request().message else {
@@ -150,16 +139,8 @@ async fn a_revoked_partition_is_held_while_its_commit_is_retried() {
     member.finish_current();
     member.begin_commit();
     assert_eq!(requests(&mut member), ["commits 0:6"]);
-    let ResponseMessage::Committed(mut response) = committed(0) else {
-        unreachable!("it is a commit's response");
-    };
-    response.offsets[0].error = Some(v1::Error {
-        retriable: true,
-        ..v1::Error::default()
-    });
     let later = Instant::now() + MINUTE;
-    let response = ResponseMessage::Committed(response);
-    member.on_message(response, later).unwrap();
+    member.on_message(commit_to_retry(), later).unwrap();
     assert!(requests(&mut member).is_empty());
     member.take_requests(later + MINUTE);
     assert!(member.poll_commit().is_none());

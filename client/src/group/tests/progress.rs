@@ -2,16 +2,21 @@
 //! could not store its offsets.
 
 use super::*;
+use crate::error::Error;
 use crate::group::pace::Pace;
 
 /// Returns a member that has left the group while its application was processing offset 5.
 fn overdue(auto_commit: Option<Duration>) -> Member {
+    overdue_at(5, auto_commit)
+}
+
+fn overdue_at(offset: u64, auto_commit: Option<Duration>) -> Member {
     let mut member = member_with(auto_commit);
-    receive(&mut member, assignment(1, &[(0, 5)]));
+    receive(&mut member, assignment(1, &[(0, offset as i64)]));
     requests(&mut member);
     next_event(&mut member);
-    receive(&mut member, data(0, 5));
-    assert_eq!(first_offset(next_event(&mut member)), 5);
+    receive(&mut member, data(0, offset));
+    assert_eq!(first_offset(next_event(&mut member)), offset);
     member.take_requests(Instant::now() + 6 * MINUTE);
     assert!(!member.wants_stream());
     member
@@ -43,6 +48,86 @@ async fn a_finished_batch_is_skipped_only_if_the_group_is_still_within_it() {
         assert_eq!(requests(&mut member), sent);
         assert_eq!(first_delivered(&mut member), delivered);
     }
+}
+
+#[tokio::test]
+async fn a_finished_batch_is_not_committed_over_offset_0_of_a_failed_lookup() {
+    let mut member = overdue_at(0, Some(MINUTE));
+    member.finish_current();
+    member.begin_commit();
+    member.open_request();
+    receive(&mut member, assignment(3, &[(0, 0), (1, 7)]));
+    assert_eq!(requests(&mut member), ["follows 3"]);
+    receive(&mut member, read_error("PARTITION_OFFLINE"));
+    receive(&mut member, data(1, 7));
+    assert!(requests(&mut member).is_empty());
+    assert!(matches!(
+        member.poll_commit(),
+        Some(Err(Error::PartitionLost { .. }))
+    ));
+}
+
+#[tokio::test]
+async fn a_commit_and_a_close_wait_until_offset_0_is_confirmed() {
+    let mut member = overdue_at(0, Some(MINUTE));
+    member.finish_current();
+    member.begin_commit();
+    member.leave();
+    member.open_request();
+    receive(&mut member, assignment(3, &[(0, 0)]));
+    assert_eq!(requests(&mut member), ["follows 3"]);
+    assert!(member.poll_commit().is_none());
+    receive(&mut member, ResponseMessage::Heartbeat(Default::default()));
+    assert_eq!(requests(&mut member), ["commits 0:1"]);
+    receive(&mut member, committed(0));
+    assert_eq!(requests(&mut member), ["leaves"]);
+    member.end(None);
+    assert!(matches!(member.poll_leave(), Some(Ok(()))));
+}
+
+#[tokio::test]
+async fn a_close_fails_if_the_progress_in_a_lost_partition_is_not_committed() {
+    let mut member = overdue(Some(MINUTE));
+    member.finish_current();
+    member.leave();
+    member.open_request();
+    receive(&mut member, assignment(3, &[]));
+    assert_eq!(requests(&mut member), ["leaves"]);
+    member.end(None);
+    assert!(matches!(
+        member.poll_leave(),
+        Some(Err(Error::PartitionLost { .. }))
+    ));
+}
+
+#[tokio::test]
+async fn an_overdue_member_rejoins_to_close_only_if_it_has_progress_to_commit() {
+    for (auto_commit, marked, rejoins) in [
+        (Some(MINUTE), 6, true),
+        (Some(MINUTE), 5, false),
+        (None, 6, false),
+    ] {
+        let mut member = overdue(auto_commit);
+        member.mark_processed(&partitions(&[0])[0], marked);
+        member.leave();
+        assert_eq!(member.wants_stream(), rejoins);
+        assert_eq!(matches!(member.poll_leave(), Some(Ok(()))), !rejoins);
+    }
+}
+
+#[tokio::test]
+async fn a_close_waits_for_the_retry_of_a_failed_commit() {
+    let mut member = member();
+    receive(&mut member, assignment(1, &[(0, 5)]));
+    receive(&mut member, data(0, 5));
+    while next_event(&mut member).is_some() {}
+    let later = Instant::now() + MINUTE;
+    member.take_requests(later);
+    member.on_message(commit_to_retry(), later).unwrap();
+    member.leave();
+    assert!(requests(&mut member).is_empty());
+    let sent = member.take_requests(later + MINUTE);
+    assert!(matches!(sent[0].message, Some(RequestMessage::Commit(_))));
 }
 
 #[tokio::test]
