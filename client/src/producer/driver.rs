@@ -65,7 +65,7 @@ impl Drop for Driver {
     fn drop(&mut self) {
         let records = self.accumulator.abandon();
         if records > 0 {
-            log::warn(format_args!(
+            log::error(format_args!(
                 "the runtime has ended with records that may not be stored, {records} in all; \
                  await Producer::close before the program ends"
             ));

@@ -43,7 +43,7 @@ impl FailureLog {
     fn write(&mut self) {
         for ((topic, reason), failed) in std::mem::take(&mut self.unwritten) {
             let FailedRecords { records, error, .. } = failed;
-            log::warn(format_args!(
+            log::error(format_args!(
                 "records for {topic} have failed with {reason}, {records} in all: {error}"
             ));
         }

@@ -50,9 +50,9 @@ use crate::record::ProducerRecord;
 /// # Failures
 ///
 /// A record's [`Delivery`] has its outcome, so await that in a request handler. Failed records are
-/// also logged, as are those that are pending when the runtime ends: through `tracing`, or to
-/// standard error if the program has no subscriber. `std::process::exit` loses them without a
-/// warning.
+/// also logged as errors, as are those that are pending when the runtime ends: through `tracing`, or
+/// to standard error if the program has no subscriber. The SDK cannot notice `std::process::exit` or
+/// a fatal signal, so those lose pending records without a message.
 ///
 /// A record that the broker rejects for its key, timestamp or size fails alone, unless
 /// [`stop_on_failure`](ProducerConfig#structfield.stop_on_failure) is set. A partition without a

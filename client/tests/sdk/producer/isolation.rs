@@ -2,9 +2,11 @@
 //! failure goes unreported.
 
 use std::process::Command;
+use std::sync::Arc;
 
 use futures::FutureExt as _;
 use tokio::sync::oneshot;
+use tracing::span;
 
 use super::*;
 
@@ -201,4 +203,47 @@ fn failed_and_abandoned_records_are_counted_on_standard_error() {
     assert!(log.contains("may not be stored, 3 in all"), "{log}");
     let stdout = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{stdout}");
+}
+
+/// A subscriber that keeps only errors, as `EnvFilter` does by default.
+#[derive(Clone, Default)]
+struct ErrorLog(Arc<parking_lot::Mutex<String>>);
+
+impl tracing::Subscriber for ErrorLog {
+    fn enabled(&self, metadata: &tracing::Metadata<'_>) -> bool {
+        *metadata.level() == tracing::Level::ERROR
+    }
+
+    fn event(&self, event: &tracing::Event<'_>) {
+        *self.0.lock() += &format!("{event:?}");
+    }
+
+    fn new_span(&self, _: &span::Attributes<'_>) -> span::Id {
+        span::Id::from_u64(1)
+    }
+
+    fn record(&self, _: &span::Id, _: &span::Record<'_>) {}
+    fn record_follows_from(&self, _: &span::Id, _: &span::Id) {}
+    fn enter(&self, _: &span::Id) {}
+    fn exit(&self, _: &span::Id) {}
+}
+
+#[test]
+fn a_program_that_ends_without_a_flush_logs_its_lost_records_as_errors() {
+    let log = ErrorLog::default();
+    let _guard = tracing::subscriber::set_default(log.clone());
+    let mut builder = tokio::runtime::Builder::new_current_thread();
+    let runtime = builder.enable_all().build().unwrap();
+    runtime.block_on(async {
+        let fake = FakeBroker::start(1).await;
+        fake.set_faults([fatal("READ_ONLY")]);
+        let producer = fake.client().producer(ProducerConfig::new()).unwrap();
+        send_one(&producer, "rejected").await.unwrap_err();
+        drop(send_all(&producer, &record_values(3)).await);
+    });
+    drop(runtime);
+    let log = log.0.lock();
+    for text in ["READ_ONLY, 1 in all", "3 in all; await Producer::close"] {
+        assert!(log.contains(text), "{log}");
+    }
 }
