@@ -5,6 +5,7 @@ mod catalog;
 mod changed;
 mod execution;
 mod need;
+mod process_group;
 pub(crate) mod released;
 mod results;
 mod runner;

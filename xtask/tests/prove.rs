@@ -194,6 +194,23 @@ fn an_interrupted_run_continues_and_a_finished_unit_does_not_run_again() {
 }
 
 #[test]
+fn a_terminated_run_ends_all_processes_of_its_unit() {
+    let repository = Repository::new();
+    let action = "sh -c 'echo running; sleep 30; echo survived'; true";
+    let mut command = repository.command("scale", action);
+    let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
+    assert_eq!(lines.next().unwrap().unwrap(), "running");
+    let mut kill = Command::new("sh");
+    kill.args(["-c", &format!("kill -TERM {}", child.id())]);
+    assert!(kill.status().unwrap().success());
+    assert!(!child.wait().unwrap().success());
+    // The output ends once no process has it open.
+    assert_eq!(Vec::from_iter(lines.map(Result::unwrap)), [""; 0]);
+    assert_eq!(repository.states("scale"), "never");
+}
+
+#[test]
 fn a_change_outdates_only_the_units_that_depend_on_it() {
     let repository = Repository::new();
     assert!(repository.prove("scale model/search", "").0);

@@ -7,10 +7,10 @@ use std::time::{Instant, SystemTime};
 use anyhow::{Result, ensure};
 
 use super::changed::is_committed;
+use super::process_group::ProcessGroup;
 use super::results::{Record, Results, Run, Seeds, State};
 use super::unit::{SECONDS_MAX, SeedGoal, Unit};
 use super::{Prove, execution};
-use crate::execute;
 use crate::inputs::{Checkout, git};
 
 /// New seeds are drawn below this number. They are then short enough to read, and two runs
@@ -156,8 +156,9 @@ impl<'a> Runner<'a> {
         // A failed download or build says nothing about the unit, so it leaves the earlier results as they are.
         let mut commands = execution::prepare(self.root, checkout, unit, seeds)?;
         self.ensure_unchanged(unit, &run.inputs)?;
+        let group = ProcessGroup::start()?;
         let started = Instant::now();
-        let result = commands.iter_mut().try_for_each(execute);
+        let result = commands.iter_mut().try_for_each(|it| group.execute(it));
         run.seconds = started.elapsed().as_secs();
         self.ensure_unchanged(unit, &run.inputs)?;
         if let Err(error) = result {
