@@ -6,7 +6,9 @@
 
 mod event;
 mod member;
+mod offline;
 mod open;
+mod pause;
 mod responses;
 mod session;
 

@@ -55,8 +55,8 @@ pub use admin::{TopicChange, TopicPlan};
 pub use compaction::PartitionCompaction;
 pub use fetch::FetchRequest;
 pub use group::{
-    ClassicJoin, GroupView, Lag, OffsetReset, PartitionView, PollRequest, Polled, RemoteRead,
-    ResetTo, StartPositions,
+    ClassicJoin, FailedLookup, GroupView, Lag, OffsetReset, PartitionView, PollRequest, Polled,
+    RemoteRead, ResetTo, StartPositions,
 };
 pub use group_lists::{GroupListing, SampledLags};
 use headwater_core::ids::{BrokerId, ClusterId};

@@ -9,6 +9,8 @@ use headwater_log::PartitionKey;
 use headwater_proto::v1::consume_response::Message;
 use headwater_record::Offset;
 
+use super::pause::PausedPartitions;
+
 pub(super) enum MemberEvent {
     /// The member's assignment has changed to these partitions.
     Assigned {
@@ -22,7 +24,7 @@ pub(super) enum MemberEvent {
     /// The client seeks to this offset in this partition.
     Seek(PartitionKey, Offset),
     /// Replaces the set of paused partitions. All others are resumed.
-    Pause(BTreeSet<PartitionKey>),
+    Pause(PausedPartitions),
     /// A message to send to the client.
     Send(Message),
     /// Ends the stream with this error.

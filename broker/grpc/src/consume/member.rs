@@ -24,6 +24,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::super::{convert, offsets, status};
 use super::event::MemberEvent;
+use super::pause::PausedPartitions;
 use super::session::{Session, SessionState};
 
 /// A group member that is connected to this broker.
@@ -167,12 +168,8 @@ impl Member {
                 Some(ClientMessage::Commit(commit)) => self.commit(commit).await?,
                 Some(ClientMessage::Seek(seek)) => self.seek(seek).await,
                 Some(ClientMessage::Pause(pause)) => {
-                    let (broker, principal) = (&self.broker, &self.principal);
-                    let requested = &pause.partitions;
-                    let paused =
-                        offsets::resolve_partitions(broker, principal, Action::Read, requested)?;
-                    self.emit(MemberEvent::Pause(paused.into_iter().collect()))
-                        .await;
+                    let paused = PausedPartitions::parse(&self.broker, pause)?;
+                    self.emit(MemberEvent::Pause(paused)).await;
                 }
                 Some(ClientMessage::Leave(_)) => {
                     self.call_coordinator(Request::Leave(self.caller.clone()))
@@ -310,8 +307,12 @@ impl Member {
             )
             .await?;
         for (partition, offset) in &mut start_positions.proxied {
-            if let (Ok(offset), Some(position)) = (offset, positions.get(&partition.key())) {
-                *offset = *position;
+            match (offset, positions.get(&partition.key())) {
+                (Ok(offset), Some(position)) => *offset = *position,
+                (Err(failed), Some(position)) => {
+                    failed.position = Position::Offset(position.to_i64())
+                }
+                (_, None) => {}
             }
         }
         for partition in &mut start_positions.remote {

@@ -1,11 +1,11 @@
 //! Reads a member's assigned partitions as fast as its client consumes them.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use futures::Stream;
 use headwater_broker_service::facade::{
-    Broker, FetchedPartition, ReadFormat, RemoteRead, Route, StartPositions,
+    Broker, FailedLookup, FetchedPartition, ReadFormat, RemoteRead, Route, StartPositions,
 };
 use headwater_broker_service::peer::contact::QuorumConnectivity;
 use headwater_broker_service::runtime::error::BrokerError;
@@ -28,6 +28,8 @@ use super::super::cursors::{Cursor, CursorReader, Cursors};
 use super::super::fetched::{self, PartitionName};
 use super::super::{convert, status};
 use super::event::MemberEvent;
+use super::offline::OfflinePartitions;
+use super::pause::PausedPartitions;
 
 /// The response side of a `Consume` stream.
 pub(super) struct Responses {
@@ -43,6 +45,9 @@ pub(super) struct Responses {
     paused: Vec<Cursor>,
     /// Cursors whose last read failed. They are not read until the client seeks to another offset.
     failed: Vec<Cursor>,
+    /// The start positions of the failed cursors that never had an offset.
+    unresolved: BTreeMap<PartitionKey, Position>,
+    offline: OfflinePartitions,
     /// Assigned partitions that the client reads directly from their leaders.
     remote: Vec<RemoteRead>,
     /// Bytes of records that the client can still accept.
@@ -67,6 +72,8 @@ impl Responses {
             cursors: Cursors::default(),
             paused: Vec::new(),
             failed: Vec::new(),
+            unresolved: BTreeMap::new(),
+            offline: OfflinePartitions::default(),
             remote: Vec::new(),
             credit_bytes,
         }
@@ -113,6 +120,9 @@ impl Responses {
             if let Some(message) = self.outbox.pop_front() {
                 return Ok(Some(message));
             }
+            if self.offline.has_recovered() {
+                return Ok(Some(Message::Draining(v1::SubscribeDraining::default())));
+            }
             let has_credit = self.credit_bytes > 0;
             if has_credit && let Some(data) = self.read().await {
                 return Ok(Some(Message::Data(data)));
@@ -126,6 +136,7 @@ impl Responses {
                 () = tokio::time::sleep_until(heartbeat_at) => {
                     return Ok(Some(Message::Heartbeat(v1::SubscribeHeartbeat { partitions: Vec::new(), quorum_lost: self.broker.has_lost_quorum() })));
                 }
+                () = self.offline.recovered() => {}
                 _ = self.draining.changed() => {}
                 _ = self.quorum_contact.changed() => {}
             }
@@ -165,6 +176,10 @@ impl Responses {
     ) {
         self.remote.retain(|it| partitions.contains(&it.key));
         self.remote.extend(start_positions.remote);
+        self.unresolved.retain(|key, _| partitions.contains(key));
+        let principal = &self.cursor_reader.principal;
+        self.offline
+            .update(&self.broker, principal, start_positions.offline, partitions);
         let keys = self.all_cursors().map(|cursor| cursor.partition.key());
         let revoked: Vec<_> = keys.filter(|key| !partitions.contains(key)).collect();
         for key in revoked {
@@ -179,9 +194,13 @@ impl Responses {
             let cursor = |next_offset| Cursor::new(partition.clone(), next_offset, None);
             match offset {
                 Ok(offset) => self.cursors.add(cursor(offset)),
-                Err(error) => {
+                Err(FailedLookup { position, error }) => {
                     self.failed.push(cursor(Offset::ZERO));
-                    errors.push(self.error_data(&partition, Offset::ZERO, error));
+                    self.unresolved.insert(partition.key(), position);
+                    errors.push(v1::PartitionData {
+                        next_offset: start_to_wire(position).0,
+                        ..self.error_data(&partition, Offset::ZERO, error)
+                    });
                 }
             }
         }
@@ -191,12 +210,17 @@ impl Responses {
                 topic_id,
                 partition,
             } = PartitionName::from(&cursor.partition);
+            let (next_offset, start) = match self.unresolved.get(&cursor.partition.key()) {
+                Some(position) => start_to_wire(*position),
+                None => (cursor.next_offset.to_i64(), None),
+            };
             v1::AssignedPartition {
                 topic,
                 topic_id,
                 partition,
-                next_offset: cursor.next_offset.to_i64(),
-                ..v1::AssignedPartition::default()
+                next_offset,
+                leader_address: None,
+                start,
             }
         });
         let remote = self.remote.iter().map(remote_read_to_wire);
@@ -211,6 +235,7 @@ impl Responses {
     }
 
     fn seek(&mut self, partition: PartitionKey, offset: Offset) {
+        self.unresolved.remove(&partition);
         let is_target = |cursor: &Cursor| cursor.partition.key() == partition;
         let target = match self.paused.iter_mut().find(|cursor| is_target(cursor)) {
             Some(paused) => {
@@ -239,13 +264,16 @@ impl Responses {
         }));
     }
 
-    fn pause(&mut self, partitions: &BTreeSet<PartitionKey>) {
+    fn pause(&mut self, partitions: &PausedPartitions) {
         for cursor in std::mem::take(&mut self.paused) {
             self.cursors.add(cursor);
         }
-        let paused = partitions
-            .iter()
-            .filter_map(|key| self.cursors.remove(*key));
+        let routes = self.cursors.iter().map(|cursor| &cursor.partition);
+        let keys: Vec<_> = routes
+            .filter(|it| partitions.contains(it))
+            .map(Route::key)
+            .collect();
+        let paused = keys.into_iter().filter_map(|key| self.cursors.remove(key));
         self.paused = paused.collect();
     }
 
@@ -324,11 +352,16 @@ impl Responses {
     }
 }
 
-fn remote_read_to_wire(partition: &RemoteRead) -> v1::AssignedPartition {
-    let (next_offset, start) = match partition.position {
+/// Returns the fields `next_offset` and `start` of an assigned partition.
+fn start_to_wire(position: Position) -> (i64, Option<v1::Position>) {
+    match position {
         Position::Offset(offset) => (offset, None),
         position => (-1, Some(convert::position_to_wire(position))),
-    };
+    }
+}
+
+fn remote_read_to_wire(partition: &RemoteRead) -> v1::AssignedPartition {
+    let (next_offset, start) = start_to_wire(partition.position);
     v1::AssignedPartition {
         topic: partition.topic.clone(),
         topic_id: partition.key.topic.to_string(),

@@ -21,7 +21,7 @@ use headwater_core::names::{GroupKey, KeyError};
 use headwater_core::peer::Destination;
 pub use poll::{PollRequest, Polled};
 pub use reset::{OffsetReset, ResetTo};
-pub use start::{RemoteRead, StartPositions};
+pub use start::{FailedLookup, RemoteRead, StartPositions};
 use uuid::Uuid;
 pub use view::{GroupView, Lag, PartitionView};
 

@@ -199,6 +199,37 @@ async fn a_pattern_assigns_only_visible_topics() {
 }
 
 #[tokio::test]
+async fn a_member_reads_a_topic_that_it_may_read_but_not_describe() {
+    let (cluster, login) = start(1).await;
+    cluster
+        .change([deny(VIEWER, Action::Describe, Topic, "t")])
+        .await;
+    let channel = cluster.grpc(0).await;
+    let open = message!(ConsumeOpen {
+        group: "z",
+        topics: ["t".to_owned()]
+    });
+    let open = message!(ConsumeRequest {
+        message: v1::consume_request::Message::Open(open)
+    });
+    let requests =
+        futures::StreamExt::chain(futures::stream::iter([open]), futures::stream::pending());
+    let mut consumer = ConsumerServiceClient::new(channel.clone());
+    let responses = consumer.consume(login.request(requests)).await;
+    let mut responses = responses.unwrap().into_inner();
+    let mut received = String::new();
+    while !received.contains("first") {
+        received += &format!("{:?}", responses.message().await.unwrap().unwrap());
+    }
+
+    let request = login.request(message!(FetchOffsetsRequest { group: "z" }));
+    let offsets = GroupServiceClient::new(channel)
+        .fetch_offsets(request)
+        .await;
+    assert_eq!(offsets.unwrap().into_inner().offsets, []);
+}
+
+#[tokio::test]
 async fn a_commit_for_a_denied_group_reveals_nothing_about_its_topics() {
     use kafka::offset_commit_request::OffsetCommitRequestTopic;
     let (cluster, login) = start(1).await;

@@ -1,5 +1,7 @@
 //! Consumer groups.
 
+mod unreadable;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 

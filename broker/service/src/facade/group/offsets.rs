@@ -73,9 +73,24 @@ impl Broker {
     }
 
     /// Returns the group's progress in each of `partitions`, in order, or in all partitions that
-    /// have an offset. An unknown group has no offsets.
+    /// have an offset. An unknown group has no offsets. Hidden topics are omitted.
     #[boxed]
     pub async fn group_offsets(
+        &self,
+        principal: &Principal,
+        group: &GroupKey,
+        partitions: Option<Vec<PartitionKey>>,
+        requires_stable: bool,
+    ) -> Result<Vec<(PartitionKey, Progress)>, BrokerError> {
+        let mut offsets = self
+            .unfiltered_offsets(principal, group, partitions, requires_stable)
+            .await?;
+        offsets.retain(|(key, _)| !self.is_hidden(principal, *key));
+        Ok(offsets)
+    }
+
+    /// Like [`Broker::group_offsets`], but the caller must authorise the topics.
+    pub(super) async fn unfiltered_offsets(
         &self,
         principal: &Principal,
         group: &GroupKey,
@@ -87,10 +102,7 @@ impl Broker {
             requires_stable,
         };
         match self.group_request(principal, group, request).await? {
-            Response::Offsets(mut offsets) => {
-                offsets.retain(|(key, _)| !self.is_hidden(principal, *key));
-                Ok(offsets)
-            }
+            Response::Offsets(offsets) => Ok(offsets),
             other => unreachable!("unexpected response to an offset fetch: {other:?}"),
         }
     }

@@ -11,6 +11,7 @@ use headwater_record::Offset;
 use tokio::time::{Instant, sleep};
 
 use crate::facade::{Broker, Route};
+use crate::peer::forward::ASSIGNMENT_POLL_INTERVAL;
 use crate::runtime::auth::{Action, Principal};
 use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{PENDING_OFFSETS_POLL, PENDING_OFFSETS_WAIT};
@@ -20,9 +21,18 @@ use crate::storage::partition::read::{Position, ResolvedPosition};
 #[derive(Default)]
 pub struct StartPositions {
     /// Partitions that this broker reads for the member, with their start offsets.
-    pub proxied: Vec<(Route, Result<Offset, BrokerError>)>,
+    pub proxied: Vec<(Route, Result<Offset, FailedLookup>)>,
     /// Partitions that the member reads directly from their leaders.
     pub remote: Vec<RemoteRead>,
+    /// Partitions that neither this broker nor the member can read until their leader is back.
+    pub offline: Vec<PartitionKey>,
+}
+
+/// The start of a partition that could not be resolved to an offset in its log.
+pub struct FailedLookup {
+    /// The committed offset, or else the position that was to be resolved.
+    pub position: Position,
+    pub error: BrokerError,
 }
 
 /// An assigned partition that another broker leads.
@@ -48,17 +58,16 @@ impl Broker {
         principal: &Principal,
         group: &GroupKey,
         member: &Caller,
-        partitions: Vec<PartitionKey>,
+        mut partitions: Vec<PartitionKey>,
         start: Position,
     ) -> Result<StartPositions, BrokerError> {
+        // A pattern can match topics that the member may not read. It needs no `describe`
+        // permission, which a rule can deny on a readable topic.
+        partitions.retain(|key| self.reauthorize(principal, Action::Read, *key).is_ok());
         let progress = self.stable_offsets(principal, group, partitions).await?;
         let mut positions = StartPositions::default();
         let mut initial_offsets = Vec::new();
         for (key, progress) in progress {
-            // A pattern can match topics that the member may not read.
-            if self.reauthorize(principal, Action::Read, key).is_err() {
-                continue;
-            }
             let progress = progress.without_sentinel();
             let resume_at = match &progress {
                 Progress::Committed(committed) => Position::Offset(committed.offset.to_i64()),
@@ -66,7 +75,7 @@ impl Broker {
                 Progress::NoOffset | Progress::Pending => start,
             };
             let Some(partition) = self.route_by_key(principal, key) else {
-                positions.remote.extend(self.remote_read(key, resume_at));
+                self.add_unreachable(&mut positions, principal, key, resume_at);
                 continue;
             };
             let position = match progress {
@@ -75,9 +84,7 @@ impl Broker {
             };
             let resolved = self.resolve_at(&partition, position).await;
             if matches!(&resolved, Err(error) if self.is_failover(error)) {
-                // Direct the member to the new leader. Reporting the partition as failed would
-                // announce it to the member at offset 0.
-                positions.remote.extend(self.remote_read(key, resume_at));
+                self.add_unreachable(&mut positions, principal, key, resume_at);
                 continue;
             }
             let offset = match progress {
@@ -98,6 +105,10 @@ impl Broker {
                     offset
                 }
             };
+            let offset = offset.map_err(|error| FailedLookup {
+                position: resume_at,
+                error,
+            });
             positions.proxied.push((partition, offset));
         }
         if !initial_offsets.is_empty() {
@@ -125,7 +136,7 @@ impl Broker {
         let deadline = Instant::now() + PENDING_OFFSETS_WAIT;
         loop {
             let offsets = self
-                .group_offsets(principal, group, Some(partitions.clone()), true)
+                .unfiltered_offsets(principal, group, Some(partitions.clone()), true)
                 .await?;
             if offsets
                 .iter()
@@ -144,6 +155,37 @@ impl Broker {
     pub fn is_failover(&self, error: &BrokerError) -> bool {
         matches!(error.reason(), Reason::NotLeader | Reason::PartitionOffline)
             && self.image().brokers().count() > 1
+    }
+
+    /// Adds a partition that this broker cannot read now. A member that connects to leaders
+    /// directly finds the leader itself. Any other member depends on this broker.
+    fn add_unreachable(
+        &self,
+        positions: &mut StartPositions,
+        principal: &Principal,
+        key: PartitionKey,
+        resume_at: Position,
+    ) {
+        let remote = self.remote_read(key, resume_at);
+        if remote.is_none() || !principal.is_direct() {
+            positions.offline.push(key);
+        }
+        positions.remote.extend(remote);
+    }
+
+    /// Waits until the leader of one of the partitions responds to this broker.
+    #[boxed]
+    pub async fn wait_until_readable(&self, principal: &Principal, partitions: &[PartitionKey]) {
+        loop {
+            sleep(ASSIGNMENT_POLL_INTERVAL).await;
+            let routes = partitions
+                .iter()
+                .filter_map(|key| self.route_by_key(principal, *key));
+            let queries = routes.map(|route| Ok((route, Position::Latest))).collect();
+            if self.resolve(queries).await.iter().any(Result::is_ok) {
+                return;
+            }
+        }
     }
 
     /// Describes an existing partition that the member must read from another broker. Returns
