@@ -7,7 +7,9 @@ use tokio::task::JoinSet;
 
 use crate::end_of_input;
 
-const OVERSIZED_BYTES: usize = 2_000_000;
+/// The broker rejects this timestamp, so only a flush can report the failure. An oversized value would
+/// already fail in `send`.
+const FUTURE_MS: i64 = i64::MAX / 2;
 
 pub(crate) fn print_ack(value: &str, stored: &RecordMetadata) {
     let offset = stored.offset.unwrap_or(u64::MAX);
@@ -18,11 +20,9 @@ pub(crate) async fn flushers(client: &Client, topic: &str, count: usize) -> Resu
     let producer = client.producer(ProducerConfig::new())?;
     let mut callers = JoinSet::new();
     for number in 0..count {
-        let mut value = format!("flush-{number}").into_bytes();
-        if number % 10 == 0 {
-            value.resize(OVERSIZED_BYTES, b'.');
-        }
-        let record = ProducerRecord::new(topic, value).key(format!("k{number}"));
+        let value = format!("flush-{number}");
+        let mut record = ProducerRecord::new(topic, value).key(format!("k{number}"));
+        record.timestamp_ms = (number % 10 == 0).then_some(FUTURE_MS);
         let producer = producer.clone();
         callers.spawn(async move {
             let flushed = async {
