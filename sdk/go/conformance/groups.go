@@ -12,7 +12,7 @@ import (
 
 var errHandler = errors.New("the handler has failed")
 
-// consume runs the batch loop until the input ends.
+// consume reads batches as a member of a group, until the standard input ends.
 func consume(client *headwater.Client, name, topic string, handlerTime, processingTimeout time.Duration) error {
 	ctx, stop := untilEndOfInput()
 	defer stop()

@@ -64,7 +64,7 @@ func run(args []string) (err error) {
 		return idiom(client, args[1], int(number(args[2])))
 	case len(args) == 3 && args[0] == "burst":
 		burst(client, args[1], int(number(args[2])))
-		// Closing the client would flush.
+		// Exit without closing the client, because Close would flush the queued records.
 		os.Exit(0)
 	case len(args) == 5 && args[0] == "read" && args[2] == "offset":
 		options := headwater.ReadOptions{Partition: new(int32(number(args[3]))), Start: headwater.AtOffset(number(args[4]))}
@@ -87,7 +87,8 @@ func produce(client *headwater.Client, topic, prefix string, inRack bool) (failu
 	sending, stop := untilEndOfInput()
 	defer stop()
 	producer := client.Producer(topic, &headwater.ProducerOptions{RackAware: inRack})
-	// One more future is being awaited, and one is waiting to enter the channel.
+	// Two futures are outside the channel: the loop below waits for one, and the sending goroutine
+	// holds one while the channel is full. So at most `outstandingMax` records are outstanding.
 	futures := make(chan *headwater.Future, outstandingMax-2)
 	go func() {
 		defer close(futures)

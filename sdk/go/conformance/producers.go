@@ -49,7 +49,8 @@ func mixed(client *headwater.Client, topic string, count int) error {
 	for n, future := range futures {
 		printResult(fmt.Sprintf("mixed-%d", n), future)
 	}
-	// The failures are printed, so the client must not report them again when it closes.
+	// The failures are printed already. This flush marks them as reported, so that Client.Close
+	// does not return them again.
 	_ = producer.Flush(ctx)
 	return nil
 }

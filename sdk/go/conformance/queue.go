@@ -47,7 +47,8 @@ func work(client *headwater.Client, queue string, maxProcessingTime time.Duratio
 		case "hold":
 			<-input.Done()
 		}
-		// Waits for the broker's response, even if the SDK knows that the lock is lost.
+		// The SDK cancels `ctx` when the job's lock is lost. Ignore that cancellation, so that the
+		// printed result is the broker's response.
 		err := job.Accept(context.WithoutCancel(ctx))
 		if err == nil {
 			fmt.Println("accepted", value)

@@ -8,10 +8,12 @@ import (
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
-// Keeps a request with the longest reasons near 1 MiB.
+// The most acknowledgements in one request. Even if each has a reason of the maximum length, the
+// request stays near 1 MiB.
 const acknowledgementsMax = 1000
 
-// acknowledger has one request in flight. The acknowledgements that arrive meanwhile share the next.
+// acknowledger sends the acknowledgements of a queue worker, one request at a time.
+// Acknowledgements that arrive while a request is in flight go into the next request together.
 type acknowledger struct {
 	lifetime         context.Context
 	service          v1.QueueServiceClient
@@ -22,7 +24,8 @@ type acknowledger struct {
 	isSending bool
 }
 
-// confirmation is the result of one acknowledgement, once done is closed.
+// confirmation holds one acknowledgement and the broker's response to it. The fields `lockDuration`
+// and `err` are valid once `done` is closed.
 type confirmation struct {
 	entry        *v1.Acknowledgement
 	done         chan struct{}

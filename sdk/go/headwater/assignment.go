@@ -21,14 +21,16 @@ type TopicPartition struct {
 	Partition int32
 }
 
-// GroupHooks run within the consuming call, so never beside its handler. That call returns a hook's
-// error. Either hook may be nil.
+// GroupHooks are called when the member gains or loses partitions. A hook runs within the consuming
+// call, such as [Group.Each] or [Group.Poll], so it never runs concurrently with the record
+// handler. If a hook fails, the consuming call returns the hook's error. Either hook may be nil.
 type GroupHooks struct {
-	// OnAssign runs before the first record of new partitions, and may seek. After an error, it runs
-	// again with the next consuming call.
+	// OnAssign runs before the first record of newly assigned partitions is delivered, and may
+	// seek. If it returns an error, the next consuming call runs it again.
 	OnAssign func(ctx context.Context, partitions []TopicPartition) error
-	// OnRevoke runs before partitions are released, also by Close, and may commit. If isLost is true,
-	// another member may have them already, and commits fail.
+	// OnRevoke runs before the member gives up partitions, which includes closing the member. It
+	// may commit. If isLost is true, another member may own the partitions already, and commits
+	// fail.
 	OnRevoke func(ctx context.Context, partitions []TopicPartition, isLost bool) error
 }
 
@@ -37,34 +39,46 @@ type partitionKey struct {
 	index int32
 }
 
-// assignedPartition lasts for one uninterrupted ownership of a partition.
+// assignedPartition is the state of a partition while this member owns it. If the member loses the
+// partition and is assigned it again, a new assignedPartition is created.
 type assignedPartition struct {
 	partitionKey
 	topicName, topicID string
 
-	// The offsets after the last record that is received, delivered and finished.
+	// `fetched` is the offset after the last record received from the broker. `position` is the
+	// offset after the last record given to the application. `processed` is the offset after the
+	// last record that the application has finished.
 	fetched, position, processed int64
-	// The highest position before the last rewind or seek.
+	// The highest value that `position` had before a rewind or a seek. Commit accepts the records
+	// below this offset, because the application has received them.
 	reached int64
-	// The offset to commit, the one that the broker has, and the last that it has refused.
+	// `target` is the offset to commit, `committed` is the offset that the broker has stored, and
+	// `refused` is the last offset whose commit the broker has refused.
 	target, committed, refused int64
-	// The value of committed when the ownership began to end.
+	// The value of `committed` at the time when the partition was revoked or lost.
 	committedAtEnd int64
-	// The broker also announces offset 0 if it cannot look up the start, so that needs a confirmation.
+	// Whether `position` is reliable. If the broker cannot look up a partition's start offset, it
+	// assigns the partition at offset 0. So a start at 0 counts as reliable only after a successful
+	// read or seek.
 	hasPosition bool
 
 	chunks []*chunk
-	// While this is set, the stream's records are from an earlier position.
+	// The pending seek, or nil. Until the broker confirms the seek, the records that arrive for
+	// this partition are from the old position, and are dropped.
 	seek *seekRequest
-	// The stream sends nothing, because a read has failed.
+	// A read of this partition has failed, so the member gets no more of its records on this
+	// stream.
 	isSuspended bool
-	// The partition had no leader when it was assigned, so the stream cannot even seek in it.
+	// The partition had no leader when it was assigned. The current stream then neither sends its
+	// records nor accepts a seek in it.
 	isDetached bool
 
 	isReady, isUnfinished bool
-	// OnAssign has been called, and has returned nil.
+	// `isIntroduced` is set before OnAssign is called for the partition, and `isAnnounced` once
+	// OnAssign has returned nil.
 	isIntroduced, isAnnounced bool
-	// The broker waits for the release, and the application has finished with the partition.
+	// `isRevoked` means that the broker has asked the member to give up the partition. `isReleased`
+	// means that the application has finished with the partition, including OnRevoke.
 	isRevoked, isReleased bool
 	isGone                bool
 }
@@ -83,25 +97,33 @@ func (p *assignedPartition) matches(name TopicPartition) bool {
 	return p.index == name.Partition && (p.topicName == name.Topic || p.topic == name.Topic)
 }
 
-// membership is the state that the application shares with the member's goroutine.
+// membership is the part of a [Group] that both the application's calls and the background
+// goroutine of the [member] use.
 type membership struct {
-	// Ends the member's goroutine. Nil while that is not running.
+	// Ends the member's goroutine. Nil while the goroutine is not running.
 	abort context.CancelFunc
-	// The error that ended the goroutine, for the next consuming call.
+	// The error that ended the member's goroutine. The next consuming call returns it.
 	memberErr error
-	// The current stream has delivered an assignment, or any stream has.
+	// `isJoined` means that the current stream has delivered an assignment. `hasJoined` means that
+	// the current stream or an earlier one has delivered an assignment.
 	isJoined, hasJoined bool
 	isLeaving           bool
-	// The application makes progress while it waits in a call, or the count changes.
+	// `waiters` counts the application's calls that are blocked in the SDK, and each poll or commit
+	// increments `progress`. The processing timeout restarts if a call is blocked or `progress`
+	// changes.
 	waiters  int
 	progress uint64
 
-	// The latest assignment, and the latest whose revocations are complete.
+	// `epoch` numbers the latest assignment. `appliedEpoch` catches up with it once the member has
+	// released all revoked partitions.
 	epoch, appliedEpoch int64
 	partitions          map[partitionKey]*assignedPartition
-	// The partitions whose hook is due. Revoked ones stay until they are released and committed.
+	// The partitions that wait for OnAssign (`added`) or OnRevoke (`revoked` and `lost`). A
+	// partition stays in `revoked` until the application has released it and its offset is
+	// committed.
 	added, revoked, lost []*assignedPartition
-	// The last ownership of each partition, whose progress counts if the partition returns.
+	// The last state of each partition that was revoked or lost. If the member is assigned the
+	// partition again, [Group.inheritProgress] uses this state to skip the finished records.
 	former map[partitionKey]*assignedPartition
 
 	// The topic name of each paused partition.
@@ -156,8 +178,9 @@ func (g *Group) topicName(topic string) string {
 	return topic
 }
 
-// assign applies an assignment, and returns the new partitions. For the first one on a stream,
-// requested holds the positions at which the member asked to resume.
+// assign applies an assignment, and returns the newly assigned partitions. `requested` holds the
+// offsets at which the member asked to resume when it opened the stream. They matter only for the
+// stream's first assignment.
 func (g *Group) assign(assignment *v1.ConsumeAssignment, requested map[partitionKey]int64) (added []*assignedPartition) {
 	isFirst := !g.isJoined
 	omitted := maps.Clone(g.partitions)
@@ -166,7 +189,8 @@ func (g *Group) assign(assignment *v1.ConsumeAssignment, requested map[partition
 		delete(omitted, key)
 		p := g.partitions[key]
 		offset, wasRequested := requested[key]
-		// The broker resumes elsewhere if the ownership was interrupted.
+		// The ownership was interrupted if the topic has a new id, or if the broker does not resume
+		// at the requested offset. The partition then counts as lost and newly assigned.
 		if p != nil && (p.topicID != entry.TopicId || isFirst && wasRequested && offset != entry.NextOffset) {
 			g.lose(p)
 			p = nil
@@ -203,7 +227,7 @@ func (g *Group) assign(assignment *v1.ConsumeAssignment, requested map[partition
 	return added
 }
 
-// withdraw stops the delivery of a partition.
+// withdraw removes a partition from the assignment, and drops its prefetched records.
 func (g *Group) withdraw(p *assignedPartition) {
 	delete(g.partitions, p.partitionKey)
 	g.added = slices.DeleteFunc(g.added, func(other *assignedPartition) bool { return other == p })
@@ -225,7 +249,8 @@ func (g *Group) lose(p *assignedPartition) {
 	}
 }
 
-// loseAll follows the end of the membership. Other members may be reading the partitions already.
+// loseAll marks all partitions as lost when the membership has ended. Other members may be reading
+// the partitions already.
 func (g *Group) loseAll() {
 	g.added = nil
 	for _, p := range slices.AppendSeq(g.revoked, maps.Values(g.partitions)) {
@@ -237,7 +262,8 @@ func (g *Group) loseAll() {
 	g.changed.broadcast()
 }
 
-// releaseRevoked confirms the assignment once the revoked partitions are released and committed.
+// releaseRevoked advances `appliedEpoch` once all revoked partitions are released and committed.
+// The next heartbeat then tells the broker that the member has given them up.
 func (g *Group) releaseRevoked() {
 	isHeld := func(p *assignedPartition) bool { return !p.isReleased || p.needsCommit() }
 	if len(g.revoked) == 0 || slices.ContainsFunc(g.revoked, isHeld) {
@@ -245,7 +271,9 @@ func (g *Group) releaseRevoked() {
 	}
 	for _, p := range g.revoked {
 		p.isGone = true
-		// If it has returned already, the broker looked up its offset before the last commit.
+		// If the partition is already back in this member's assignment, the broker has chosen its
+		// start offset before the last commit. In that case keep the entry in `former`, so that the
+		// member can skip the records that it has finished.
 		if g.partitions[p.partitionKey] == nil {
 			delete(g.former, p.partitionKey)
 		}
@@ -255,13 +283,15 @@ func (g *Group) releaseRevoked() {
 	g.changed.broadcast()
 }
 
-// runDueHook handles one change of the assignment. It reports whether there was one.
+// runDueHook runs at most one hook: for the lost, the revoked or the added partitions, in that
+// order of priority. It reports whether it has handled any partitions.
 func (g *Group) runDueHook(ctx context.Context) (bool, error) {
 	if len(g.lost) > 0 {
 		return true, g.reportLost(ctx)
 	}
 	if len(g.revoked) > 0 {
-		// New partitions wait, because the broker accepts their commits only after the release.
+		// OnAssign must wait, because the broker accepts commits for the added partitions only
+		// after the member has released the revoked ones.
 		return g.release(ctx, g.revoked)
 	}
 	if len(g.added) > 0 {
@@ -279,7 +309,8 @@ func (g *Group) reportLost(ctx context.Context) error {
 	return g.runHook(func() error { return g.hooks.OnRevoke(ctx, names(lost), true) })
 }
 
-// release runs OnRevoke for those of the partitions that have not had it.
+// release runs OnRevoke and marks the partitions as released. It skips a partition that is released
+// already, or that OnAssign was never called for.
 func (g *Group) release(ctx context.Context, partitions []*assignedPartition) (hasRun bool, err error) {
 	var held []*assignedPartition
 	for _, p := range partitions {
@@ -322,8 +353,10 @@ func (g *Group) announce(ctx context.Context) error {
 	return nil
 }
 
-// inheritProgress continues after the records that the member finished but could not commit, if the
-// group's offset is still among them. Otherwise a slow handler would repeat one batch forever.
+// inheritProgress handles a partition that the member has lost and is assigned again. The member
+// may have finished records that it could not commit. If the group's offset lies among those
+// records, the member continues after them. Without this, a handler that always exceeds the
+// processing timeout would repeat one batch forever.
 func (g *Group) inheritProgress(p *assignedPartition) {
 	former := g.former[p.partitionKey]
 	delete(g.former, p.partitionKey)

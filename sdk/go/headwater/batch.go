@@ -13,39 +13,44 @@ import (
 )
 
 const (
-	// The broker's limit on the plain records and headers of one message.
+	// The broker accepts at most this many records and headers, counted together, in a message that
+	// carries individual records instead of an encoded batch.
 	batchEntriesMax = 100_000
 
-	// The approximate memory of a batch beside its bytes, and of each change of origin within it.
+	// Estimates of the memory that a batch takes in addition to its buffer: a fixed part, and a
+	// part for each [originRun].
 	batchMemoryBytes  = 640
 	originMemoryBytes = 256
 
 	noPartition = -1
 )
 
-// origin identifies the calls of Send that the same flushes cover.
+// origin identifies where a record came from: the producer, the context that was passed to Send,
+// and the flush generation. These three determine which flushes report the record's result.
 type origin struct {
 	producer *Producer
 	caller   context.Context
-	// The number of the producer's flushes that had started before.
+	// The number of flushes that the producer had started when the record was sent.
 	generation uint64
 }
 
-// originRun holds the origin of consecutive records.
+// originRun counts consecutive records of a batch that have the same [origin].
 type originRun struct {
 	origin
 	count int
 }
 
-// batch holds encoded records for one partition. The pipeline's mutex guards it until it is sealed.
-// From then on, only the sender uses it.
+// batch holds encoded records for one partition. The pipeline's mutex guards it until it is sealed,
+// which means that it takes no more records. From then on, only the sender uses it.
 type batch struct {
 	partition int32
 	serial    uint64
 	createdAt time.Time
-	// The memory of its partition, or of the unrouted records, in which the batch is counted.
+	// The counter that this batch's memory is added to: [partitionQueue.memory], or
+	// [pipeline.unroutedMemory] if the batch was created without a partition.
 	share *int
-	// The size of the partition's previous batch. Starting at that saves the copies of a growing buffer.
+	// The initial capacity of `buffer`, taken from the size of the partition's previous batch. A
+	// buffer that starts large enough is not copied as it fills.
 	expectedBytes int
 	// Room for the header, then the uncompressed records.
 	buffer                      []byte
@@ -55,22 +60,25 @@ type batch struct {
 	isSealed                    bool
 
 	result *batchResult
-	// The index of the first record in result, which the pieces of a split batch share.
+	// The index that this batch's first record has in `result`. It is above 0 only after a split,
+	// because the pieces share the `result` of the original batch.
 	first int
 
-	// Chosen for the first attempt, because the broker detects a duplicate by its bytes.
+	// Set for the first attempt and reused by retries, because the broker recognises a duplicate
+	// only if its bytes are the same.
 	encoding *batchEncoding
 	sentAt   time.Time
-	// An attempt has no response, or its outcome is unknown.
+	// The broker may have stored the batch: a response was lost, or reported an unknown outcome.
 	mayBeStored bool
 }
 
-// batchEncoding holds either a whole batch, or plain records for the broker to compress.
+// batchEncoding is a batch as it is sent: either an encoded Kafka batch in `bytes`, or individual
+// records in `records`, which the broker compresses.
 type batchEncoding struct {
 	codec   Compression
 	bytes   []byte
 	records []*v1.Record
-	// The size that counts against the stream's credit.
+	// The size that counts against the stream's flow-control credit.
 	chargedBytes int
 }
 
@@ -105,13 +113,14 @@ func (o *origin) matches(other origin) bool {
 	return o.producer == other.producer && o.generation == other.generation && isSameCaller(o.caller, other.caller)
 }
 
-// isSameCaller is false for a context whose type is not comparable, for which == panics.
+// isSameCaller reports whether two contexts are equal. If their type is not comparable, == panics,
+// and the result is false.
 func isSameCaller(a, b context.Context) (isSame bool) {
 	defer func() { _ = recover() }()
 	return a == b
 }
 
-// records yields each record with its origin. The record is valid until the next one.
+// records yields each record with its origin. The next iteration overwrites the yielded record.
 func (b *batch) records() iter.Seq2[*Record, origin] {
 	return func(yield func(*Record, origin) bool) {
 		reader := recordReader{fields: fieldReader{bytes: b.buffer[batchHeaderBytes:]}, baseTimestamp: b.baseTimestamp}
@@ -129,7 +138,8 @@ func (b *batch) records() iter.Seq2[*Record, origin] {
 	}
 }
 
-// split returns sealed pieces in order. A piece ends wherever the class of the records changes.
+// split divides the batch into sealed batches, in order. A new batch starts wherever `class`
+// returns different results for two consecutive records.
 func (b *batch) split(class func(*Record) bool) (pieces []*batch) {
 	var piece *batch
 	var pieceClass bool
@@ -185,7 +195,8 @@ func (b *batch) message(producer *v1.Producer, baseSequence int32) *v1.ProduceSt
 	return &v1.ProduceStreamBatch{Partition: b.partition, Batch: b.encoding.bytes}
 }
 
-// The pooled buffers have a capacity of 2^class bytes, so that a small batch never holds a large one.
+// Buffers are pooled by size class, so that a small batch never occupies a large buffer. A buffer
+// of class n has a capacity of 2^n bytes.
 const (
 	bufferClassMin = 8
 	bufferClassMax = 21

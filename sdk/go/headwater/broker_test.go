@@ -45,7 +45,8 @@ type fakeCluster struct {
 	mu     sync.Mutex
 	dialed []string
 	logged strings.Builder
-	// The methods that need no decision, by their last name.
+	// Functions that respond to a method without involving the test. The key is the method's name
+	// without its service, such as "GetMetadata".
 	automatic map[string]func() any
 }
 
@@ -166,7 +167,7 @@ func (f *fakeCluster) automate(method string, result func() any) {
 	f.automatic[method] = result
 }
 
-// describe makes the topic orders exist, with one live broker.
+// describe makes the fake cluster report a topic named "orders" and one live broker.
 func (f *fakeCluster) describe(topicID string, partitions int32) {
 	topic := &v1.TopicMetadata{Name: "default/orders", TopicId: topicID, MessageBytesMax: topicBatchBytesMax}
 	for partition := range partitions {
@@ -194,7 +195,7 @@ func (f *fakeCluster) addresses() []string {
 	return slices.Clone(f.dialed)
 }
 
-// receive decodes the next call, which must belong to the request's method.
+// receive decodes the next call into `request`. The test fails if the call is for another method.
 func (f *fakeCluster) receive(request proto.Message) *fakeCall {
 	f.Helper()
 	method := "/" + strings.TrimSuffix(string(request.ProtoReflect().Descriptor().Name()), "Request")

@@ -21,8 +21,8 @@ const (
 	warningInterval = 5 * time.Second
 )
 
-// caller is the [grpc.ClientConnInterface] of all stubs. It adds logins, deadlines and retries.
-// Copies share their connections.
+// caller is the [grpc.ClientConnInterface] of all generated gRPC clients. It adds credentials,
+// deadlines and retries to their calls. Copies of a caller share one connection pool.
 type caller struct {
 	pool           *pool
 	credentials    *Credentials
@@ -31,7 +31,8 @@ type caller struct {
 	requestTimeout time.Duration
 	retryTimeout   time.Duration
 	log            *warningLog
-	// If set, this can turn a response into the failure of its attempt.
+	// If set, `inspect` examines each successful response. If it returns an error, the attempt
+	// counts as failed with that error.
 	inspect func(response any) *Error
 }
 
@@ -47,7 +48,8 @@ func newCaller(pool *pool, config Config) caller {
 	}
 }
 
-// once returns a caller that makes one attempt, for loops that have their own retries.
+// once returns a copy of the caller that makes only one attempt per call. Code that has its own
+// retry loop uses it.
 func (c caller) once() caller {
 	c.retryTimeout = 0
 	return c
@@ -90,12 +92,13 @@ func (c caller) Invoke(ctx context.Context, method string, request, response any
 	}
 }
 
-// NewStream completes the interface. The SDK opens its streams with [openStream].
+// NewStream exists only because [grpc.ClientConnInterface] requires it. The SDK opens its streams
+// with [openStream].
 func (caller) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.CallOption) (grpc.ClientStream, error) {
 	return nil, errors.ErrUnsupported
 }
 
-// route is the connection and the login of one attempt.
+// route is the connection and the authorization header that one attempt uses.
 type route struct {
 	conn          connection
 	authorization string
@@ -110,8 +113,9 @@ func (c caller) route(ctx context.Context) (route, error) {
 	return route{conn, authorization}, err
 }
 
-// prepareRetry selects the next address after a transient failure. A rejected login becomes
-// retriable if its secret has changed since.
+// prepareRetry selects the next address after a transient failure. If the broker has rejected the
+// credentials, it reads the password or token again, and marks the failure as retriable if that
+// secret has changed.
 func (c caller) prepareRetry(ctx context.Context, failed route, failure *Error) {
 	if failure.retriable {
 		c.pool.failOver(failed.conn, failure.Reason == "" || failure.Code == codes.DeadlineExceeded)
@@ -120,7 +124,8 @@ func (c caller) prepareRetry(ctx context.Context, failed route, failure *Error) 
 	}
 }
 
-// attempt sets broker only if the request was sent.
+// attempt sends the request once. gRPC fills in `broker` only if the request was sent, which tells
+// the caller whether a failed attempt may have taken effect.
 func (c caller) attempt(ctx context.Context, conn connection, method string, request, response any, broker *peer.Peer) *Error {
 	timeout := c.requestTimeout
 	if waiting, ok := request.(interface{ GetMaxWaitMs() int32 }); ok {
@@ -137,7 +142,8 @@ func (c caller) attempt(ctx context.Context, conn connection, method string, req
 	return nil
 }
 
-// withHeaders replaces the context's metadata, which is meant for the application's own services.
+// withHeaders sets the gRPC metadata of a call. It drops any outgoing metadata that ctx already
+// has, because the application has set that for its own services.
 func (c caller) withHeaders(ctx context.Context, authorization string) context.Context {
 	headers := metadata.Pairs("headwater-client-id", c.clientID, "headwater-client-version", Version)
 	if c.rack != "" {
@@ -163,18 +169,20 @@ func (c caller) hasNewCredentials(ctx context.Context, rejected string) bool {
 	return err == nil && current != rejected
 }
 
-// retryBackoff doubles a jittered delay. The zero value starts at backoffMin.
+// retryBackoff produces random retry delays whose range doubles each time, up to `backoffMax`. In
+// the zero value, the first delay is at least `backoffMin`.
 type retryBackoff struct {
 	limit time.Duration
 }
 
-// next returns at least the delay that the broker has requested with the failure.
+// next returns the delay before the next attempt. If the failure carries a retry delay from the
+// broker, the result is at least that long.
 func (b *retryBackoff) next(failure *Error) time.Duration {
 	b.limit = min(2*max(b.limit, backoffMin), backoffMax)
 	return max(b.limit/2+rand.N(b.limit/2), failure.retryDelay)
 }
 
-// warningLog drops the warnings that follow another within warningInterval.
+// warningLog logs at most one warning per `warningInterval`, and drops the rest.
 type warningLog struct {
 	logger   *slog.Logger
 	mu       sync.Mutex

@@ -104,7 +104,8 @@ func TestARejectedLoginIsRetriedOnlyWithAChangedSecret(t *testing.T) {
 	})
 }
 
-// selfSigned returns a file with a certificate and its key. It is valid on the virtual clock.
+// selfSigned returns a file with a certificate and its key. The certificate is valid at the time of
+// the test's virtual clock.
 func selfSigned(t *testing.T) string {
 	public, private, err := ed25519.GenerateKey(nil)
 	equal(t, err, nil)

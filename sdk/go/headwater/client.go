@@ -25,7 +25,8 @@ type Client struct {
 	workers    openSet[*Worker]
 }
 
-// NewClient validates the configuration, which may be nil. The first call connects.
+// NewClient validates the configuration, which may be nil. The client connects when it makes its
+// first request.
 func NewClient(config *Config) (*Client, error) {
 	resolved, err := resolveConfig(valueOrZero(config))
 	if err != nil {
@@ -44,9 +45,12 @@ func NewClient(config *Config) (*Client, error) {
 }
 
 // Close closes the client's workers, producers, groups and connections, in that order. Before the
-// producers close, the groups stop delivering, and those without a running handler run OnRevoke. It
-// returns a [FlushError] for the failed records that no flush has reported, and the errors of
-// [Group.Close]. A program that exits without it loses the records that are still queued.
+// producers close, the groups stop delivering records, and each group runs OnRevoke unless its
+// handler is running.
+//
+// Close returns a [FlushError] for the failed records that no flush has reported, and the errors of
+// [Group.Close]. A program that exits without calling Close loses the records that are still
+// queued.
 func (c *Client) Close() error {
 	defer c.caller.pool.close()
 	workersErr := c.workers.forAll((*Worker).Close)
@@ -91,7 +95,8 @@ func (s *openSet[T]) remove(item T) {
 	delete(s.open, item)
 }
 
-// forAll works concurrently, so that the timeouts of an unreachable cluster do not add up.
+// forAll runs `call` for all items concurrently. If the cluster is unreachable, each call waits for
+// a timeout, and sequential calls would add these timeouts up.
 func (s *openSet[T]) forAll(call func(T) error) error {
 	s.mu.Lock()
 	items := slices.Collect(maps.Keys(s.open))

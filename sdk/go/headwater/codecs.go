@@ -30,9 +30,11 @@ const (
 )
 
 const (
-	// Twice what the broker decodes for a client.
+	// The limit on a decompressed batch. It is twice the size that the broker decompresses when it
+	// decodes a batch for a client.
 	decompressedBytesMax = 32 << 20
-	// The broker limits the memory that validating a batch takes, and with it the window.
+	// The broker decompresses a batch to validate it, and limits the memory for that work. The zstd
+	// window must fit into this memory.
 	zstdWindowBytes = 1 << 20
 	// Java's framing for snappy starts with this magic and two version numbers.
 	xerialMagic       = "\x82SNAPPY\x00"
@@ -44,7 +46,8 @@ var (
 	errExpandsTooFar = fmt.Errorf("a batch expands to more than %d MiB", decompressedBytesMax>>20)
 )
 
-// codecs keeps the state that is expensive to allocate for each batch. It is not safe for concurrent use.
+// codecs keeps compressors and decompressors for reuse, because they are expensive to allocate for
+// each batch. It is not safe for concurrent use.
 type codecs struct {
 	gzipWriter  *gzip.Writer
 	lz4Writer   *lz4.Writer
@@ -58,7 +61,8 @@ func canCompress(codec Compression) bool {
 	return codec >= CompressionNone && codec <= CompressionZstd
 }
 
-// compress returns a batch with room for its header, and with the records of the uncompressed one.
+// compress compresses the records of `batch`. Both `batch` and the result start with
+// `batchHeaderBytes` of room for the header, which is written later.
 func (c *codecs) compress(codec Compression, batch []byte) (compressed []byte, err error) {
 	if codec == CompressionNone {
 		return batch, nil

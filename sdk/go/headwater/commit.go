@@ -9,23 +9,27 @@ import (
 )
 
 const (
-	// Leaving has a short budget, in which a frozen broker must leave time for another address.
+	// The timeouts of one attempt and of all attempts to leave the group. One attempt is much
+	// shorter, so that there is time to try another address if a broker hangs.
 	leaveRequestTimeout = 3 * time.Second
 	leaveRetryTimeout   = 10 * time.Second
 
 	noTarget = -1
 )
 
-// commits holds what the member's goroutine has yet to send.
+// commits is the part of a [Group] that tracks the commits that the member's goroutine has yet to
+// send.
 type commits struct {
-	// A target has changed.
+	// The offset to commit has changed for some partition since the last commit was sent.
 	hasProgress bool
 	unsent      []*commitRequest
-	// The offsets after the delivered records, when closing began. Nil before that.
+	// For each partition, the offset after the last delivered record at the time when closing
+	// began. Nil until then.
 	finalPositions map[*assignedPartition]int64
 }
 
-// commitRequest waits until the broker has the targets that its partitions had when it was made.
+// commitRequest is a commit that a call waits for. It succeeds once the broker has stored the
+// offsets that were due for `partitions` when the call was made.
 type commitRequest struct {
 	partitions []*assignedPartition
 	isDone     bool
@@ -36,7 +40,8 @@ func (p *assignedPartition) isCommitted() bool {
 	return p.target == noTarget || p.target == p.committed
 }
 
-// needsCommit is false for a refused offset, which only a call of the application sends again.
+// needsCommit reports whether an automatic commit is due. If the broker has refused the offset,
+// only an explicit commit sends it again.
 func (p *assignedPartition) needsCommit() bool {
 	return !p.isCommitted() && p.target != p.refused
 }
@@ -58,17 +63,22 @@ func (g *Group) owned() []*assignedPartition {
 }
 
 // Commit marks the record and all earlier ones of its partition as processed, and waits for the
-// broker. It never lowers the offset, except after a seek. It fails with NOT_ASSIGNED if the member no
-// longer owns the partition, or has not read that far since it got the partition back.
+// broker. It never lowers the committed offset, except after a seek.
+//
+// It fails with NOT_ASSIGNED in two cases: the member no longer owns the partition, or the member
+// has lost and regained the partition and has not yet read up to the record again.
 func (g *Group) Commit(ctx context.Context, record Record) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	name := TopicPartition{record.Topic, record.Partition}
 	for _, p := range g.owned() {
-		// A later record is from an earlier ownership, possibly of a topic that was replaced.
+		// If the record lies beyond this member's highest position, it was delivered in an earlier
+		// ownership of the partition. The topic may have been deleted and created again since, so
+		// such a record is not committed.
 		if p.isIntroduced && p.matches(name) && record.Offset < max(p.position, p.reached) {
 			if record.Offset == p.position {
-				// The record is due again, for example after its handler's error.
+				// The record was about to be delivered again, for example because its handler
+				// failed. Committing it means that the application wants to skip it.
 				p.position++
 				p.processed = p.position
 				g.refetch(p)
@@ -80,7 +90,8 @@ func (g *Group) Commit(ctx context.Context, record Record) error {
 	return g.notAssigned(name)
 }
 
-// CommitAll is like [Group.Commit] for all records delivered so far, including the current one of Each.
+// CommitAll is like [Group.Commit] for all records delivered so far. If the handler of [Group.Each]
+// calls it, the record that is being handled is included.
 func (g *Group) CommitAll(ctx context.Context) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -125,7 +136,8 @@ func (g *Group) commit(ctx context.Context, partitions []*assignedPartition) err
 	return request.err
 }
 
-// commitFinished is the last step of Each. It only logs a failure, because Close tries again.
+// commitFinished commits the finished records before Each returns. If the commit fails, it only
+// logs the error, because Close tries again.
 func (g *Group) commitFinished() {
 	if g.isClosed {
 		return
@@ -146,8 +158,8 @@ func (g *Group) Close() error {
 	return g.leave(false)
 }
 
-// CommitAndClose commits the last batch that the caller has received in full, and leaves the group.
-// It returns [ErrClosed] if an earlier Close has left that batch uncommitted.
+// CommitAndClose commits all records of the last batch that the caller has received, and leaves the
+// group. It returns [ErrClosed] if an earlier Close has left that batch uncommitted.
 func (g *Group) CommitAndClose() error {
 	return g.leave(true)
 }
@@ -156,7 +168,8 @@ func (g *Group) leave(commitsDelivered bool) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.isClosed {
-		// The first call may be waiting for the hook that makes this one.
+		// Another call is closing the member, so wait for it. Do not wait while a hook runs: this
+		// call may come from the hook, and the other call waits for the hook to return.
 		if !g.isInHook {
 			awaitUnlocked(context.Background(), &g.mu, g.closed)
 		}
@@ -203,7 +216,9 @@ func (g *Group) leave(commitsDelivered bool) error {
 	return mergeErrors(append([]error{cause}, errs...))
 }
 
-// halt locks the mutex. Handlers whose Send is rejected could otherwise have their records committed.
+// halt stops the delivery of records before the client closes its producers. A closed producer
+// rejects Send. If handlers kept running, their input records could be committed although their
+// output was rejected. halt locks the mutex itself.
 func (g *Group) halt() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -215,7 +230,8 @@ func (g *Group) halt() error {
 	return g.runLastHooks()
 }
 
-// hasDroppedRecords is false within a hook, whose commits leave out the unfinished records.
+// hasDroppedRecords reports whether closing has left delivered records uncommitted. Within a hook
+// it returns false, because a hook may still commit the finished records.
 func (g *Group) hasDroppedRecords() bool {
 	for p, position := range g.finalPositions {
 		if p.committed < position {
@@ -236,7 +252,8 @@ func (g *Group) runLastHooks() error {
 		return nil
 	}
 	if g.hooks.OnRevoke != nil {
-		// Its CommitAll must not cover the unfinished records.
+		// OnRevoke may call CommitAll, which commits up to the current positions. Move the
+		// positions back first, so that unfinished records are not committed.
 		g.rewind()
 	}
 	lostErr := g.reportLost(context.Background())
@@ -244,8 +261,9 @@ func (g *Group) runLastHooks() error {
 	return errors.Join(lostErr, err)
 }
 
-// regainProgress rejoins if the member has finished records after it lost their partitions. If
-// another member has those by now, it logs that, or fails if the commit was explicit.
+// regainProgress runs while the member closes. If the member has finished records of partitions
+// that it has lost, it rejoins the group to commit them. If it does not get such a partition back,
+// it returns an error if `isExplicit` is set, and logs a warning otherwise.
 func (g *Group) regainProgress(ctx context.Context, isExplicit bool) error {
 	uncommitted := slices.DeleteFunc(slices.Collect(maps.Values(g.former)), func(p *assignedPartition) bool {
 		return !p.isGone || !p.needsCommit()
@@ -253,7 +271,8 @@ func (g *Group) regainProgress(ctx context.Context, isExplicit bool) error {
 	if len(uncommitted) == 0 {
 		return nil
 	}
-	// The goroutine that gave up the partitions may still be running.
+	// The member's previous goroutine may still be running, in which case startMember does nothing.
+	// So repeat the call until the member has joined.
 	for !g.isJoined && ctx.Err() == nil {
 		if err := g.startMember(); err != nil {
 			return err
@@ -278,7 +297,8 @@ func (g *Group) regainProgress(ctx context.Context, isExplicit bool) error {
 	return err
 }
 
-// awaitClosed ends a consuming call only after the last commit, because the program may exit next.
+// awaitClosed blocks a consuming call until Close has finished its last commit. The program may
+// exit as soon as the consuming call returns, which would cut that commit off.
 func (g *Group) awaitClosed(ctx context.Context) error {
 	if !awaitUnlocked(ctx, &g.mu, g.closed) {
 		return ErrClosed

@@ -15,27 +15,28 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// mountedContextsFile is in a User's Secret, at its usual mount path.
+// mountedContextsFile is the path of the contexts file in a Kubernetes pod that mounts the Secret
+// of a User resource at the usual place.
 const mountedContextsFile = "/etc/headwater/user/context.yaml"
 
 // Config holds the settings of a [Client]. An unset field comes from the environment, or else from
 // the contexts file: HEADWATER_CONTEXTS, or /etc/headwater/user/context.yaml if that exists.
 type Config struct {
-	// Endpoint is a comma-separated list of host:port, http://host:port or https://host:port.
-	// Setting it or HEADWATER_ENDPOINT replaces the whole context, with its CA and login.
-	// Default: localhost:7650.
+	// Endpoint is a comma-separated list of host:port, http://host:port or https://host:port. If
+	// this field or HEADWATER_ENDPOINT is set, nothing from the contexts file applies, not even its
+	// CA and credentials. Default: localhost:7650.
 	Endpoint string
 	// Namespace applies to topic and group names without a slash. Default: HEADWATER_NAMESPACE.
 	Namespace string
-	// Rack is the client's rack or zone. A client that produces moves to a broker there.
-	// Default: HEADWATER_CLIENT_RACK.
+	// Rack is the client's rack or zone. A client that produces switches its connection to a broker
+	// in this rack. Default: HEADWATER_CLIENT_RACK.
 	Rack string
 	// CAFile is a PEM file that replaces the system's roots. It turns TLS on.
 	// Default: HEADWATER_CA_FILE.
 	CAFile string
 	// ClientCertFile is a PEM file with a certificate to log in with. It turns TLS on.
 	ClientCertFile string
-	// ClientKeyFile is a PEM file with that certificate's key. Default: ClientCertFile.
+	// ClientKeyFile is a PEM file with the key of the client certificate. Default: ClientCertFile.
 	ClientKeyFile string
 	// Credentials are sent only over TLS or to a loopback address.
 	// Default: HEADWATER_USER with HEADWATER_PASSWORD_FILE, or HEADWATER_TOKEN_FILE.
@@ -44,7 +45,8 @@ type Config struct {
 	TLSTerminatedElsewhere bool
 	// ClientID appears in the broker's logs and in descriptions of groups. Default: headwater-go.
 	ClientID string
-	// RequestTimeout limits one attempt, beyond the time that it waits for records. Default: 10 s.
+	// RequestTimeout limits one attempt of a call. If the call waits for records to arrive, its
+	// waiting time is added to the limit. Default: 10 s.
 	RequestTimeout time.Duration
 	// RetryTimeout is the time after which a failing call starts no further attempt. Default: 2 min.
 	RetryTimeout time.Duration
@@ -113,10 +115,12 @@ func resolveConfig(config Config) (_ Config, err error) {
 	return config, nil
 }
 
-// loadContext returns the zero value if no context is selected.
+// loadContext reads the selected entry of the contexts file. It returns the zero value if no entry
+// is selected.
 func loadContext() (clusterContext, error) {
 	named, name := os.Getenv("HEADWATER_CONTEXTS"), os.Getenv("HEADWATER_CONTEXT")
-	// Symbolic links stay unresolved, because Kubernetes updates a Secret by replacing their target.
+	// Do not resolve symbolic links. Kubernetes updates a mounted Secret by pointing a link at a
+	// new directory, so a resolved path would become stale.
 	path, err := filepath.Abs(cmp.Or(named, mountedContextsFile))
 	if err != nil {
 		return clusterContext{}, err
@@ -166,8 +170,9 @@ func (c clusterContext) relativeTo(directory string) clusterContext {
 	return c
 }
 
-// overriddenByEnvironment lets a user and a password file complete each other, but never gives a
-// user the password file of a different one.
+// overriddenByEnvironment applies HEADWATER_USER, HEADWATER_PASSWORD_FILE and HEADWATER_TOKEN_FILE.
+// The user may come from the environment and the password file from `l`, or the reverse. But if the
+// environment names a different user than `l`, the password file of `l` is not used.
 func (l login) overriddenByEnvironment() login {
 	env := login{
 		User:         os.Getenv("HEADWATER_USER"),

@@ -33,7 +33,7 @@ func writeFile(t testing.TB, path, contents string) string {
 	return path
 }
 
-// mountSecret lays out a Secret as Kubernetes does.
+// mountSecret creates the files and symbolic links that Kubernetes creates for a mounted Secret.
 func mountSecret(t *testing.T) string {
 	clearEnvironment(t)
 	directory := t.TempDir()

@@ -18,11 +18,12 @@ const (
 	secretBytesMax    = 15 << 10
 )
 
-// Credentials are a password or a token. Printing them reveals neither.
+// Credentials are a password or a token. Printing the value does not reveal the secret.
 type Credentials struct {
 	user    string
 	isToken bool
-	// A closure, because fmt cannot print its variables. With reread, it bypasses any cache.
+	// Returns the password or the token. The secret is kept in a closure, because fmt cannot print
+	// a closure's variables. If `reread` is set, the function bypasses any cache.
 	secret func(ctx context.Context, reread bool) (string, error)
 }
 
@@ -75,7 +76,8 @@ func fixedSecret(secret string) func(context.Context, bool) (string, error) {
 	return func(context.Context, bool) (string, error) { return secret, nil }
 }
 
-// fileSecret keeps the last usable contents while the file is being replaced.
+// fileSecret returns a function that reads and caches the secret in a file. If a read fails, for
+// example while the file is being replaced, the function returns the last valid secret.
 func fileSecret(path string) func(context.Context, bool) (string, error) {
 	var (
 		mu     sync.Mutex

@@ -14,20 +14,24 @@ import (
 
 var errUndescribed = errors.New("the login may no longer describe the topic")
 
-// cursorSender sends with ProduceRecords, for a login that may write to a topic but not describe it.
-// Such a login cannot learn the partitions, so all records stay unrouted, and the broker places them.
-// One request is in flight at a time, on the goroutine of the [sender].
+// cursorSender is the fallback for a user who may write to a topic but not describe it. Such a user
+// cannot learn the topic's partitions. So the records stay in [pipeline.unrouted] and are sent with
+// ProduceRecords, where the broker chooses the partitions. One request is in flight at a time, on
+// the goroutine of the [sender].
 type cursorSender struct {
 	sender *sender
 	caller caller
-	// Nil if a new one is needed.
+	// The cursor from the last response, with which the broker detects a repeated request. Nil
+	// before the first request and after a failure.
 	cursor   []byte
 	bytesMax int
-	// Halved by a rejection, until the record that has caused it is alone.
+	// The most records in one request. If the broker rejects a request as invalid or too large, the
+	// limit drops to half of the request's records. This repeats until the bad record is sent
+	// alone.
 	recordsMax int
 }
 
-// fallBack needs a stream without outstanding batches.
+// fallBack switches from the stream to a [cursorSender]. No batch may be waiting for a response.
 func (s *sender) fallBack() {
 	p := s.pipeline
 	p.mu.Lock()
@@ -44,7 +48,7 @@ func (s *sender) fallBack() {
 	s.fallback.caller.retryTimeout = s.retryTimeout
 }
 
-// sendQueued returns once no record is left, or ctx has ended.
+// sendQueued sends the queued records until none is left, or ctx has ended.
 func (c *cursorSender) sendQueued(ctx context.Context) {
 	p := c.sender.pipeline
 	for ctx.Err() == nil {
@@ -62,7 +66,8 @@ func (c *cursorSender) sendQueued(ctx context.Context) {
 	}
 }
 
-// open gets a cursor, or else fails the records that have waited for it from the start.
+// open gets a cursor with an empty request. If the request fails, open fails the first `waiting`
+// records, which were queued before the request started.
 func (c *cursorSender) open(ctx context.Context, waiting int) {
 	_, err := c.produce(ctx, nil)
 	if err == nil || ctx.Err() != nil {
@@ -153,7 +158,8 @@ func (c *cursorSender) produce(ctx context.Context, records []*v1.Record) ([]*v1
 	return response.Records, nil
 }
 
-// asCleanRejection returns the [Error] of a request that has certainly stored nothing.
+// asCleanRejection returns the [Error] in `err` and true if the failed request has certainly stored
+// no record.
 func asCleanRejection(err error) (*Error, bool) {
 	failure, ok := errors.AsType[*Error](err)
 	if !ok || failure.retriable || failure.isRepeat || failure.Code == codes.Internal || isOutcomeUnknown(failure) {

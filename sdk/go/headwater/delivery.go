@@ -14,14 +14,16 @@ import (
 
 const (
 	releaseDelayMax = 24 * time.Hour
-	// The broker keeps no more.
+	// The broker stores at most this many bytes of the reason for a release or a rejection.
 	reasonBytesMax = 256
 )
 
 var errHasOutcome = errors.New("headwater: the delivery already has an outcome")
 
-// Delivery is a locked record. It takes one outcome, whose method returns once it is replicated, or
-// fails with [ErrLockLost]. Ending the method's context stops the wait, but not the outcome.
+// Delivery is a queue's record that the broker has locked for this worker. It gets one outcome,
+// through [Delivery.Accept], [Delivery.Release] or [Delivery.Reject]. These methods return once the
+// broker has replicated the outcome, or fail with [ErrLockLost]. If a method's context ends, the
+// method returns early, but the outcome is still sent.
 type Delivery struct {
 	Record
 	// DeliveryCount is 1 for the first delivery.
@@ -32,20 +34,23 @@ type Delivery struct {
 	ending  sync.Once
 	ended   chan struct{}
 	outcome *confirmation
-	// Ends once the handler has returned and its outcome is confirmed, or with the cause ErrLockLost.
+	// Ends once the handler has returned and the broker has responded to the outcome. If the lock
+	// is lost first, it ends at that time, with the cause ErrLockLost.
 	settled context.Context
 	settle  context.CancelCauseFunc
-	// Nil while the delivery waits for its turn.
+	// The time at which the handler started, or nil if it has not started yet.
 	startedAt atomic.Pointer[time.Time]
 }
 
-// Accept marks the record as done. A handler needs this only to wait for the confirmation.
+// Accept marks the record as done. A handler that returns nil accepts the record too, so call
+// Accept only to wait for the broker's confirmation.
 func (d *Delivery) Accept(ctx context.Context) error {
 	return d.acknowledge(ctx, &v1.Acknowledgement{Outcome: v1.DeliveryOutcome_DELIVERY_OUTCOME_ACCEPT})
 }
 
-// Release fails this delivery like a handler's error, but the delay replaces the queue's backoff. At
-// the delivery limit, the record becomes a dead letter with this reason.
+// Release marks this delivery as failed, as a handler's error does. The record is delivered again
+// after the given delay instead of the queue's backoff. If the record has reached the queue's
+// delivery limit, it becomes a dead letter with the given reason.
 func (d *Delivery) Release(ctx context.Context, reason string, delay time.Duration) error {
 	if delay < 0 || delay > releaseDelayMax {
 		return fmt.Errorf("headwater: the delay is %v, but must be from 0 to %v", delay, releaseDelayMax)
@@ -75,11 +80,13 @@ func (d *Delivery) acknowledge(ctx context.Context, entry *v1.Acknowledgement) e
 	}
 }
 
-// end sends the outcome if it is the first, and returns the confirmation of the first.
+// end sends `entry` as the delivery's outcome, unless an earlier call has sent an outcome. In both
+// cases, it returns the confirmation of the outcome that was sent.
 func (d *Delivery) end(entry *v1.Acknowledgement) *confirmation {
 	d.ending.Do(func() {
 		entry.Receipt = d.receipt
-		// Invalid UTF-8 would fail the whole request.
+		// A protobuf string must be valid UTF-8, or the whole request fails. The reason may be
+		// invalid from the start, or the truncation may split a character.
 		entry.Reason = strings.ToValidUTF8(entry.Reason[:min(len(entry.Reason), reasonBytesMax)], "?")
 		d.outcome = &confirmation{entry: entry, done: make(chan struct{})}
 		close(d.ended)
@@ -88,7 +95,8 @@ func (d *Delivery) end(entry *v1.Acknowledgement) *confirmation {
 	return d.outcome
 }
 
-// awaitUnlock returns once the lock is lost or the outcome has a response, even if the handler continues.
+// awaitUnlock waits until the record is no longer locked: the lock is lost, or the broker has
+// responded to the outcome. The handler may still be running then.
 func (d *Delivery) awaitUnlock() {
 	select {
 	case <-d.settled.Done():
@@ -97,7 +105,7 @@ func (d *Delivery) awaitUnlock() {
 	}
 }
 
-// renew returns when the delivery has an outcome, or its lock is lost.
+// renew keeps renewing the lock until the delivery has an outcome, or the lock is lost.
 func (d *Delivery) renew(lockDuration time.Duration) (isLost bool) {
 	due, expiry := time.After(lockDuration/3), time.After(lockDuration)
 	renewal := &confirmation{} // Its nil channel blocks while no renewal is in flight.
@@ -121,7 +129,8 @@ func (d *Delivery) renew(lockDuration time.Duration) (isLost bool) {
 			renewal, due = &confirmation{}, time.After(lockDuration/3)
 		}
 	}
-	// A renewal also fails if the outcome has overtaken it.
+	// The broker also refuses a renewal that arrives after the delivery's outcome. So the lock
+	// counts as lost only if no outcome has been sent.
 	select {
 	case <-d.ended:
 		return false

@@ -16,7 +16,7 @@ const defaultPort = "7650"
 // parseEndpoint returns the addresses as host:port. TLS applies to all of them or to none.
 func parseEndpoint(config Config) (addresses []string, useTLS bool, err error) {
 	if strings.Contains(config.Endpoint, "@") {
-		// Not quoted, because it may contain a password.
+		// The message does not quote the endpoint, because the part before @ may be a password.
 		return nil, false, errors.New("headwater: the endpoint contains @; write host:port, and set Credentials")
 	}
 	schemes := map[string]bool{}

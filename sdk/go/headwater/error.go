@@ -17,16 +17,18 @@ import (
 // ErrClosed is the result of using a closed client, producer or group.
 var ErrClosed = errors.New("headwater: the client, producer or group is closed")
 
-// ErrLockLost means that a delivery had ended before its outcome arrived, so the record may be
-// delivered again. Its lock has expired, the queue's coordinator has changed, or an earlier attempt
-// of the call has taken effect. Test for it with [errors.Is].
+// ErrLockLost means that the record was no longer locked when the broker received its outcome, so
+// the record may be delivered again. The lock has expired, the queue's coordinator has changed, or
+// an earlier attempt of the call has taken effect. Test for it with [errors.Is].
 var ErrLockLost = errors.New("headwater: the delivery's lock is lost")
 
 // ErrMayBeStored marks a failed record that was sent, and whose acknowledgement is missing. Sending
 // it again can store it twice. Any other failed record is not stored. Test for it with [errors.Is].
 var ErrMayBeStored = errors.New("the record may be stored")
 
-// mayBeStoredError has a single cause, so that [errors.Unwrap] reaches it.
+// mayBeStoredError adds [ErrMayBeStored] to the cause of a failure. [errors.Unwrap] returns nil for
+// an error that wraps several errors. So this type wraps only the cause, and matches ErrMayBeStored
+// through its Is method.
 type mayBeStoredError struct {
 	topic string
 	cause error
@@ -63,23 +65,23 @@ type Error struct {
 	related error
 }
 
-// Error returns the reason, or else the code, and the message.
+// Error returns the reason and the message. If the reason is empty, the code takes its place.
 func (e *Error) Error() string {
 	return fmt.Sprintf("%s: %s", cmp.Or(e.Reason, e.Code.String()), e.Message)
 }
 
-// Is matches the reason RECORD_NOT_LOCKED with [ErrLockLost].
+// Is makes an error with the reason RECORD_NOT_LOCKED match [ErrLockLost].
 func (e *Error) Is(target error) bool {
 	return target == ErrLockLost && e.Reason == "RECORD_NOT_LOCKED"
 }
 
-// Unwrap returns further errors of the same call, such as its context's, or nil.
+// Unwrap returns further errors of the same call, such as the error of its context, or nil.
 func (e *Error) Unwrap() error {
 	return e.related
 }
 
-// mergeErrors is like [errors.Join], but keeps the first error's type if that is [Error], because
-// programs assert it.
+// mergeErrors is like [errors.Join]. But if the first error is an [Error], the result is one too,
+// because programs use the type assertion err.(*Error) on it.
 func mergeErrors(errs []error) error {
 	errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil })
 	if len(errs) < 2 {

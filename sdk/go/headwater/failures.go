@@ -9,15 +9,17 @@ import (
 	"time"
 )
 
-// clientFailures holds the failed records of all producers that no flush has reported. It retains a
-// bounded number of the producers.
+// clientFailures tracks the failed records that no flush has reported, across all producers, so
+// that [Client.Close] can report them. It counts all of them, but keeps only a bounded number of
+// samples, because each sample keeps its producer in memory.
 type clientFailures struct {
 	log failureLog
 
 	mu      sync.Mutex
 	count   int
 	samples []*failure
-	// Stands in for the samples if flushes have reported all of those.
+	// The error of the latest failure. Close reports it as the cause if unreported failures remain
+	// but `samples` is empty.
 	lastErr error
 }
 
@@ -32,7 +34,8 @@ func (c *clientFailures) add(topic string, failed *failure) {
 	}
 }
 
-// remove forgets the count records that a flush of this generation has reported.
+// remove forgets the failures that a flush of `producer` has reported. `generation` identifies the
+// flush (see [origin]), and `count` is the number of failed records.
 func (c *clientFailures) remove(producer *Producer, generation uint64, count int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -62,11 +65,15 @@ func (c *clientFailures) close() error {
 	return report
 }
 
-// failureLog writes one line for each topic and reason, at most every warningInterval. Each failed
-// record is in the count of one line. A timer writes them, so that the logger may itself produce.
+// failureLog logs failed records. At most once per `warningInterval`, it writes one line for each
+// topic and reason, with the number of records that have failed since the previous line.
+//
+// A timer's goroutine writes the lines. Writing them at once could deadlock: records fail while the
+// pipeline's mutex is held, and the application's logger may itself call Send.
 type failureLog struct {
 	logger *slog.Logger
-	// Held while writing, so that closing the client waits for the timer's lines.
+	// Held while lines are written, so that Client.Close waits for a write that the timer has
+	// started.
 	writing sync.Mutex
 
 	mu        sync.Mutex

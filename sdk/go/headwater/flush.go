@@ -10,9 +10,11 @@ import (
 const (
 	failedRecordsMax     = 100
 	failedRecordBytesMax = 128
-	// The failures that one producer keeps for their senders. Older ones remain only as a count.
+	// A producer keeps at most this many failures, so that a flush can report each to the caller
+	// that sent its records. Older failures are merged into [flushState.older].
 	failuresMax = 4096
-	// With more failures than this, each further one lists only its first record.
+	// Once a producer holds this many failures, each further failure lists only its first record,
+	// to bound the memory.
 	detailedFailuresMax = 16
 	causesInMessageMax  = 3
 )
@@ -29,7 +31,7 @@ type FlushError struct {
 
 	causes  []error
 	timeout error
-	// The timeout is the error of the caller's context.
+	// The flush ended because the caller's context ended. `timeout` is then that context's error.
 	isInterrupted bool
 }
 
@@ -69,14 +71,17 @@ func (e *FlushError) Unwrap() []error {
 	return append(slices.Clip(e.causes), e.timeout)
 }
 
-// flushResult turns a report into the error of a call, and tells whether that reports its failures.
+// flushResult turns the report of a flush into the error that the application gets.
+// `reportsFailures` is false if this error omits the failed records, so that a later flush must
+// report them.
 type flushResult func(*FlushError) (reportsFailures bool, err error)
 
 func (e *FlushError) whole() (bool, error) {
 	return true, e
 }
 
-// first wraps neither the context's error nor a record's, because programs compare them with ==.
+// first is the [flushResult] of Flush and Close. It returns the context's error or the first
+// record's error without wrapping it, because programs compare these errors with ==.
 func (e *FlushError) first() (bool, error) {
 	switch {
 	case e.isInterrupted:
@@ -107,34 +112,38 @@ func countRecords(count int) string {
 	return fmt.Sprintf("%d records", count)
 }
 
-// failure holds records of one origin that have failed with one error.
+// failure describes records that have the same [origin] and have failed with the same error.
 type failure struct {
 	origin
 	count   int
 	err     error
 	records []FailedRecord
-	// A flush has returned it, but none with its sender's context.
+	// Some flush has returned this failure. The failure is kept until a flush with the context of
+	// the records' Send has returned it too.
 	isReported bool
 }
 
-// flushState accounts for the records of one producer.
+// flushState tracks the pending and the failed records of one producer, for its flushes.
 type flushState struct {
 	generation uint64
 	pending    int
 	running    []*runningFlush
 	failures   []*failure
-	// The sum of the unreported failures that no longer fit into failures.
+	// The unreported failures that were evicted from the field `failures`, merged into one.
 	older *failure
 }
 
-// runningFlush covers the records up to its generation.
+// runningFlush is a flush that waits for the records sent before it started. Those records have an
+// [origin] with at most this `generation`.
 type runningFlush struct {
 	generation uint64
 	report     FlushError
 	done       chan struct{} // closed once report.Pending is 0
 }
 
-// flush also reports the failures of caller that other flushes have reported. The caller may be nil.
+// flush waits for the pending records, and reports the failures that no flush has reported yet. It
+// also reports the failures of records that were sent with the context `caller`, even if another
+// flush has reported them. `caller` may be nil.
 func (p *Producer) flush(ctx, caller context.Context, result flushResult) error {
 	pipeline, state := p.pipeline, &p.flushes
 	pipeline.mu.Lock()
@@ -200,7 +209,8 @@ func (p *Producer) markReported(generation uint64, caller context.Context) {
 	p.client.failures.remove(p, generation, count)
 }
 
-// settle removes records from the pending ones. The failure is nil if they are stored.
+// settle notes that `count` pending records have a result, and updates the running flushes.
+// `failed` is nil if the records are stored.
 func (p *Producer) settle(generation uint64, count int, failed *failure) {
 	p.flushes.pending -= count
 	for _, flush := range p.flushes.running {
@@ -240,7 +250,7 @@ func (s *flushState) evictOldest() {
 	s.older.generation = max(s.older.generation, oldest.generation)
 }
 
-// recordsToList returns the number of records that the next failure may describe.
+// recordsToList returns how many of its records the next failure may keep for [FlushError.Records].
 func (s *flushState) recordsToList() int {
 	if len(s.failures) >= detailedFailuresMax {
 		return 1

@@ -36,7 +36,8 @@ const (
 	appendTimeFlag = 0x08
 	controlFlag    = 0x20
 
-	// The most that the length, attributes, deltas and counts add to a record's key, value and headers.
+	// Upper bounds on the bytes that the encoding adds to each record and to each header, for
+	// lengths, attributes, deltas and counts.
 	recordOverheadBytes = 36
 	headerOverheadBytes = 10
 )
@@ -57,7 +58,8 @@ type batchHeader struct {
 	baseSequence                int32
 }
 
-// writeTo fills the first batchHeaderBytes of a batch whose records follow.
+// writeTo writes the header into the first `batchHeaderBytes` of `batch`. The records must already
+// be in `batch`, because the header has their length and checksum.
 func (h batchHeader) writeTo(batch []byte) {
 	order := binary.BigEndian
 	order.PutUint64(batch[baseOffsetAt:], 0)
@@ -112,7 +114,8 @@ func appendField(batch, field []byte) []byte {
 	return append(binary.AppendVarint(batch, int64(len(field))), field...)
 }
 
-// fieldSize also holds for a null field, because the lengths -1 and 0 both take one byte.
+// fieldSize returns the encoded size of a field with its length prefix. Pass 0 for a null field:
+// its prefix -1 takes one byte, as the prefix 0 does.
 func fieldSize(length int) int {
 	return varintSize(int64(length)) + length
 }
@@ -122,18 +125,20 @@ func varintSize(value int64) int {
 	return (bits.Len64(zigzag|1) + 6) / 7
 }
 
-// recordReader decodes the uncompressed records of one batch. Keys and values share its bytes.
+// recordReader decodes the uncompressed records of one batch. The keys and values that it returns
+// point into the batch's buffer.
 type recordReader struct {
 	fields        fieldReader
 	remaining     int
 	baseOffset    int64
 	baseTimestamp int64
-	// All records have baseTimestamp, which is the time of the append.
+	// The batch has the timestamp type LogAppendTime, so every record's timestamp is
+	// `baseTimestamp`.
 	hasAppendTime bool
 }
 
-// openBatch checks the first of the concatenated batches, and returns those after it. A control
-// batch has no records to read, and neither has one that ends before the position.
+// openBatch validates the first batch in `batches`, and returns a reader for it and the remaining
+// bytes. The reader is empty if the batch is a control batch, or ends before `position`.
 func openBatch(batches []byte, position int64, codecs *codecs) (reader recordReader, rest []byte, err error) {
 	order := binary.BigEndian
 	if len(batches) < batchHeaderBytes || batches[magicAt] != batchMagic {
@@ -167,7 +172,8 @@ func openBatch(batches []byte, position int64, codecs *codecs) (reader recordRea
 	return reader, rest, err
 }
 
-// read sets all fields of the record but its topic and partition. The reader must have one remaining.
+// read decodes the next record into `record`, except for the topic and the partition. Call it only
+// while `remaining` is above 0.
 func (r *recordReader) read(record *Record) error {
 	fields := &r.fields
 	length := fields.varint()
@@ -182,7 +188,8 @@ func (r *recordReader) read(record *Record) error {
 	record.Key = fields.field()
 	record.Value = fields.field()
 	record.Headers = nil
-	// Each header takes at least two bytes, which bounds the allocation.
+	// Each header takes at least two bytes. Reject a count that cannot fit into the remaining
+	// bytes, so that a corrupt count cannot cause a huge allocation.
 	if count := fields.varint(); count < 0 || count > int64(len(fields.bytes)-fields.at)/2 {
 		return errMalformed
 	} else if count > 0 {
@@ -199,7 +206,8 @@ func (r *recordReader) read(record *Record) error {
 	return nil
 }
 
-// fieldReader returns zero values once its bytes are malformed.
+// fieldReader decodes the fields of records. If a field is malformed, the method returns a zero
+// value and sets `isMalformed`, so the caller can check once after several reads.
 type fieldReader struct {
 	bytes       []byte
 	at          int
@@ -220,7 +228,8 @@ func (r *fieldReader) varint() int64 {
 	return 0
 }
 
-// field limits the result's capacity, so that appending to it cannot overwrite the next record.
+// field returns the next length-prefixed field as a slice of the batch. The slice has no spare
+// capacity, so that appending to it cannot overwrite the next record.
 func (r *fieldReader) field() []byte {
 	length := r.varint()
 	if length < 0 || length > int64(len(r.bytes)-r.at) {

@@ -12,7 +12,8 @@ import (
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
-// encodedBatch has a record at each offset. It names the codec, but is not compressed.
+// encodedBatch returns a batch with a record at each offset. Its header names `codec`, but its
+// records are not compressed.
 func encodedBatch(codec Compression, offsets ...int64) []byte {
 	batch := make([]byte, batchHeaderBytes)
 	for _, offset := range offsets {

@@ -26,7 +26,8 @@ func (f *Future) Done() <-chan struct{} {
 
 // Wait returns the record's location or its failure. Ending ctx stops the wait, but not the delivery.
 func (f *Future) Wait(ctx context.Context) (RecordMetadata, error) {
-	// A result takes precedence over the context's error.
+	// If the result is ready and ctx has ended too, return the result. A single select would choose
+	// between them at random.
 	select {
 	case <-f.result.done:
 		return f.result.of(f.index)
@@ -40,17 +41,21 @@ func (f *Future) Wait(ctx context.Context) (RecordMetadata, error) {
 	}
 }
 
-// batchResult is shared by the futures of a batch. The pipeline's mutex guards it until done is closed.
+// batchResult holds the outcomes of a batch's records, and all their futures point to it. The
+// pipeline's mutex guards it until the channel `done` is closed.
 type batchResult struct {
 	done       chan struct{}
 	unresolved int
-	// One range, unless the batch was split or its records have moved to other batches.
+	// The outcomes of the batch's records. There is a single range, unless the batch was split or
+	// its records have moved to other batches.
 	ranges []resultRange
-	// The records that have moved here from another batch.
+	// The records that have moved into this batch from another batch. Their futures still point to
+	// the other batch's result, so `resolve` forwards their outcomes there.
 	moved []movedRecord
 }
 
-// resultRange holds the outcome of consecutive records, from the index first up to the next range.
+// resultRange holds the outcome of consecutive records. It starts at the record with the index
+// `first`, and ends where the next range starts.
 type resultRange struct {
 	first    int
 	location RecordMetadata

@@ -12,10 +12,11 @@ import (
 )
 
 const (
-	// The broker's range for the timeouts of a member.
+	// The broker accepts session timeouts and processing timeouts in this range.
 	groupTimeoutMin = time.Second
 	groupTimeoutMax = 30 * time.Minute
-	// A batch should take about this fraction of the processing timeout.
+	// Batches are sized so that the application can handle about this many of them within one
+	// processing timeout.
 	batchesPerProcessingTimeout = 4
 )
 
@@ -29,8 +30,9 @@ type GroupOptions struct {
 	MaxRecords int32
 	// MaxBytes limits a batch approximately. Default: 1 MiB.
 	MaxBytes int32
-	// ProcessingTimeout is the time without progress after which the member gives up its partitions.
-	// Progress is the next batch, the next record of Each, or a commit. Default: 1 min.
+	// ProcessingTimeout is the time without progress after which the member gives up its
+	// partitions. The application makes progress when it requests the next batch, finishes a record
+	// in [Group.Each], or commits. Default: 1 min.
 	ProcessingTimeout time.Duration
 	// Isolation defaults to [ReadCommitted].
 	Isolation Isolation
@@ -57,24 +59,26 @@ type Group struct {
 	options         GroupOptions
 	hooks           GroupHooks
 	log             warningLog
-	// Signals the member's goroutine.
+	// Wakes the member's background goroutine when there is something to send.
 	wake   wakeup
 	closed chan struct{}
 
 	mu sync.Mutex
-	// Signals the application's goroutines.
+	// Wakes the application's calls that wait for a change of the fields below.
 	changed condition
 	membership
 	prefetch
 	commits
 
-	// The size and the start of the application's current batch, which determine recordsMax.
+	// The number of records in the last batch, and the time at which the application got it. They
+	// give the handling time per record, from which `measurePace` computes `recordsMax`.
 	batchRecords int
 	batchAt      time.Time
 	recordsMax   int
 
 	isPolling, isInEach bool
-	// A handler, the body of a loop over Batches, or a hook is running.
+	// `isHandling` is set while the application's code runs: a handler, the body of a loop over
+	// Batches, or a hook. `isInHook` is set only while a hook runs.
 	isHandling, isInHook bool
 	isClosed             bool
 	// The client is closing its producers, so no further record is delivered or counts as finished.
@@ -122,11 +126,12 @@ func (g *Group) validate() error {
 	return nil
 }
 
-// Each calls handle for every record, and commits those for which it returned nil. It returns nil once
-// the member is closed, or else the error of handle, ctx, a hook or the broker. It stops between records.
+// Each calls handle for every record, and commits the records for which handle returned nil. It
+// returns nil once the member is closed. It returns an error if handle, a hook or the broker fails,
+// or if ctx ends. It never returns while handle is running.
 //
-// After an error or a panic, that record is the next one delivered from its partition, unless
-// [Group.Commit] skips it.
+// If handle fails or panics, its record is the next one delivered from that partition. To skip the
+// record, pass it to [Group.Commit].
 func (g *Group) Each(ctx context.Context, handle func(Record) error) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -164,10 +169,12 @@ func (g *Group) EachContext(ctx context.Context, handle func(context.Context, Re
 	})
 }
 
-// Batches yields non-empty batches until the member is closed, or ends with an error, such as ctx's.
+// Batches yields non-empty batches until the member is closed. If a call fails or ctx ends, it
+// yields the error and stops.
 //
-// A batch is committed when the loop continues, whatever became of its records. After a break or
-// return, it is delivered again, unless [Group.CommitAndClose] or [Group.Poll] follows.
+// When the loop continues, the previous batch is committed, even if the application failed to
+// process some of its records. After a break or a return, the batch is delivered again, unless
+// [Group.CommitAndClose] or [Group.Poll] follows.
 func (g *Group) Batches(ctx context.Context) iter.Seq2[[]Record, error] {
 	return func(yield func([]Record, error) bool) {
 		if err := g.batches(ctx, yield); err != nil {
@@ -197,8 +204,9 @@ func (g *Group) batches(ctx context.Context, yield func([]Record, error) bool) e
 	}
 }
 
-// Poll commits the previous batch, whatever became of its records, and returns the next. That is empty
-// if no record arrives within the timeout. Joining and retries can take longer; ctx limits them.
+// Poll commits the previous batch, even if the application failed to process some of its records,
+// and returns the next batch. The batch is empty if no record arrives within the timeout. Joining
+// the group and retrying can take longer than the timeout; ctx limits them.
 func (g *Group) Poll(ctx context.Context, timeout time.Duration) ([]Record, error) {
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -234,8 +242,9 @@ func (g *Group) measurePace() {
 	g.recordsMax = int(min(max(int64(affordable), 1), int64(g.options.MaxRecords)))
 }
 
-// await runs the hooks that are due, until take has records. It also returns once limited has ended,
-// if that is not nil and the member is in its group.
+// await runs the hooks that are due and calls `take`, until `take` reports records or an error.
+// `limited` is a context with the timeout of Poll, or nil. Once `limited` has ended, await returns
+// without records, but only if the member has joined its group.
 func (g *Group) await(ctx, limited context.Context, take func() (bool, error)) error {
 	for {
 		g.progress++
@@ -256,7 +265,8 @@ func (g *Group) await(ctx, limited context.Context, take func() (bool, error)) e
 		if hasRecords, err := take(); hasRecords || err != nil {
 			return err
 		}
-		// The positions may have passed offsets that hold no records.
+		// `take` found no record, but it may have moved the positions past offsets without records,
+		// such as transaction markers. Mark those offsets as processed too.
 		g.finish()
 		switch {
 		case limited == nil || !g.isJoined:
@@ -273,7 +283,8 @@ func (g *Group) await(ctx, limited context.Context, take func() (bool, error)) e
 	}
 }
 
-// wait does not count towards the processing timeout. It returns false if ctx ends first.
+// wait blocks until the group's state changes, and returns false if ctx ends first. The time that
+// it blocks does not count towards the processing timeout.
 func (g *Group) wait(ctx context.Context) bool {
 	g.waiters++
 	defer func() {
@@ -283,7 +294,8 @@ func (g *Group) wait(ctx context.Context) bool {
 	return g.changed.wait(ctx, &g.mu)
 }
 
-// runUnlocked runs the application's code, which may panic or call other methods.
+// runUnlocked runs the application's code without the mutex, because that code may call methods of
+// the Group. It locks the mutex again even if the code panics.
 func (g *Group) runUnlocked(run func()) {
 	wasHandling := g.isHandling
 	g.isHandling = true

@@ -58,7 +58,8 @@ func (s fakeConsumeStream) deliver(data *v1.PartitionData) {
 	s.send(&v1.ConsumeResponse{Message: &v1.ConsumeResponse_Data{Data: data}})
 }
 
-// commit skips to the next commit, and responds with the error. It also returns the last epoch before.
+// commit reads requests up to the next commit, and responds with `failure`, which may be nil. It
+// returns the commit's offset, and the highest epoch among the heartbeats before the commit.
 func (s fakeConsumeStream) commit(failure *v1.Error) (offset, epoch int64) {
 	s.f.Helper()
 	request := &v1.ConsumeRequest{}
@@ -117,7 +118,8 @@ func TestARefusedCommitIsLoggedAndFailsTheCallThatWaitsForIt(t *testing.T) {
 		stream := f.join(1, 0)
 		stream.deliver(partitionData(0, 0))
 		<-result
-		// A refused offset must not count as committed in the second call.
+		// The broker refuses the first commit. The second CommitAll must send the offset again, and
+		// not treat it as committed.
 		for range 2 {
 			committed := start(func() error { return group.CommitAll(f.Context()) })
 			stream.commit(&v1.Error{Reason: "STALE_ASSIGNMENT"})

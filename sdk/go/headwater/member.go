@@ -10,33 +10,37 @@ import (
 )
 
 const (
-	// The bytes of records that a member holds ahead of the application, plus at most one message.
+	// A member prefetches this many bytes of records. The last message may exceed the limit.
 	prefetchBytes = 8 << 20
-	// The broker's limit.
+	// The longest rebalance timeout that the broker accepts.
 	rebalanceTimeoutMax = time.Hour
 )
 
 type consumeStream = stream[v1.ConsumeRequest, v1.ConsumeResponse]
 
-// member keeps a [Group] in its group, through one [session] after another. It ends when the member
-// leaves, or after an error that retries cannot remove.
+// member is the background goroutine that keeps a [Group] in its consumer group. It opens a new
+// [session] whenever a stream fails. It ends when it leaves the group, or after a permanent error.
 type member struct {
 	group  *Group
 	caller caller
 
-	// The group's progress count, and the time at which it last changed.
+	// The last value seen of [membership.progress], and the time at which the application last made
+	// progress.
 	progress   uint64
 	progressAt time.Time
 	// The last time at which a stream showed that the membership is alive.
 	heardAt time.Time
-	// The member has given up its partitions, and rejoins with the application's next call.
+	// The processing timeout has passed, so the member gives up its partitions. The application's
+	// next consuming call rejoins the group.
 	isIdle bool
-	// These space the new streams for a partition that keeps failing.
+	// The member opens a new stream to retry a failed partition. If the partition keeps failing,
+	// these fields make the member wait longer before each new stream.
 	reopenAfter    time.Time
 	reopenInterval time.Duration
 }
 
-// startMember starts the goroutine if none runs, or returns the error that ended the last one.
+// startMember starts the member's goroutine unless it is running. If the previous goroutine ended
+// with an error, startMember returns that error once instead.
 func (g *Group) startMember() error {
 	if g.abort != nil {
 		return nil
@@ -130,7 +134,8 @@ func (m *member) shouldReconnect(err error) bool {
 	return !m.checkProgress(time.Now())
 }
 
-// checkProgress needs the group's mutex. It reports whether the processing timeout has passed.
+// checkProgress reports whether the processing timeout has passed. The caller must hold the group's
+// mutex.
 func (m *member) checkProgress(now time.Time) bool {
 	g := m.group
 	if g.progress != m.progress || g.waiters > 0 {
@@ -146,7 +151,8 @@ func (m *member) checkProgress(now time.Time) bool {
 	return true
 }
 
-// runSession returns nil once the member has left.
+// runSession opens one stream and serves it until it ends. The error is nil only if the member has
+// left the group.
 func (m *member) runSession(ctx context.Context) (hasJoined bool, err error) {
 	g := m.group
 	g.mu.Lock()
@@ -185,7 +191,8 @@ func (m *member) openMessage() (*v1.ConsumeOpen, map[partitionKey]int64) {
 		ClientId:         m.caller.clientID,
 		Start:            g.options.Start.encode(),
 		SessionTimeoutMs: milliseconds(g.options.SessionTimeout),
-		// A revocation waits for the current batch, and then for the hook.
+		// Before the member releases a revoked partition, the application finishes its batch and
+		// then runs OnRevoke. Allow one processing timeout for each.
 		RebalanceTimeoutMs: milliseconds(min(2*g.options.ProcessingTimeout, rebalanceTimeoutMax)),
 		Encoding:           v1.Encoding_ENCODING_BATCHES,
 		AcceptsGaps:        true,
@@ -209,14 +216,17 @@ func (m *member) openMessage() (*v1.ConsumeOpen, map[partitionKey]int64) {
 	return open, positions
 }
 
-// checkTopics fails for a missing topic, whose name is probably misspelt. Consume would wait for it.
+// checkTopics fails if a subscribed topic does not exist, because its name is probably misspelt.
+// The Consume stream would not fail, but wait for the topic to be created.
 func (m *member) checkTopics(ctx context.Context, open *v1.ConsumeOpen) error {
 	response, err := v1.NewClusterServiceClient(m.caller).GetMetadata(ctx, &v1.GetMetadataRequest{Topics: open.Topics})
 	if Reason(err) != "DENIED" && len(response.GetMetadata().GetMissingTopics()) == 0 {
 		return err
 	}
-	// Poll confirms the broker's metadata with the quorum, suggests similar names, and needs no right to
-	// describe. If the topics exist after all, the stream takes over its membership.
+	// A topic seems to be missing, or the user may not describe it. Poll gives a definite result:
+	// it confirms the broker's metadata with the quorum, suggests similar names, and needs no right
+	// to describe. If Poll succeeds, it joins the group, and the stream then takes over that
+	// membership.
 	_, err = v1.NewConsumerServiceClient(m.caller).Poll(ctx, &v1.PollRequest{
 		Namespace:           open.Namespace,
 		Group:               open.Group,

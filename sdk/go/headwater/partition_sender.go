@@ -13,21 +13,26 @@ import (
 )
 
 const (
-	// The broker detects duplicates among a producer's last 16 batches.
+	// The most batches of one partition that await a response. The broker detects duplicates only
+	// among a producer's last 16 batches, so this limit must not exceed 16.
 	outstandingBatchesMax = 5
-	// The room that a request has beyond the largest batch.
+	// A request may be this much larger than the broker's limit on a batch.
 	requestOverheadBytes = 64 << 10
 )
 
 // partitionQueue holds the batches of one partition, in the order of their sequence numbers.
 //
-// After a rejection, the broker rejects all later batches of the same window. The sender therefore
-// waits for all responses, decides about the first batch, and continues in a higher window. A batch
-// gets its sequence number when it is sent, so removing an earlier one leaves no gap.
+// Each batch is sent with a retry generation, which the protocol calls its window. Once the broker
+// rejects a batch, the window is broken: the broker rejects all later batches of that window too.
+// The sender then waits for all responses, decides whether to retry or fail the first batch, and
+// continues with a higher window.
+//
+// A batch gets its sequence number when it is sent, so removing an earlier batch leaves no gap.
 type partitionQueue struct {
 	index int32
 
-	// The pipeline's mutex guards these. Only the last waiting batch takes records.
+	// The pipeline's mutex guards this group of fields. `waiting` holds the batches that the sender
+	// has not taken yet. Only the last of them accepts more records.
 	waiting  []*batch
 	isActive bool
 	// The memory of the waiting and the in-flight batches.
@@ -35,7 +40,9 @@ type partitionQueue struct {
 	// The size of the last batch that was sealed.
 	sealedBytes int
 
-	// Only the sender uses the rest. In an intact window, the outstanding batches are the first.
+	// Only the sender uses the remaining fields. `inFlight` holds the batches that the sender has
+	// taken and that have no final result. `outstanding` counts those that await a response. Unless
+	// `isBroken` is set, they are at the front of `inFlight`.
 	inFlight         []*batch
 	outstanding      int
 	outstandingBytes int
@@ -44,21 +51,24 @@ type partitionQueue struct {
 	sequence int32
 	window   uint32
 	isBroken bool
-	// The response to inFlight[0] that broke the window.
+	// The error with which the broker has rejected inFlight[0] in the current window, or nil.
 	rejection *Error
-	// One batch at a time is sent, from a failure until the next stored batch.
+	// Set after a failure. The sender then sends one batch at a time, until a batch is stored.
 	isProbing bool
 	backoff   retryBackoff
 	sendAfter time.Time
-	// Nothing is sent until the sender has metadata from after this time.
+	// The time at which the topic's metadata became suspect. The partition sends nothing until the
+	// sender has metadata that it requested at this time or later.
 	suspectedAt time.Time
-	// The next attempt has requested such metadata. See [partitionQueue.needsTopicCheck].
+	// The sender has requested fresh metadata for the next batch already, so it need not request it
+	// again. See [partitionQueue.needsTopicCheck].
 	isTopicChecked bool
 
-	// The last transient failure, and the time of the first. A stored batch clears them.
+	// The latest transient failure, and the time at which the series of failures began. Both are
+	// cleared when a batch is stored.
 	failure      *timedFailure
 	failingSince time.Time
-	// The time of the last stored or refused batch.
+	// The time at which a batch of this partition was last stored, or rejected for its content.
 	progressAt time.Time
 }
 
@@ -83,8 +93,10 @@ func (q *partitionQueue) awaitsView(viewAt time.Time) bool {
 	return viewAt.Before(q.suspectedAt)
 }
 
-// needsTopicCheck reports whether a new topic of the same name would store the next batch, whose keys
-// may belong to other partitions there. It rejects any sequence number but 0 with UNKNOWN_PRODUCER.
+// needsTopicCheck reports whether the sender must refresh the metadata before the next batch. The
+// topic may have been deleted and created again with another partition count, so that the batch's
+// keys belong to other partitions. Only a batch with the sequence number 0 needs the check, because
+// the new topic would reject any other batch with UNKNOWN_PRODUCER.
 func (q *partitionQueue) needsTopicCheck() bool {
 	return q.sequence == 0 && q.outstanding == 0 && !q.isTopicChecked
 }
@@ -96,7 +108,8 @@ func (q *partitionQueue) onResponse(b *batch) {
 
 func (q *partitionQueue) onLostResponse(b *batch, failure *timedFailure) {
 	q.onResponse(b)
-	// The broker stores nothing after a batch that it has rejected.
+	// A batch without a response may be stored. The exception is a batch that follows a definite
+	// rejection, because the broker then rejects all later batches of the window.
 	isAfterRejection := q.rejection != nil && !isOutcomeUnknown(q.rejection)
 	b.mayBeStored = b.mayBeStored || !isAfterRejection
 	q.isBroken = true
@@ -156,7 +169,8 @@ func (s *sender) maySend(q *partitionQueue, now time.Time) bool {
 	return q.identity != nil && q.outstanding < outstandingBatchesMax && (!q.isProbing || q.outstanding == 0)
 }
 
-// encode rejects a batch that is so large that it would end the stream.
+// encode compresses the batch, unless an earlier attempt has done so. It returns an error for a
+// batch above the broker's limit, because sending such a batch would end the whole stream.
 func (s *sender) encode(b *batch) *Error {
 	size, limit := len(b.buffer), int(s.limits.GetBatchBytesMax())
 	if b.encoding == nil && size <= limit {
@@ -177,7 +191,9 @@ func (s *sender) encode(b *batch) *Error {
 	return &Error{Code: codes.InvalidArgument, Reason: "RECORD_TOO_LARGE", Message: message}
 }
 
-// hasCredit gives a partition one batch or its share, so that a stalled one leaves credit for the others.
+// hasCredit reports whether the stream's flow-control credit allows `q` to send `bytes` more. Each
+// partition may use an equal part of the credit, or one batch if that is more. So a stalled
+// partition leaves credit for the other partitions.
 func (s *sender) hasCredit(q *partitionQueue, bytes int) bool {
 	credit := int(s.limits.GetCreditBytes())
 	share := credit
@@ -226,7 +242,8 @@ func (s *sender) onAck(q *partitionQueue, b *batch, ack *v1.PartitionAck) {
 			q.rejection = rejection
 		}
 	case !isFirst:
-		// An earlier outcome is unknown. Both batches are sent again, and resolve in order.
+		// The broker has stored this batch, but an earlier batch has no definite result. Both are
+		// sent again, so that their results are delivered in order.
 		b.mayBeStored = true
 	default:
 		q.sequence = sequenceAfter(q.sequence, b)
@@ -242,7 +259,8 @@ func (s *sender) onAck(q *partitionQueue, b *batch, ack *v1.PartitionAck) {
 	s.recoverIfSettled(q)
 }
 
-// recoverIfSettled decides about the first batch of a broken window, once no response is outstanding.
+// recoverIfSettled resumes a partition after a rejection or a lost response, once no response is
+// outstanding. Depending on the rejection, it retries, splits or fails the first batch.
 func (s *sender) recoverIfSettled(q *partitionQueue) {
 	if !q.isBroken || q.outstanding > 0 {
 		return
@@ -256,7 +274,8 @@ func (s *sender) recoverIfSettled(q *partitionQueue) {
 		return
 	}
 	if !q.inFlight[0].mayBeStored {
-		// A leader stores a producer's batches only in order.
+		// The first batch is certainly not stored. A leader stores a producer's batches only in
+		// order, so no later batch is stored either.
 		for _, later := range q.inFlight {
 			later.mayBeStored = false
 		}
@@ -300,7 +319,8 @@ func (s *sender) retryLater(q *partitionQueue, rejection *Error) {
 	if q.failingSince.IsZero() || !hasLeader {
 		q.failingSince = now
 	} else if now.Sub(q.failingSince) >= s.caller.requestTimeout && s.stream != nil {
-		// Another broker may reach the leader.
+		// The partition has a leader, but its batches have failed for a whole request timeout. The
+		// connected broker may be unable to reach that leader, so try another broker.
 		q.failingSince = now
 		s.caller.pool.failOver(s.stream.route.conn, false)
 	}
@@ -312,10 +332,12 @@ func (s *sender) scheduleRetry(q *partitionQueue, rejection *Error) {
 	q.sendAfter = now.Add(q.backoff.next(rejection))
 }
 
-// isolate splits the first batch, which the broker rejects for its content, or fails its bad records.
+// isolate finds the bad records when the first batch is rejected for its content. It splits the
+// batch, and queues the pieces for another attempt. A single record fails instead, and so do
+// records that lack a required key.
 //
-// If a lost attempt has stored the batch after all, the pieces collide with its sequence numbers.
-// They are then rejected, and fail as records that may be stored.
+// An earlier attempt whose response was lost may have stored the whole batch. The pieces then reuse
+// its sequence numbers, so the broker rejects them, and they fail with [ErrMayBeStored].
 func (s *sender) isolate(q *partitionQueue, rejection *Error) {
 	b := popFront(&q.inFlight)
 	q.progressAt = time.Now()
@@ -347,11 +369,12 @@ func (s *sender) isolate(q *partitionQueue, rejection *Error) {
 	q.inFlight = append(resent, q.inFlight...)
 }
 
-// expire fails the batches that have been retried for the retry timeout.
+// expire fails the partition's batches whose retry timeout has passed.
 func (s *sender) expire(q *partitionQueue, now time.Time) {
 	if q.outstanding > 0 {
 		first := q.inFlight[0]
-		// An attempt that has started gets its full time. Only a new stream can withdraw it.
+		// Give the outstanding attempt its full request timeout. After that, close the stream,
+		// which is the only way to abandon a batch that has been sent.
 		if now.Sub(first.sentAt) < s.caller.requestTimeout || !s.isOverdue(first, q.progressAt, now) {
 			return
 		}
@@ -374,17 +397,22 @@ func (s *sender) expire(q *partitionQueue, now time.Time) {
 	}
 }
 
-// hasExpired needs a failure during the batch's life, so that even a short timeout allows one attempt.
+// hasExpired reports whether the batch is overdue and an attempt has failed since the batch was
+// created. The second condition gives each batch one attempt, even if the retry timeout is very
+// short.
 func (s *sender) hasExpired(b *batch, progressAt time.Time, failure *timedFailure, now time.Time) bool {
 	return failure != nil && !failure.at.Before(b.createdAt) && s.isOverdue(b, progressAt, now)
 }
 
-// isOverdue does not count the time in which a batch has waited behind others that were stored.
+// isOverdue reports whether the retry timeout has passed, both since the batch's linger ended and
+// since the partition last made progress. So a batch does not expire while it waits behind batches
+// that are being stored.
 func (s *sender) isOverdue(b *batch, progressAt, now time.Time) bool {
 	return now.Sub(b.createdAt)-s.pipeline.linger >= s.retryTimeout && now.Sub(progressAt) >= s.retryTimeout
 }
 
-// The remaining methods need the pipeline's mutex, and a partition without outstanding batches.
+// For the remaining methods, the caller must hold the pipeline's mutex, and no batch of the
+// partition may be waiting for a response.
 
 func (s *sender) failFirst(q *partitionQueue, cause error) {
 	if q.inFlight[0].mayBeStored {
@@ -394,8 +422,8 @@ func (s *sender) failFirst(q *partitionQueue, cause error) {
 	}
 }
 
-// failInDoubt fails all batches that may be stored. The next sequence number is then unknown, so the
-// partition continues with another producer id.
+// failInDoubt fails all batches that the broker may or may not have stored. If there are any, the
+// next sequence number is unknown, so the partition continues with another producer id.
 func (s *sender) failInDoubt(q *partitionQueue, cause error) {
 	q.inFlight = slices.DeleteFunc(q.inFlight, func(b *batch) bool {
 		if !b.mayBeStored {

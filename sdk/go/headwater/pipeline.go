@@ -12,7 +12,8 @@ import (
 	"weak"
 )
 
-// A smaller batch waits for its partition's outstanding ones, and grows meanwhile.
+// While a partition has batches that await a response, its next batch is held back until it has
+// this size. Records that arrive meanwhile join that batch.
 const pipelinedBytesMin = 256 << 10
 
 // pipelineSettings are a topic and the resolved [ProducerOptions].
@@ -28,18 +29,21 @@ type pipelineSettings struct {
 	flushTimeout time.Duration
 }
 
-// pipeline collects the records of all producers with the same settings in batches, which its
-// [sender] takes. Methods need mu, except where they lock it.
+// pipeline collects records into batches, which its [sender] sends. All producers with the same
+// topic and options share one pipeline. The caller of a method must hold `mu`, unless the method's
+// comment says that it locks `mu`.
 type pipeline struct {
 	pipelineSettings
 	sender *sender
 	wake   wakeup
-	// A batch takes no records beyond this age, because they would expire with its first one.
+	// A batch that is older than this accepts no more records. A batch's retry timeout counts from
+	// its first record, so a record that joined much later would expire too early.
 	batchAgeMax time.Duration
 
 	mu    sync.Mutex
 	clock time.Time
-	// Records that wait for the topic's metadata, each in a batch of its own.
+	// Records that have no partition yet, because they wait for the topic's metadata. Each is in a
+	// batch of its own.
 	unrouted       []*batch
 	unroutedMemory int
 	// After this time, the metadata is too old to choose a partition by.
@@ -49,16 +53,18 @@ type pipeline struct {
 	active        []*partitionQueue
 	batchBytesMax int
 
-	// Records without a key fill keylessBatch, and then go to the next of keylessChoices.
+	// Records without a key go into `keylessBatch` while it has room. After that, they go to the
+	// next partition in `keylessChoices`.
 	keylessChoices []int32
 	keylessTurn    int
 	keylessBatch   *batch
 
-	// Batches up to dueSerial must not linger.
+	// Batches are numbered, and `serial` is the latest number. Batches with a number up to
+	// `dueSerial` are sent without lingering, for example because a flush waits for them.
 	serial, dueSerial uint64
 	memory            int
 	released          condition
-	// Ends the sender's goroutine. Nil while that is not running.
+	// Ends the sender's goroutine. Nil while the goroutine is not running.
 	abort    context.CancelFunc
 	isClosed bool
 
@@ -77,8 +83,9 @@ func newPipeline(caller caller, settings pipelineSettings) *pipeline {
 	return p
 }
 
-// now reads only the monotonic clock while the last reading of the wall clock is recent. time.Now reads
-// both, and is the largest single cost of Send.
+// now returns the current time. time.Now reads both the wall clock and the monotonic clock, and
+// would be the largest single cost of Send. So this method calls it at most once per millisecond,
+// and reads only the monotonic clock in between.
 func (p *pipeline) now() time.Time {
 	if elapsed := time.Since(p.clock); elapsed < time.Millisecond {
 		return p.clock.Add(elapsed)
@@ -154,7 +161,8 @@ func (p *pipeline) startBatch(queue *partitionQueue, createdAt time.Time) {
 		queue.seal(queue.waiting[len(queue.waiting)-1])
 	}
 	started := p.newBatch(queue.index, &queue.memory, createdAt)
-	// Unused capacity is not counted as memory, so all partitions together get at most one more queue.
+	// Preallocate the size of the partition's previous batch. Unused capacity does not count
+	// against QueueBytes, so cap it: all partitions together preallocate at most QueueBytes.
 	started.expectedBytes = min(queue.sealedBytes, p.batchBytesMax, p.queueBytes/len(p.partitions))
 	queue.waiting = append(queue.waiting, started)
 	if !queue.isActive {
@@ -184,7 +192,8 @@ func (p *pipeline) append(b *batch, record *Record, size int, from origin) Futur
 	return Future{b.result, b.count - 1}
 }
 
-// reroute moves the records of a batch that is not stored into the batches that place chooses.
+// reroute moves each record of `b` into the batch that the function `place` chooses, and frees `b`.
+// The broker must not have stored `b`.
 func (p *pipeline) reroute(b *batch, place func(*Record, origin, time.Time) Future) {
 	for record, from := range b.records() {
 		moved := place(record, from, b.createdAt)
@@ -197,8 +206,9 @@ func (p *pipeline) reroute(b *batch, place func(*Record, origin, time.Time) Futu
 	p.release(b)
 }
 
-// take locks mu. It seals and removes the partition's first waiting batch if that should be sent now.
-// Otherwise it returns the end of the batch's linger, if that is what the batch waits for.
+// take seals, removes and returns the partition's first waiting batch, if it should be sent now. If
+// the batch is still lingering, take returns nil and the time at which the linger ends. It locks
+// `mu`.
 func (p *pipeline) take(queue *partitionQueue, now time.Time) (*batch, time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -251,7 +261,8 @@ func (p *pipeline) describe(record *Record, partition int32, err error) FailedRe
 	return FailedRecord{Topic: p.topic, Partition: partition, Key: prefix(record.Key), Value: prefix(record.Value), Err: err}
 }
 
-// release frees a batch that no stream still reads.
+// release returns the batch's buffer to the pool, and its memory to the queue. No stream may still
+// be reading the buffer.
 func (p *pipeline) release(b *batch) {
 	p.charge(b, -b.memory())
 	putBuffer(b.buffer)
@@ -259,7 +270,8 @@ func (p *pipeline) release(b *batch) {
 	p.released.broadcast()
 }
 
-// close locks mu. It rejects further records, and fails those that are pending after the flush timeout.
+// close rejects further records, and waits for the pending records. It fails those that are still
+// pending after the flush timeout. It locks `mu`.
 func (p *pipeline) close() {
 	ctx, cancel := context.WithTimeout(context.Background(), p.flushTimeout)
 	defer cancel()
@@ -276,7 +288,8 @@ func (p *pipeline) close() {
 	}
 }
 
-// pipelineSet holds its pipelines weakly. One lives as long as a handle to it, or its sender's goroutine.
+// pipelineSet holds the client's pipelines through weak pointers. A pipeline is garbage collected
+// once no [Producer] refers to it and its sender's goroutine has ended.
 type pipelineSet struct {
 	mu       sync.Mutex
 	open     map[pipelineSettings]weak.Pointer[pipeline]
@@ -307,7 +320,8 @@ func (s *pipelineSet) forget(settings pipelineSettings) {
 	}
 }
 
-// closeAll works concurrently, so that the timeouts of an unreachable cluster do not add up.
+// closeAll closes the pipelines concurrently. If the cluster is unreachable, each pipeline waits
+// for its flush timeout, and closing them one by one would add these timeouts up.
 func (s *pipelineSet) closeAll() {
 	var closing sync.WaitGroup
 	defer closing.Wait()
@@ -321,7 +335,8 @@ func (s *pipelineSet) closeAll() {
 	}
 }
 
-// saturatingSum adds durations that are not negative. Callers pass the largest one to mean "forever".
+// saturatingSum adds two non-negative durations without overflow. Applications may pass the maximum
+// duration as a timeout, to mean "forever".
 func saturatingSum(a, b time.Duration) time.Duration {
 	return min(a, math.MaxInt64-b) + b
 }
@@ -334,7 +349,8 @@ func popFront[T any](queue *[]*T) *T {
 	return first
 }
 
-// activePartitions locks mu. It drops the partitions that have become empty.
+// activePartitions returns the partitions that have batches, and overwrites the slice `reused` for
+// the result. It also removes the empty partitions from the field `active`. It locks `mu`.
 func (p *pipeline) activePartitions(reused []*partitionQueue) []*partitionQueue {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -19,9 +19,10 @@ import (
 const (
 	responseBytesMax = 128 << 20
 	targetPrefix     = "dns:///"
-	// With gRPC's 32 KiB, a batch takes dozens of system calls.
+	// With gRPC's default buffer of 32 KiB, a large batch would take dozens of system calls.
 	socketBufferBytes = 256 << 10
-	// Credit bounds the streams already. A fixed window saves the pings that would estimate one.
+	// The HTTP/2 flow-control window. It can be large, because Headwater's own flow control limits
+	// the streams already. With a fixed window, gRPC sends no pings to estimate the bandwidth.
 	windowBytes = 16 << 20
 )
 
@@ -31,7 +32,7 @@ type pool struct {
 	options   []grpc.DialOption
 	loadTLS   func() (*tls.Config, error) // nil for plain text
 	closed    chan struct{}
-	// The login is sent in plain text.
+	// The client has credentials but no TLS, so it may connect only to loopback addresses.
 	isLoopbackOnly bool
 
 	mu       sync.Mutex
@@ -61,7 +62,8 @@ func newPool(config Config) (*pool, error) {
 		options: []grpc.DialOption{
 			grpc.WithDisableServiceConfig(),
 			grpc.WithConnectParams(grpc.ConnectParams{Backoff: reconnect, MinConnectTimeout: config.RequestTimeout}),
-			// Detects a frozen broker even if the callers' contexts end before their attempts time out.
+			// A call's timeout detects a hanging broker only if the application waits that long.
+			// Keepalive pings detect it even if the application cancels every call earlier.
 			grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 15 * time.Second, Timeout: 5 * time.Second}),
 			grpc.WithReadBufferSize(socketBufferBytes),
 			grpc.WithWriteBufferSize(socketBufferBytes),
@@ -106,16 +108,17 @@ func (p *pool) isSelected(conn connection) bool {
 	return p.conns != nil && p.conns[p.current] == conn.ClientConn
 }
 
-// dial needs mu.
+// dial creates a connection with the current TLS files. The caller must hold `mu`.
 func (p *pool) dial(address string) (*grpc.ClientConn, error) {
-	// Files that are being replaced keep their earlier contents.
+	// Reading a TLS file can fail while it is being replaced. The previous contents then stay in
+	// use.
 	_ = p.reloadTLS()
 	options := append([]grpc.DialOption{grpc.WithTransportCredentials(p.security)}, p.options...)
 	return grpc.NewClient(targetPrefix+address, options...)
 }
 
-// failOver selects the next address, unless a concurrent call has done so. Dropping the connection
-// also interrupts its other calls, which then retry.
+// failOver selects the next address, unless a concurrent call has done so. If `drop` is set, it
+// also closes the failed connection. Other calls on that connection then fail and retry.
 func (p *pool) failOver(failed connection, drop bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -125,7 +128,8 @@ func (p *pool) failOver(failed connection, drop bool) {
 	}
 	if isOpen && drop {
 		p.conns[failed.index] = nil
-		// In the background, because closing waits for a frozen broker to read the GOAWAY frame.
+		// Close in the background, because Close blocks while a hanging broker does not read the
+		// GOAWAY frame.
 		go failed.Close()
 	}
 }

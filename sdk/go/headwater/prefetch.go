@@ -11,30 +11,35 @@ import (
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
-// A poll waits this long beyond its timeout for records that are probably on their way. Otherwise a
-// loop that ends at the first empty batch would stop before the end of the topic.
+// If records are probably on their way, for example just after a seek, Poll waits up to this long
+// for them, even beyond its timeout. Without this wait, a loop that ends at the first empty batch
+// would stop before the end of the topic.
 const arrivalTime = 500 * time.Millisecond
 
-// prefetch holds the records that the stream has delivered and the application has not.
+// prefetch holds the records that have arrived from the broker, until the application takes them.
 type prefetch struct {
-	// The partitions that have chunks, in the order of their turns.
+	// The partitions that have prefetched records. They take turns, and ready[0] is read next.
 	ready []*assignedPartition
-	// The records that Each has taken from ready[0] in this turn.
+	// The number of records that Each has taken from ready[0] since that partition's turn began.
 	turnRecords int
-	// The partitions whose position has moved since the application last finished.
+	// The partitions whose position has advanced since the last call of `finish` or `rewind`.
 	unfinished []*assignedPartition
-	// The charged bytes of used chunks, which the broker gets back as credit.
+	// The bytes of chunks that were consumed or dropped. The session returns them to the broker as
+	// flow-control credit.
 	credit int64
-	// A read has started, or has left records in the log, shortly before this time.
+	// More records probably arrive before this time, because the stream has just started to read a
+	// partition, or the last chunk ended before the end of the log. See [arrivalTime].
 	expectedUntil time.Time
-	// The capacity to allocate for a batch, which is the length of the last one.
+	// The capacity to allocate for the next batch of records. It is the length of the previous
+	// batch.
 	batchCapacity int
 	codecs        codecs
-	// The broker decodes the batches, because the SDK has met one that it cannot.
+	// The SDK has met a batch that it cannot decode, so it asks the broker for decoded records.
 	needsPlainRecords bool
 }
 
-// chunk is one message of a partition, which is decoded as the application reads it.
+// chunk holds the records that one message of the stream has brought for one partition. They are
+// decoded as the application reads them.
 type chunk struct {
 	batches        []byte
 	reader         recordReader
@@ -42,13 +47,13 @@ type chunk struct {
 	logStartOffset int64
 	nextOffset     int64
 	chargedBytes   int64
-	// The log had further records.
+	// The chunk ends below the high watermark, so another chunk will follow.
 	hasSuccessor bool
-	// The application gets this in place of further records.
+	// A read error or a decoding error. The application gets it in place of further records.
 	err error
 }
 
-// read returns false at the end of the chunk, or if it sets err.
+// read decodes the next record. It returns false at the end of the chunk, or if `c.err` is set.
 func (c *chunk) read(record *Record, p *assignedPartition, codecs *codecs) bool {
 	for c.err == nil {
 		switch {
@@ -63,7 +68,8 @@ func (c *chunk) read(record *Record, p *assignedPartition, codecs *codecs) bool 
 		default:
 			return false
 		}
-		// The first batch may start before the position, and may hold deleted records.
+		// The broker sends whole batches. So skip the records of the first batch that lie before
+		// the position, or that were deleted by raising the log start offset.
 		if c.err == nil && record.Offset >= max(p.position, c.logStartOffset) {
 			return true
 		}
@@ -103,7 +109,8 @@ func (g *Group) dropChunk(p *assignedPartition) {
 	g.wake.signal()
 }
 
-// read returns false if no partition has a record, or if the next chunk has an error.
+// read decodes the next prefetched record into `record`. It returns false if no partition has a
+// record, or if the next chunk has an error.
 func (g *Group) read(record *Record) bool {
 	for len(g.ready) > 0 {
 		p := g.ready[0]
@@ -143,7 +150,8 @@ func (g *Group) readInTurn(record *Record) (bool, error) {
 	return true, nil
 }
 
-// readBatch returns the records before an error first, and the error with the next call.
+// readBatch returns the next batch. If an error occurs after some records, it returns those
+// records, and the next call returns the error.
 func (g *Group) readBatch(recordsMax, bytesMax int) ([]Record, error) {
 	var first Record
 	if !g.read(&first) {
@@ -164,8 +172,9 @@ func (g *Group) readBatch(recordsMax, bytesMax int) ([]Record, error) {
 	return batch, nil
 }
 
-// takeReadError follows a read without a record. It suspends the failed partition at its position, so
-// that nothing is skipped, and the member tries it again later.
+// takeReadError is called when `read` has returned false, and returns the error that stopped it, if
+// any. It suspends the failed partition without moving its position, so no record is skipped. The
+// member retries the partition later.
 func (g *Group) takeReadError() error {
 	if len(g.ready) == 0 {
 		return nil
@@ -202,7 +211,8 @@ func (g *Group) finish() {
 	g.unfinished = g.unfinished[:0]
 }
 
-// rewind delivers the records again that are neither finished nor committed.
+// rewind moves the positions back to the first record that is neither finished nor committed, so
+// that the records from there on are delivered again.
 func (g *Group) rewind() {
 	for _, p := range g.unfinished {
 		p.isUnfinished = false

@@ -11,9 +11,11 @@ import (
 
 // ProducerOptions are the settings of a [Producer]. A size or a timeout below 1 selects the default.
 type ProducerOptions struct {
-	// Partition receives all records. Default: chosen by key, as Kafka's Java client does.
+	// Partition, if set, receives all records. By default, a record's key selects its partition, as
+	// in Kafka's Java client.
 	Partition *int32
-	// RackAware sends records without a key only to leaders in [Config.Rack], if it has any.
+	// RackAware sends records without a key only to partitions whose leader is in [Config.Rack]. If
+	// that rack has no leader, the option has no effect.
 	RackAware bool
 	// Compression is the codec of the batches. Default: the topic's setting.
 	Compression Compression
@@ -21,8 +23,9 @@ type ProducerOptions struct {
 	Linger time.Duration
 	// BatchBytes limits a batch before compression, as does the topic's own limit. Default: 1 MiB.
 	BatchBytes int
-	// QueueBytes is the memory of unacknowledged records at which Send blocks. One of several partitions
-	// gets at most four fifths of what the others leave. Default: 32 MiB.
+	// QueueBytes limits the memory of unacknowledged records. Send blocks at this limit. If records
+	// go to several partitions, one partition may use at most four fifths of the memory that the
+	// other partitions leave unused. Default: 32 MiB.
 	QueueBytes int
 	// FlushTimeout limits Flush and Close. Default: [Config.RetryTimeout] plus [Config.RequestTimeout].
 	FlushTimeout time.Duration
@@ -33,14 +36,15 @@ type Producer struct {
 	client   *Client
 	pipeline *pipeline
 
-	// The pipeline's mutex guards these.
+	// The pipeline's mutex guards the following fields.
 	flushes  flushState
 	hasSent  bool
 	isClosed bool
 }
 
-// Producer returns a handle that is cheap to create and needs no Close. Handles with the same topic
-// and options share one queue, and so keep a key's order. The options may be nil.
+// Producer returns a producer for the topic. It is cheap to create and needs no Close. Producers
+// with the same topic and options share one queue, so the records of a key stay in order across
+// them. The options may be nil.
 func (c *Client) Producer(topic string, options *ProducerOptions) *Producer {
 	given := valueOrZero(options)
 	settings := pipelineSettings{
@@ -57,18 +61,22 @@ func (c *Client) Producer(topic string, options *ProducerOptions) *Producer {
 	return &Producer{client: c, pipeline: c.pipelines.get(c.caller, settings)}
 }
 
-// Send queues a copy of the record. It blocks while the queue or its partition's share is full, and ctx
-// limits only that wait. A failure is logged, and is reported by the future and by [Producer.Flush].
+// Send queues a copy of the record. It blocks while the queue is full, or while the record's
+// partition holds too much of the queue; see [ProducerOptions.QueueBytes]. The context limits only
+// that wait. A failure is logged, and is reported by the future and by [Producer.Flush].
 //
-// The record is lost if the program exits before its future, a flush or [Client.Close] has ended.
+// The record can be lost if the program exits without waiting for the future, a flush or
+// [Client.Close].
 func (p *Producer) Send(ctx context.Context, record Record) *Future {
-	// This method is inlined, so a future that the caller drops is never allocated.
+	// The compiler inlines this small method. So if the caller ignores the future, the future is
+	// never allocated on the heap.
 	future := p.send(ctx, &record, nil)
 	return &future
 }
 
-// SendJSON is like [Producer.Send], with the JSON of value as the record's Value, which must be nil.
-// A nil value becomes the JSON null, not a tombstone.
+// SendJSON is like [Producer.Send], but encodes its last argument as JSON and uses that as the
+// record's Value. The given record must have no Value. A nil argument becomes the JSON null, not a
+// tombstone.
 func (p *Producer) SendJSON(ctx context.Context, record Record, value any) *Future {
 	err := errors.New("the record already has a Value")
 	if record.Value == nil {
@@ -80,7 +88,7 @@ func (p *Producer) SendJSON(ctx context.Context, record Record, value any) *Futu
 	return new(p.send(ctx, &record, err))
 }
 
-// send only reports the record if err is set.
+// send queues the record. If `err` is not nil, it reports the record as failed with `err` instead.
 func (p *Producer) send(ctx context.Context, record *Record, err error) Future {
 	if p.client.propagator != nil {
 		record.Headers = p.client.propagator.Inject(ctx, record.Headers)
@@ -109,10 +117,11 @@ func (p *Producer) send(ctx context.Context, record *Record, err error) Future {
 	return pipeline.accept(record, from, now)
 }
 
-// awaitCapacity returns the time at which the record may be accepted.
+// awaitCapacity blocks until the queue has room for the record, and returns the current time.
 func (p *Producer) awaitCapacity(ctx context.Context, record *Record) (time.Time, error) {
 	pipeline := p.pipeline
-	// A partition that exceeds its share must stop lingering.
+	// If the record's partition has used up its share of the queue, the sender must send its batch
+	// without lingering. Wake the sender so that it notices.
 	pipeline.wake.signal()
 	for !p.isClosed && !pipeline.isClosed {
 		if now := pipeline.now(); pipeline.hasCapacity(record, now) {
@@ -127,13 +136,15 @@ func (p *Producer) awaitCapacity(ctx context.Context, record *Record) (time.Time
 	return time.Time{}, ErrClosed
 }
 
-// Flush waits for the records that were sent through this handle before the call. It returns the error
-// of the first failed one, which is the same value as its future's. If records are still pending, it
-// returns ctx.Err() when ctx ends, and a [FlushError] when FlushTimeout does.
+// Flush waits for the records that were sent through this Producer before the call. If any have
+// failed, it returns the error of the first, which is the same value that the record's future
+// returns. If ctx ends while records are pending, Flush returns ctx.Err(). If FlushTimeout passes
+// first, it returns a [FlushError].
 //
-// A failure is reported by all flushes that are running when it occurs or start before one of them
-// returns, and else by the next one. It is also reported by the next Flush that has the same ctx as
-// the record's Send. Concurrent callers should therefore pass their own context to both.
+// A failed record is reported by every flush that waits for it, and by every flush that starts
+// before the failure has been reported once. It is also reported by the next Flush that has the
+// same ctx as the record's Send. So concurrent callers should each pass their own context to both
+// Send and Flush.
 func (p *Producer) Flush(ctx context.Context) error {
 	p.warnIfNeverUsed()
 	return p.flush(ctx, ctx, (*FlushError).first)
@@ -146,7 +157,9 @@ func (p *Producer) FlushAndReport(ctx context.Context) error {
 	return p.flush(ctx, ctx, (*FlushError).whole)
 }
 
-// warnIfNeverUsed catches client.Producer(topic, nil).Flush(ctx), which looks as if it flushed the topic.
+// warnIfNeverUsed warns of a flush on a Producer that has sent nothing while other producers of its
+// pipeline have pending records. For example, client.Producer(topic, nil).Flush(ctx) looks as if it
+// flushed the topic, but waits for no record.
 func (p *Producer) warnIfNeverUsed() {
 	pipeline := p.pipeline
 	pipeline.mu.Lock()
@@ -159,8 +172,8 @@ func (p *Producer) warnIfNeverUsed() {
 	}
 }
 
-// Close rejects further records through this handle, and is then like [Producer.Flush]. Other handles
-// keep working.
+// Close makes this Producer reject further records, and then flushes like [Producer.Flush]. Other
+// producers of the same topic keep working.
 func (p *Producer) Close() error {
 	p.pipeline.mu.Lock()
 	p.isClosed = true

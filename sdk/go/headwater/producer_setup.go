@@ -12,7 +12,8 @@ import (
 
 type produceStream = stream[v1.ProduceStreamRequest, v1.ProduceStreamResponse]
 
-// topicView is the metadata by which a pipeline routes and encodes. It is immutable once returned.
+// topicView is the topic metadata with which a pipeline chooses partitions and encodes batches. It
+// is immutable once a [setup] has handed it to the sender.
 type topicView struct {
 	id       string
 	revision int64
@@ -20,13 +21,16 @@ type topicView struct {
 	hasLeader      []bool
 	keylessChoices []int32
 	batchBytesMax  int
-	// Zero if the login may not read the topic's settings, so that the broker must apply its codec.
+	// The codec of the batches. It is zero if the user may not read the topic's settings. The
+	// sender then sends individual records, and the broker compresses them with the topic's codec.
 	codec Compression
-	// A cursor of ProduceRecords, with which a client that has a rack finds a broker there.
+	// A client with a rack sends empty ProduceRecords requests, whose responses name a broker in
+	// that rack. This is the cursor for the next such request.
 	rackCursor []byte
 }
 
-// setup makes one attempt to get what a sender needs. It runs on a goroutine of its own.
+// setup is one attempt to load the topic's metadata for a [sender], and to get a producer id and a
+// stream if the sender lacks them. It runs on a goroutine of its own.
 type setup struct {
 	caller                     caller
 	settings                   pipelineSettings
@@ -75,7 +79,9 @@ func (s *setup) loadView(ctx context.Context) error {
 		return err
 	}
 	if !s.isWritable(metadata) {
-		// ProduceRecords confirms the broker's metadata with the quorum, and names the cause.
+		// The topic or the partition seems to be missing, or RackAware is set without a rack. An
+		// empty ProduceRecords request confirms the metadata with the quorum, and returns the exact
+		// error.
 		if _, err := s.produceNothing(ctx, nil); err != nil {
 			return err
 		}
@@ -97,7 +103,8 @@ func (s *setup) metadata(ctx context.Context) (*v1.Metadata, error) {
 	}
 	response, err := v1.NewClusterServiceClient(s.caller).GetMetadata(ctx, &v1.GetMetadataRequest{Topics: []string{s.settings.topic}})
 	if response.GetQuorumLost() {
-		// An isolated broker cannot find the current leaders, so another address is better.
+		// This broker has lost contact with the quorum, so it cannot learn the current leaders. Use
+		// another address for the next calls.
 		s.caller.pool.failOver(conn, false)
 	}
 	return response.GetMetadata(), err

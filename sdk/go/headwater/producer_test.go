@@ -17,7 +17,8 @@ import (
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
-// producer describes the topic, and numbers the producer ids from 1.
+// producer returns a producer for a topic with this many partitions. The fake cluster hands out
+// producer ids from 1 upwards.
 func (f *fakeCluster) producer(partitions int32, options ProducerOptions) *Producer {
 	f.describe("id", partitions)
 	var id int64
@@ -54,7 +55,8 @@ func (s fakeProduceStream) receive() *v1.ProduceStreamBatch {
 	return request.GetBatch()
 }
 
-// expect takes the next batch as "producer id:sequence+count".
+// expect receives the next batch and compares it with `want`. For example, "1:5+2" means producer
+// id 1, base sequence 5 and two records.
 func (s fakeProduceStream) expect(want string) *v1.ProduceStreamBatch {
 	s.f.Helper()
 	b, order := s.receive(), binary.BigEndian
@@ -357,7 +359,7 @@ func TestFlushingANewHandleWarnsOnceThatItCoversNoPendingRecord(t *testing.T) {
 	})
 }
 
-// uncomparableContext makes == panic.
+// uncomparableContext is a context that causes a panic when it is compared with ==.
 type uncomparableContext struct {
 	context.Context
 	_ []byte

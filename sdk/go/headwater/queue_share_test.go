@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// With two partitions, these keys go to different ones.
+// In a topic with two partitions, these two keys belong to different partitions.
 var stalledKey, healthyKey = []byte("a"), []byte("d")
 
 const sharedQueueBytes = 64 << 10
@@ -19,7 +19,7 @@ func (f *fakeCluster) sendWithoutWaiting(producer *Producer, key []byte) *Future
 	return producer.Send(ended, Record{Key: key, Value: make([]byte, 900)})
 }
 
-// fill returns the number of records that the queue has accepted.
+// fill sends records with the key until the queue refuses one, and returns the number accepted.
 func (f *fakeCluster) fill(producer *Producer, key []byte) (accepted int) {
 	for ; ; accepted++ {
 		select {
@@ -51,7 +51,8 @@ func TestAStalledPartitionLeavesQueueCapacityToTheOthers(t *testing.T) {
 			stream.storeHealthy()
 			f.fill(producer, stalledKey)
 
-			// More than the queue holds, so the records without a key must also avoid the stalled partition.
+			// The loop sends more bytes than the queue holds. It therefore succeeds only if the
+			// records without a key avoid the stalled partition.
 			for range sharedQueueBytes / 900 {
 				futures := []*Future{f.sendWithoutWaiting(producer, healthyKey), f.sendWithoutWaiting(producer, nil)}
 				stream.storeHealthy()

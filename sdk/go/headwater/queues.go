@@ -13,10 +13,12 @@ import (
 // Queue describes a queue, its settings and its backlog.
 type Queue = v1.Queue
 
-// QueueSettings holds all settings of a queue. A nil field keeps the value or the default.
+// QueueSettings holds all settings of a queue. For a nil field, an existing queue keeps its value,
+// and a new queue gets the default.
 type QueueSettings = v1.QueueSettings
 
-// QueueOptions are the settings of [Client.DeclareQueue]. A zero field keeps the value or the default.
+// QueueOptions are the settings of [Client.DeclareQueue]. For a zero field, an existing queue keeps
+// its value, and a new queue gets the default.
 type QueueOptions struct {
 	// LockDuration is the time after which the records of a crashed worker are released.
 	LockDuration time.Duration
@@ -27,7 +29,8 @@ type QueueOptions struct {
 	MaxBackoff time.Duration
 	// DeadLetterTopic is created if it is missing.
 	DeadLetterTopic string
-	// Settings holds any other setting, or a zero value. The fields above override it.
+	// Settings can set any queue setting, including those without a field above, and including the
+	// value zero. If a field above is not zero, it takes precedence.
 	Settings *QueueSettings
 }
 
@@ -39,7 +42,8 @@ type RedriveOptions struct {
 	DryRun bool
 }
 
-// RedriveResult counts dead letters. One is skipped if its record no longer exists.
+// RedriveResult counts the dead letters of a redrive. A dead letter is skipped if its original
+// record no longer exists.
 type RedriveResult struct {
 	Redriven int64
 	Skipped  int64
@@ -67,7 +71,8 @@ func (c *Client) GetQueue(ctx context.Context, name string) (*Queue, error) {
 	return response.GetQueue(), err
 }
 
-// ListQueues returns the queues of the client's namespace, or of all if it has none, without their partitions.
+// ListQueues returns the queues of the client's namespace. If the client has no namespace, it
+// returns the queues of all namespaces. The results omit the queues' partitions.
 func (c *Client) ListQueues(ctx context.Context) ([]*Queue, error) {
 	var queues []*Queue
 	for token := ""; ; {
@@ -92,9 +97,10 @@ func (c *Client) DeleteQueue(ctx context.Context, name string) error {
 	return err
 }
 
-// Redrive appends the dead letters since the last redrive to their topics again, where other groups
-// see them too. A retried request may append records twice or beyond MaxRecords. After an error, the
-// result has the counts so far. The options may be nil.
+// Redrive appends the records of dead letters to their original topics again, where other groups
+// see them too. It covers the dead letters that were added since the last redrive. If a request is
+// retried, it may append records twice, or more than MaxRecords. After an error, the result has the
+// counts so far. The options may be nil.
 func (c *Client) Redrive(ctx context.Context, name string, options *RedriveOptions) (RedriveResult, error) {
 	settings := valueOrZero(options)
 	request := &v1.RedriveRequest{MaxRecords: settings.MaxRecords, DryRun: settings.DryRun}
@@ -143,7 +149,8 @@ func (o QueueOptions) settings() *QueueSettings {
 	return settings
 }
 
-// milliseconds saturates, so that the broker rejects a duration that is out of range.
+// milliseconds converts a duration for a request. It clamps the result instead of overflowing, so
+// that a duration that is out of range stays invalid, and the broker rejects it.
 func milliseconds(duration time.Duration) int32 {
 	return int32(min(max(duration.Milliseconds(), -1), math.MaxInt32))
 }

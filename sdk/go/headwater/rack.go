@@ -13,7 +13,9 @@ import (
 
 const probeInterval = 10 * time.Second
 
-// prefer moves to a broker in the client's rack, once it has accepted the probe's cursor in the background.
+// prefer tries to switch the client to `address`, which should be a broker in the client's rack. It
+// sends the request `probe` there in the background, and switches only if the broker accepts the
+// request and names no nearer broker.
 func (c caller) prefer(address string, probe *v1.ProduceRecordsRequest) {
 	conn := c.pool.startProbe(address)
 	if conn == nil {
@@ -52,7 +54,9 @@ func (c caller) probe(ctx context.Context, conn *grpc.ClientConn, request *v1.Pr
 	return response.NearestAddress == "", nil
 }
 
-// startProbe returns nil if no probe is due, or if the address is invalid or must not receive the login.
+// startProbe returns a new connection on which to test `address`. It returns nil if the last test
+// was less than `probeInterval` ago, if the address is invalid, or if the credentials would travel
+// to a remote host without TLS.
 func (p *pool) startProbe(address string) *grpc.ClientConn {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -72,7 +76,8 @@ func (p *pool) hasMovedFrom(conn connection) bool {
 	return p.conns != nil && p.current == len(p.addresses) && p.conns[p.current] != conn.ClientConn
 }
 
-// moveTo selects conn until it fails. It returns false if the pool is closed.
+// moveTo makes all new calls use `conn`, until a call on it fails. It returns false if the pool is
+// closed.
 func (p *pool) moveTo(conn *grpc.ClientConn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

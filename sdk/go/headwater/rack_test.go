@@ -10,7 +10,8 @@ import (
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
-// advertise sends a record, and names a nearer broker in response to the producer's first cursor.
+// advertise sends a record. The fake broker responds to the producer's first ProduceRecords request
+// with `address` as the nearest broker.
 func (f *fakeCluster) advertise(address string) (*Producer, fakeProduceStream) {
 	producer := f.producer(1, ProducerOptions{RackAware: true})
 	f.send(producer, 1)

@@ -22,7 +22,7 @@ const (
 type ReadOptions struct {
 	// Start applies to each partition. Default: [Earliest].
 	Start Position
-	// Partition is the only one to read. Default: all.
+	// Partition, if set, is the only partition to read. Default: all partitions.
 	Partition *int32
 	// Follow waits for new records, and reads added partitions from their beginning. Default: the
 	// read stops at the end that the partitions had when it started.
@@ -48,7 +48,7 @@ type reader struct {
 	options     ReadOptions
 	topic       *Topic
 	refreshedAt time.Time
-	// The unfinished partitions. The broker fills a response in this order.
+	// The partitions that still have records to read. The broker fills a response in this order.
 	positions []readPosition
 }
 
@@ -91,7 +91,8 @@ func (r *reader) run(ctx context.Context, name string, yield func(Record, error)
 	return nil
 }
 
-// addPartitions resolves the start to offsets, so that a retry cannot move it.
+// addPartitions starts to read the partitions from `first` up to but excluding `end`. It resolves
+// `start` to offsets once, because a position such as Latest would move with each retried fetch.
 func (r *reader) addPartitions(ctx context.Context, first, end int32, start Position) error {
 	request := &v1.ListOffsetsRequest{Topic: r.topic.Name, Isolation: r.options.Isolation}
 	for partition := first; partition != end; partition++ {
@@ -124,7 +125,8 @@ func (r *reader) addPartitions(ctx context.Context, first, end int32, start Posi
 	return nil
 }
 
-// fetch returns one entry for each position.
+// fetch requests records for all partitions in `r.positions`, and returns one entry for each, in
+// the same order.
 func (r *reader) fetch(ctx context.Context) ([]*v1.PartitionData, error) {
 	request := &v1.FetchRequest{MaxWaitMs: int32(longPollWait.Milliseconds()), MinBytes: 1, Isolation: r.options.Isolation}
 	for _, position := range r.positions {
@@ -141,8 +143,9 @@ func (r *reader) fetch(ctx context.Context) ([]*v1.PartitionData, error) {
 	return response.GetPartitions(), err
 }
 
-// inspectFetch fails an attempt only if no partition made progress, so that an unavailable partition
-// does not block the others.
+// inspectFetch turns a partition's retriable error into a failure of the whole attempt, but only if
+// no other partition made progress. So an unavailable partition does not block the other
+// partitions.
 func (r *reader) inspectFetch(fetched []*v1.PartitionData) (failure *Error) {
 	if len(fetched) != len(r.positions) {
 		message := fmt.Sprintf("the response has %d partitions, but %d were requested", len(fetched), len(r.positions))
@@ -158,7 +161,8 @@ func (r *reader) inspectFetch(fetched []*v1.PartitionData) (failure *Error) {
 	return failure
 }
 
-// advance moves the partitions that made progress to the back, so that none starves.
+// advance updates the positions after a fetch. The broker fills a response in the order of the
+// request, so partitions that made progress move to the back, and no partition starves.
 func (r *reader) advance(fetched []*v1.PartitionData) {
 	var waiting, served []readPosition
 	for i, data := range fetched {
@@ -178,7 +182,7 @@ func (r *reader) refresh(ctx context.Context) error {
 	}
 	r.refreshedAt = time.Now()
 	current, err := r.client.GetTopic(ctx, r.topic.Name)
-	// The next fetch reports a replaced topic.
+	// If the topic was deleted and created again, do nothing here: the next fetch fails for it.
 	if err != nil || current.TopicId != r.topic.TopicId || current.Partitions <= r.topic.Partitions {
 		return err
 	}

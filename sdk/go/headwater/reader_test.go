@@ -20,7 +20,8 @@ func partitionData(partition int32, offsets ...int64) *v1.PartitionData {
 	return data
 }
 
-// read returns each record as partition@offset, then any error's reason.
+// read runs Client.Read in the background. The result lists each record as partition@offset,
+// followed by the reason of the error, if there is one.
 func (f *fakeCluster) read(options *ReadOptions) <-chan string {
 	return start(func() string {
 		var events []string
@@ -35,7 +36,8 @@ func (f *fakeCluster) read(options *ReadOptions) <-chan string {
 	})
 }
 
-// expectFetch takes the requested positions as partition@offset.
+// expectFetch responds to the next fetch with `fetched`, and checks that the request had the given
+// positions, such as "0@5 1@0" (partition@offset).
 func (f *fakeCluster) expectFetch(positions string, fetched ...*v1.PartitionData) {
 	f.Helper()
 	var requested []string

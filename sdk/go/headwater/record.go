@@ -104,7 +104,7 @@ func (r *Record) validate() error {
 	return nil
 }
 
-// plain returns the record as a message, which shares its bytes.
+// plain returns the record as a protobuf message. The message shares the record's byte slices.
 func (r *Record) plain() *v1.Record {
 	encoded := &v1.Record{Key: r.Key, Value: r.Value, TimestampMs: new(r.Timestamp.UnixMilli())}
 	for _, header := range r.Headers {

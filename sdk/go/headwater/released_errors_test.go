@@ -10,7 +10,8 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// Programs for version 0.2.0 compare these errors with ==, and assert their types.
+// Programs written for version 0.2.0 compare the errors tested in this file with ==, and use type
+// assertions on them. So these errors must not be wrapped.
 
 func TestFlushAndCloseReturnTheVeryErrorOfTheFirstFailedRecord(t *testing.T) {
 	withCluster(t, Config{}, func(f *fakeCluster) {

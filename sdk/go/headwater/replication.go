@@ -15,7 +15,9 @@ type ReplicationTransport = v1.ReplicationTransport
 const (
 	// ReplicationDirect uses the connections between the brokers. It is the default.
 	ReplicationDirect = v1.ReplicationTransport_REPLICATION_TRANSPORT_DIRECT
-	// ReplicationBucket uses the tier's bucket, while it works and is cheaper. Commits take longer.
+	// ReplicationBucket sends the records through the object store of tiered storage, as long as
+	// that store works and is cheaper than the direct connections. Records take longer to be
+	// committed.
 	ReplicationBucket = v1.ReplicationTransport_REPLICATION_TRANSPORT_BUCKET
 )
 

@@ -9,18 +9,20 @@ import (
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
-// seekRequest moves the stream within one partition.
+// seekRequest asks the broker to continue a partition at another position on the Consume stream.
 type seekRequest struct {
 	partition *assignedPartition
 	position  Position
-	// The application's position moves too. Otherwise the stream only returns to it.
+	// If set, the seek also changes the offset of the next record that the application gets. If
+	// not, the seek only makes the stream send again from that offset.
 	isJump         bool
 	isSent, isDone bool
 	err            error
 }
 
-// Seek makes a position the next one delivered from an assigned partition, and waits for the broker.
-// Unless DisableAutoCommit is set, that position is also committed. An offset outside the log is an error.
+// Seek makes the delivery from an assigned partition continue at the given position, and waits for
+// the broker. Unless DisableAutoCommit is set, that position is also committed. An offset outside
+// the log is an error.
 func (g *Group) Seek(ctx context.Context, partition TopicPartition, position Position) error {
 	limited, cancel := context.WithTimeout(ctx, g.client.caller.retryTimeout)
 	defer cancel()
@@ -40,8 +42,9 @@ func (g *Group) Seek(ctx context.Context, partition TopicPartition, position Pos
 	return request.err
 }
 
-// Pause stops the delivery from assigned partitions until [Group.Resume], also if they are revoked and
-// return. Keep consuming meanwhile, or the processing timeout ends the membership.
+// Pause stops the delivery from assigned partitions until [Group.Resume]. A partition stays paused
+// even if it is revoked and assigned again. Keep consuming meanwhile, or the processing timeout
+// ends the membership.
 func (g *Group) Pause(partitions ...TopicPartition) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -55,7 +58,8 @@ func (g *Group) Pause(partitions ...TopicPartition) error {
 	}
 	for _, p := range found {
 		g.paused[p.partitionKey] = p.topicName
-		// Prefetched records would hold the credit that the other partitions need.
+		// Prefetched records use up the stream's flow-control credit, which the other partitions
+		// need. Drop the records; Resume fetches them again.
 		g.dropChunks(p)
 	}
 	g.hasNewPauses = true
@@ -80,7 +84,8 @@ func (g *Group) Resume(partitions ...TopicPartition) {
 	g.wake.signal()
 }
 
-// refetch replaces the prefetched records with those from the partition's position.
+// refetch drops the partition's prefetched records, and makes the stream send again from
+// `p.position`.
 func (g *Group) refetch(p *assignedPartition) {
 	isJumping := p.seek != nil && p.seek.isJump
 	isUnresolved := p.isSuspended && !p.hasPosition
@@ -107,7 +112,8 @@ func (g *Group) endSeek(p *assignedPartition, err error) {
 	}
 }
 
-// resumeStream handles a stream that starts to read the partition at an offset.
+// resumeStream is called when a stream starts to read the partition at `offset`. It repeats the
+// application's pending seek, if any. Otherwise it seeks to `p.position` if `offset` differs.
 func (g *Group) resumeStream(p *assignedPartition, offset int64) {
 	p.fetched = offset
 	g.expectRecords()
@@ -132,7 +138,8 @@ func (g *Group) onSought(request *seekRequest, sought *v1.ConsumeSought) {
 		switch {
 		case !request.isJump && g.moveIntoRange(p, failure):
 		case !request.isJump || failure.retriable:
-			// The member opens a new stream once the partition is back, and repeats a jump there.
+			// Suspend the partition. Once it is available again, the member opens a new stream, and
+			// repeats the application's pending seek on that stream.
 			p.isSuspended = true
 			g.warnUnavailable(p, failure)
 		default:
@@ -160,7 +167,8 @@ func (g *Group) jump(p *assignedPartition, offset int64) {
 	}
 }
 
-// moveIntoRange continues at the nearest valid offset. It returns false for any other kind of failure.
+// moveIntoRange handles OFFSET_OUT_OF_RANGE by seeking to the nearest valid offset. It returns
+// false if it has not handled the failure, for example because the failure has another reason.
 func (g *Group) moveIntoRange(p *assignedPartition, failure *Error) bool {
 	start, startErr := strconv.ParseInt(failure.Metadata["log_start_offset"], 10, 64)
 	end, endErr := strconv.ParseInt(failure.Metadata["high_watermark"], 10, 64)
@@ -170,7 +178,9 @@ func (g *Group) moveIntoRange(p *assignedPartition, failure *Error) bool {
 	}
 	nearest := max(min(p.position, end), start)
 	g.warnOutOfRange(p, p.position, nearest)
-	// A jump forward would commit the records that the application has not finished.
+	// If `isJump` is true, the seek also sets the offset to commit. Do that only when moving
+	// backwards. Moving it forwards would commit delivered records that the application has not
+	// finished.
 	g.startSeek(p, AtOffset(nearest), nearest < p.position)
 	return true
 }

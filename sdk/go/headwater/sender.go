@@ -14,7 +14,8 @@ import (
 const (
 	// A pipeline with records refreshes its metadata this often.
 	metadataRefreshInterval = time.Second
-	// After a pause of this length, records wait for new metadata.
+	// Metadata expires after this time, for example while the producer is idle. New records then
+	// wait for fresh metadata before they get a partition.
 	metadataAgeMax    = 5 * time.Second
 	senderIdleTimeout = 30 * time.Second
 	// Deadlines are checked this often while records are pending.
@@ -30,32 +31,37 @@ type sender struct {
 	codecs       codecs
 
 	view topicView
-	// The start of the setup that loaded view.
+	// The time at which the sender requested the metadata in `view`.
 	viewAt time.Time
-	// The producer id for partitions that have none. Nil if a new one is needed.
+	// The producer id that a partition takes when it has no id yet. Nil if the sender must request
+	// a new id from the broker.
 	identity *v1.Producer
 
 	setups       chan *setup
 	isSettingUp  bool
 	setupAfter   time.Time
 	setupBackoff retryBackoff
-	// The last failure of a setup or the stream. A successful setup clears it.
+	// The last failure of the stream or of a [setup], which is an attempt to get metadata and a
+	// stream. It is cleared when such an attempt succeeds.
 	failure *timedFailure
-	// A setup that changes the fate of all batches, and so waits for the outstanding responses.
+	// A finished [setup] whose result affects all batches: a permanent error, a topic that was
+	// created again, or a missing right to describe. It is applied once no batch awaits a response.
 	deferred *setup
 
 	stream *produceStream
 	limits *v1.ProduceStreamOpened
-	// The stream takes no more batches, and is replaced once they are acknowledged.
+	// No more batches are sent on the stream. It is replaced once all sent batches have a response.
 	isDraining       bool
 	outstanding      map[int64]outstandingBatch
 	outstandingBytes int
 	lastRequest      int64
 	heardAt          time.Time
-	// The partition that gets credit before all others, so that small batches cannot starve a large one.
+	// The partition whose next batch did not fit into the stream's flow-control credit. No other
+	// partition sends until that batch has been sent, so small batches cannot starve a large one.
 	starved *partitionQueue
 
-	// Replaces the stream until the sender is idle, if the login may not describe the topic.
+	// Set if the user may not describe the topic. Records then go through this cursorSender instead
+	// of the stream, until the sender's goroutine stops.
 	fallback *cursorSender
 
 	active []*partitionQueue
@@ -120,7 +126,8 @@ func (s *sender) run(ctx context.Context) {
 	}
 }
 
-// step sends, expires and requests all that is due. It reports whether records are pending.
+// step does the work that is due: it sends batches, fails expired batches, and requests metadata.
+// It reports whether records are pending.
 func (s *sender) step(ctx context.Context, now time.Time) bool {
 	s.wakeAt = now.Add(senderTick)
 	if len(s.outstanding) > 0 && now.Sub(s.heardAt) >= s.caller.requestTimeout {
@@ -236,14 +243,16 @@ func (s *sender) backOff(failure *Error) {
 	s.caller.log.warn("headwater: retrying", "topic", s.pipeline.topic, "error", failure)
 }
 
-// applyView needs the pipeline's mutex.
+// applyView adopts the metadata that `finished` has loaded, and assigns partitions to the records
+// that were waiting for it. The caller must hold the pipeline's mutex.
 func (s *sender) applyView(finished *setup) {
 	p := s.pipeline
 	s.view, s.viewAt = finished.view, finished.startedAt
 	for len(p.partitions) < len(s.view.hasLeader) {
 		p.partitions = append(p.partitions, &partitionQueue{index: int32(len(p.partitions))})
 	}
-	// A quota lowers the credit to about a second's worth, and one partition must not take all of it.
+	// Under a quota, the broker grants only about one second's worth of flow-control credit. Limit
+	// a batch to a quarter of the credit, so that one partition cannot use all of it.
 	p.batchBytesMax = min(p.batchBytes, s.view.batchBytesMax, int(s.limits.GetCreditBytes()/4))
 	p.routableUntil = time.Now().Add(metadataAgeMax)
 	p.keylessChoices = s.view.keylessChoices
@@ -256,8 +265,9 @@ func (s *sender) applyView(finished *setup) {
 	p.unrouted = nil
 }
 
-// replaceTopic sends the records that the deleted topic has not stored to its successor. The others
-// fail, because the successor cannot detect them as duplicates.
+// replaceTopic handles a topic that was deleted and created again. Records that the old topic has
+// certainly not stored go to the new topic. Records that it may have stored fail, because the new
+// topic cannot detect them as duplicates.
 func (s *sender) replaceTopic(finished *setup) {
 	p := s.pipeline
 	p.mu.Lock()
@@ -267,8 +277,8 @@ func (s *sender) replaceTopic(finished *setup) {
 	s.applyView(finished)
 }
 
-// withdrawBatches needs the pipeline's mutex. It fails the batches that may be stored, and makes the
-// others unrouted.
+// withdrawBatches empties all partitions. It fails the batches that may be stored, and moves the
+// remaining batches to [pipeline.unrouted]. The caller must hold the pipeline's mutex.
 func (s *sender) withdrawBatches(cause error) {
 	p := s.pipeline
 	var unstored []*batch
@@ -281,7 +291,8 @@ func (s *sender) withdrawBatches(cause error) {
 	p.active = nil
 	p.keylessBatch = nil
 	s.starved = nil
-	// The old id may have written to the successor already, and the new stream starts its windows anew.
+	// The partitions start again with sequence number 0 and window 0. That needs a new stream, and
+	// also a new producer id, because the old id may have written to the new topic already.
 	s.identity = nil
 	s.closeStream()
 }
@@ -302,7 +313,8 @@ func (s *sender) onResponse(ctx context.Context, response *v1.ProduceStreamRespo
 	}
 }
 
-// onStreamFailure always reconnects. If the cause is permanent, the next setup fails with it.
+// onStreamFailure schedules a new stream, even if the failure is not retriable. If the cause is
+// permanent, the attempt to reconnect gets the same error, and the records fail at that point.
 func (s *sender) onStreamFailure(ctx context.Context, failure *Error) {
 	s.caller.prepareRetry(ctx, s.stream.route, failure)
 	if len(s.outstanding) > 0 {
@@ -333,7 +345,8 @@ func (s *sender) closeStream() {
 	s.isDraining = false
 }
 
-// expireUnrouted reports whether records still wait for metadata.
+// expireUnrouted fails the records that have waited for metadata beyond the retry timeout. It
+// reports whether other records are still waiting for metadata.
 func (s *sender) expireUnrouted(now time.Time) bool {
 	p := s.pipeline
 	p.mu.Lock()
@@ -348,7 +361,7 @@ func (s *sender) expireUnrouted(now time.Time) bool {
 	return len(p.unrouted) > 0
 }
 
-// failAll needs a stream without outstanding batches.
+// failAll fails all pending records. No batch may be waiting for a response.
 func (s *sender) failAll(cause error) {
 	p := s.pipeline
 	p.mu.Lock()
@@ -407,7 +420,8 @@ func (s *sender) abort() {
 	s.stop()
 }
 
-// stop needs the pipeline's mutex. The next record starts another goroutine.
+// stop marks the sender's goroutine as ended, so that the next record starts a new goroutine. The
+// caller must hold the pipeline's mutex.
 func (s *sender) stop() {
 	s.codecs = codecs{}
 	s.fallback = nil

@@ -13,19 +13,21 @@ import (
 
 const (
 	sessionTick = 250 * time.Millisecond
-	// Automatic commits that follow each other more closely are merged.
+	// The minimum time between two automatic commits.
 	commitInterval = 100 * time.Millisecond
 )
 
-// errReopen ends a healthy stream whose settings or broker have to change.
+// errReopen ends a healthy stream so that the member opens a new one, for example with other
+// settings or on another broker.
 var errReopen = errors.New("the member needs a new stream")
 
-// session is one stream of a [member]. Except for run, its methods need the group's mutex.
+// session is the state of one Consume stream of a [member]. The caller of a method must hold the
+// group's mutex, except for `run`, `onEnd` and `close`.
 type session struct {
 	*member
 	stream *consumeStream
 	open   *v1.ConsumeOpen
-	// The positions in open.
+	// The offset at which the message `open` asked to resume each partition.
 	requested map[partitionKey]int64
 	openedAt  time.Time
 	hasJoined bool
@@ -40,7 +42,8 @@ type session struct {
 	// At most one commit is in flight.
 	committing  *sentCommit
 	commitAfter time.Time
-	// Requested commits wait for commitAfter too.
+	// The last commit had a retriable error. Explicit commits are normally sent at once, but now
+	// they wait for `commitAfter`, as automatic commits do.
 	isCommitRetried bool
 
 	checks sessionChecks
@@ -104,7 +107,7 @@ func (s *session) run(ctx context.Context) (err error) {
 	}
 }
 
-// onEnd runs without the mutex.
+// onEnd returns the result of the session once its stream has ended. It runs without the mutex.
 func (s *session) onEnd(ctx context.Context) error {
 	if s.hasLeft && s.stream.hasEndedCleanly() {
 		return nil
@@ -118,7 +121,8 @@ func (s *session) onEnd(ctx context.Context) error {
 	return failure
 }
 
-// close locks the mutex. The next stream starts at the delivered positions, with its own credit.
+// close ends the stream, and drops the prefetched records and their flow-control credit. The next
+// stream resumes after the delivered records, and has new credit. close locks the mutex itself.
 func (s *session) close() {
 	s.stream.close()
 	g := s.group
@@ -146,7 +150,7 @@ func (s *session) timeToNextStep(now time.Time) time.Duration {
 	return wait
 }
 
-// step sends all that is due.
+// step sends the heartbeat, pauses, seeks, flow-control credit and commit that are due.
 func (s *session) step(ctx context.Context, now time.Time) error {
 	g := s.group
 	s.checkSilence(ctx, now)
@@ -159,7 +163,8 @@ func (s *session) step(ctx context.Context, now time.Time) error {
 	if s.committing == nil {
 		g.releaseRevoked()
 	}
-	// The broker accepts commits for a new partition only after this heartbeat.
+	// A heartbeat confirms the applied assignment. Send it before any commit, because the broker
+	// accepts commits for a newly assigned partition only after that confirmation.
 	if s.sentEpoch != g.appliedEpoch || !now.Before(s.heartbeatAt) {
 		s.sentEpoch = g.appliedEpoch
 		s.heartbeatAt = now.Add(s.heartbeatInterval)
@@ -184,7 +189,8 @@ func (s *session) step(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// leave does not wait for its commit, because the broker handles the messages in order.
+// leave sends a last commit and then the leave message. It need not wait for the commit's response,
+// because the broker handles the messages in order.
 func (s *session) leave() {
 	if s.committing != nil {
 		s.retryCommit()
@@ -229,8 +235,8 @@ func (s *session) sendSeeks() {
 	}
 }
 
-// sendCommit includes a requested partition even if its offset is unchanged, so that the broker
-// confirms the ownership.
+// sendCommit sends the offsets that have changed. For an explicit commit, it also sends a
+// partition's unchanged offset, so that the call fails if the member no longer owns the partition.
 func (s *session) sendCommit() {
 	g := s.group
 	g.failGoneCommits(nil)
@@ -264,7 +270,8 @@ func (s *session) retryCommit() {
 	s.committing = nil
 }
 
-// failGoneCommits fails the requests for partitions that the member no longer owns. The cause may be nil.
+// failGoneCommits fails the unsent commits of partitions that the member no longer owns. They fail
+// with `cause`, or with NOT_ASSIGNED if `cause` is nil.
 func (g *Group) failGoneCommits(cause error) {
 	g.unsent = slices.DeleteFunc(g.unsent, func(request *commitRequest) bool {
 		for _, p := range request.partitions {
@@ -389,7 +396,8 @@ func (s *session) onReadError(p *assignedPartition, failure *Error) {
 	case codes.Unavailable, codes.NotFound, codes.ResourceExhausted:
 		g.warnUnavailable(p, failure)
 	default:
-		// Skipping damaged records, for example, is the application's decision.
+		// Waiting does not fix this error, so pass it to the application. For example, only the
+		// application can decide to skip damaged records.
 		p.chunks = append(p.chunks, &chunk{err: failure})
 		g.enqueue(p)
 	}

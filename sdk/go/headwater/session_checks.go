@@ -11,30 +11,36 @@ import (
 )
 
 const (
-	// The broker sends a heartbeat after five idle seconds. A frozen one must be noticed soon enough
-	// to reach another within the default session timeout.
+	// After this much silence on the stream, the member checks whether the broker hangs. A healthy
+	// broker sends a heartbeat after five idle seconds. The limit is only slightly higher, so that
+	// the member can reach another broker within the default session timeout.
 	silenceMax        = 5500 * time.Millisecond
 	closingSilenceMax = time.Second
 	checkTimeout      = 2 * time.Second
 
-	// A suspended partition is looked up this often. The interval doubles while new streams do not help.
+	// After a read of a partition has failed, the member checks this often whether the partition is
+	// back, and then opens a new stream. If the partition fails again, the wait doubles up to the
+	// maximum.
 	suspendedCheckMin = 250 * time.Millisecond
 	suspendedCheckMax = 4 * time.Second
 )
 
 // sessionChecks is the state of the unary calls that a session makes beside its stream.
 type sessionChecks struct {
-	// Each call returns a function for the session to run. An error from that ends the session.
+	// When a call ends, it sends its result handler to this channel. The session runs the handler,
+	// and ends if the handler returns an error.
 	results    chan func() error
 	receivedAt time.Time
 
 	isCheckingSilence, isCheckingSuspended bool
 	suspendedCheckAt                       time.Time
-	// Commits wait for these lookups, which must see the offsets from before the assignment.
+	// The number of running FetchOffsets calls of `checkStartOffsets`. No commit is sent meanwhile,
+	// because these calls must see the offsets that were committed before the assignment.
 	offsetLookups int
 }
 
-// check makes one attempt on the stream's connection. A failure selects no other address.
+// check makes a unary call in the background, on the stream's connection, and passes the result to
+// `onResult`. If the call fails, check neither retries it nor switches to another broker.
 func (s *session) check(ctx context.Context, method string, request, response any, onResult func(*Error) error) {
 	caller := s.caller
 	caller.requestTimeout = min(caller.requestTimeout, checkTimeout)
@@ -53,7 +59,8 @@ func (s *session) onSignOfLife() {
 	s.heardAt = s.checks.receivedAt
 }
 
-// checkSilence tells a frozen broker from one whose next message is only slow to arrive.
+// checkSilence requests metadata if the stream has been silent for too long. If the broker does not
+// respond to that either, the session ends. If it responds, the stream is merely slow.
 func (s *session) checkSilence(ctx context.Context, now time.Time) {
 	limit := silenceMax
 	if s.group.isClosed {
@@ -74,8 +81,9 @@ func (s *session) checkSilence(ctx context.Context, now time.Time) {
 	})
 }
 
-// checkSuspended opens a new stream once a suspended partition responds. A stream never returns to
-// such a partition by itself.
+// checkSuspended fetches from the partitions that are suspended after a failed read. Once such a
+// partition responds, the member opens a new stream, because the old stream never retries the
+// partition.
 func (s *session) checkSuspended(ctx context.Context, now time.Time) {
 	g := s.group
 	if s.checks.isCheckingSuspended || now.Before(s.checks.suspendedCheckAt) {
@@ -103,7 +111,9 @@ func (s *session) checkSuspended(ctx context.Context, now time.Time) {
 			g.log.warn("headwater: a partition is unavailable, and the others continue",
 				"group", g.name, "topic", data.Topic, "partition", data.Partition, "error", entryError(data.Error))
 		}
-		// The stream's login may have expired, or one leader may be frozen while the others are back.
+		// The whole fetch has failed. Its credentials, which are those of the stream, may have
+		// expired. Or one leader hangs while other partitions are available again. A new stream
+		// helps in both cases.
 		if failure != nil && time.Since(s.openedAt) > suspendedCheckMax {
 			return errReopen
 		}
@@ -120,7 +130,9 @@ func (m *member) delayNextReopen() {
 	m.reopenAfter = now.Add(m.reopenInterval)
 }
 
-// checkStartOffsets warns about committed offsets outside the log, which the broker moves silently.
+// checkStartOffsets warns if a newly assigned partition does not start at its committed offset.
+// This happens if the committed offset is outside the log: the broker then starts at another offset
+// without telling the member.
 func (s *session) checkStartOffsets(ctx context.Context, added []*assignedPartition) {
 	g := s.group
 	request := &v1.FetchOffsetsRequest{Namespace: g.namespace, Group: g.name}
@@ -154,8 +166,9 @@ func (s *session) checkStartOffsets(ctx context.Context, added []*assignedPartit
 	})
 }
 
-// checkUnassignedTopics looks for a missing right, for which the broker assigns none of a topic's
-// partitions and gives no reason.
+// checkUnassignedTopics checks the user's rights if a subscribed topic has no partition in the
+// assignment. If a right is missing, the broker assigns no partition of the topic, and gives no
+// reason.
 func (s *session) checkUnassignedTopics(ctx context.Context, assignment *v1.ConsumeAssignment) {
 	assigned := map[string]bool{}
 	for _, partition := range assignment.Partitions {
@@ -173,8 +186,9 @@ func (s *session) checkUnassignedTopics(ctx context.Context, assignment *v1.Cons
 	})
 }
 
-// checkReadRight ends the member if its login may not read a topic. One that is only denied describe
-// may be waiting for a free partition.
+// checkReadRight is called if the user may not describe a topic. It ends the member if the user may
+// not read the topic either. If the user may read, it only warns, because the member may just be
+// waiting for a partition to become free.
 func (s *session) checkReadRight(ctx context.Context, describeFailure *Error) {
 	request := &v1.FetchRequest{MaxBytes: 1, Encoding: v1.Encoding_ENCODING_BATCHES, AcceptsGaps: true}
 	for _, topic := range s.open.Topics {

@@ -5,7 +5,8 @@ import (
 	"sync"
 )
 
-// condition is like [sync.Cond], but a context can end the wait. Its methods need the state's mutex.
+// condition is like [sync.Cond], but a context can end the wait. The caller of a method must hold
+// the mutex that guards the awaited state.
 type condition struct {
 	changed chan struct{} // nil while no goroutine waits
 }
@@ -37,7 +38,8 @@ func awaitUnlocked(ctx context.Context, mu *sync.Mutex, event <-chan struct{}) b
 	}
 }
 
-// wakeup tells one goroutine to look at its state again. Signals that it has not received yet merge.
+// wakeup tells one goroutine to check its state again. If several signals arrive before the
+// goroutine receives one, it wakes only once.
 type wakeup chan struct{}
 
 func newWakeup() wakeup {

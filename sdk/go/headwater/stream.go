@@ -11,10 +11,11 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// stream is a bidirectional call whose owner never blocks on the network.
+// stream is a bidirectional gRPC call. Background goroutines write and read its messages, so the
+// code that uses it never blocks on the network.
 type stream[Request, Response any] struct {
 	route route
-	// Closed at the end of the call, after which err is set.
+	// The responses. The channel is closed when the call ends, and `err` is valid from then on.
 	received chan *Response
 	err      error
 
@@ -22,11 +23,13 @@ type stream[Request, Response any] struct {
 	running sync.WaitGroup
 	wake    wakeup
 	mu      sync.Mutex
-	// The owner bounds this, by its credit and by closing a silent stream.
+	// The requests that wait to be written. The slice has no limit of its own: the user of the
+	// stream obeys the flow-control credit, and closes the stream if the broker stops responding.
 	unsent []*Request
 }
 
-// openStream makes one attempt to exchange the first messages. The stream ends with ctx.
+// openStream starts a call, sends the request `open`, and waits for the first response. It does not
+// retry. The stream ends when ctx ends.
 func openStream[Request, Response any](ctx context.Context, c caller, method string, open *Request) (*stream[Request, Response], *Response, error) {
 	route, err := c.route(ctx)
 	if err != nil {
@@ -91,7 +94,8 @@ func (s *stream[Request, Response]) write(ctx context.Context, call grpc.ClientS
 		s.unsent = nil
 		s.mu.Unlock()
 		for _, request := range requests {
-			// The receiving side reports the cause.
+			// If sending fails, RecvMsg in `run` returns the cause, so the error can be dropped
+			// here.
 			if call.SendMsg(request) != nil {
 				return
 			}
@@ -118,7 +122,8 @@ func (s *stream[Request, Response]) failure() *Error {
 	return statusError(s.err)
 }
 
-// close returns once the stream no longer reads its requests, so that their buffers may change.
+// close ends the call and waits for its goroutines. After that, nothing reads the queued requests,
+// so the caller may reuse their buffers.
 func (s *stream[Request, Response]) close() {
 	s.cancel()
 	s.running.Wait()

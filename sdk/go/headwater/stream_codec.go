@@ -27,7 +27,8 @@ func newStreamCodec() streamCodec {
 	return streamCodec{encoding.GetCodecV2(grpcproto.Name)}
 }
 
-// Name is empty, so that the content type stays application/grpc.
+// Name returns the empty string, because gRPC appends a codec's name to the content type, which
+// must stay application/grpc.
 func (streamCodec) Name() string {
 	return ""
 }
@@ -41,7 +42,8 @@ func (c streamCodec) Unmarshal(frames mem.BufferSlice, message any) error {
 	for i, frame := range frames {
 		parts[i] = frame.ReadOnlyData()
 	}
-	// Unlike Materialize, Join does not clear the memory first.
+	// Use bytes.Join instead of frames.Materialize, which would zero the new buffer before it
+	// copies the frames.
 	encodedData, err := unmarshalExcept(bytes.Join(parts, nil), dataField, response)
 	if err != nil || encodedData == nil {
 		return err

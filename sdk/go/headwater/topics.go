@@ -31,8 +31,9 @@ type TopicOptions struct {
 	Config *TopicConfig
 }
 
-// CreateTopic fails with TOPIC_EXISTS if the name is taken. After a lost response, it accepts a topic
-// with the requested settings as its own. The options may be nil.
+// CreateTopic creates a topic, or fails with TOPIC_EXISTS if the name is taken. If a response was
+// lost and the retry finds a topic with the requested settings, CreateTopic assumes that its first
+// attempt has created the topic, and succeeds. The options may be nil.
 func (c *Client) CreateTopic(ctx context.Context, name string, options *TopicOptions) (*Topic, error) {
 	settings := valueOrZero(options)
 	requested := &Topic{
@@ -56,7 +57,8 @@ func (c *Client) GetTopic(ctx context.Context, name string) (*Topic, error) {
 	return response.GetTopic(), err
 }
 
-// ListTopics returns the topics of the client's namespace, or of all if it has none, in name order.
+// ListTopics returns the topics of the client's namespace, in name order. If the client has no
+// namespace, it returns the topics of all namespaces.
 func (c *Client) ListTopics(ctx context.Context) ([]*Topic, error) {
 	var topics []*Topic
 	for token := ""; ; {
@@ -71,13 +73,14 @@ func (c *Client) ListTopics(ctx context.Context) ([]*Topic, error) {
 	}
 }
 
-// AddPartitions raises the number of partitions to total. Keys may then map to other partitions.
+// AddPartitions raises the number of partitions to the given total. Keys may then map to other
+// partitions.
 func (c *Client) AddPartitions(ctx context.Context, name string, total int32) (*Topic, error) {
 	return c.updateTopic(ctx, &Topic{Name: c.qualify(name), Partitions: total}, []string{"partitions"})
 }
 
-// UpdateTopic changes the settings that are set in config. It restores the default of those named in
-// reset, such as "retention_ms".
+// UpdateTopic changes the settings that are set in config. The variadic arguments name settings to
+// reset to their defaults, such as "retention_ms".
 func (c *Client) UpdateTopic(ctx context.Context, name string, config *TopicConfig, reset ...string) (*Topic, error) {
 	var paths []string
 	config.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, _ protoreflect.Value) bool {

@@ -59,7 +59,8 @@ func (c *headerCarrier) Get(name string) string {
 	return ""
 }
 
-// Set replaces the header, because a forwarded record still has that of its first producer.
+// Set replaces any existing header of this name. A record that is consumed and produced again still
+// has the trace header of its first producer.
 func (c *headerCarrier) Set(name, value string) {
 	c.headers = slices.DeleteFunc(c.headers, func(header Header) bool { return header.Name == name })
 	c.headers = append(c.headers, Header{name, []byte(value)})

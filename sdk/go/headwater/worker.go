@@ -16,32 +16,36 @@ import (
 
 const (
 	concurrencyMax = 10_000
-	// A cancelled pull could leave records locked. So a stopping worker waits for its last pull, which
-	// must be short.
+	// If a Pull call is cancelled, the broker may have locked records that the worker never
+	// receives. So a stopping worker waits for its last Pull call, and each call waits only briefly
+	// for records.
 	pullWait        = time.Second
 	lastPullTimeout = 3 * time.Second
 )
 
 // WorkerOptions are the settings of a [Worker].
 type WorkerOptions struct {
-	// Concurrency limits the running handlers, and so the locked records. Default: 1.
+	// Concurrency limits the number of running handlers, and thus the number of locked records.
+	// Default: 1.
 	Concurrency int
 	// MaxProcessingTime is the time for which a delivery's lock is renewed. Default: 1 h.
 	MaxProcessingTime time.Duration
-	// OnError receives a handler's error or an outcome's failure, such as [ErrLockLost]. Calls may be
-	// concurrent. By default, the errors are logged.
+	// OnError is called if a handler fails, or if the broker does not confirm an outcome, for
+	// example with [ErrLockLost]. Calls may be concurrent. By default, the errors are logged.
 	OnError func(Record, error)
 }
 
-// Handler processes one delivery. Unless it has chosen an outcome, nil accepts the record, and an
-// error or a panic releases it. If the lock is lost, the context ends with the cause [ErrLockLost].
+// Handler processes one delivery. If it returns nil, the record is accepted. If it returns an error
+// or panics, the record is released. Neither applies if the handler has called Accept, Release or
+// Reject itself. If the lock is lost, the context ends with the cause [ErrLockLost].
 type Handler func(context.Context, *Delivery) error
 
-// Worker runs a handler for a queue's records, and locks only as many as it can start.
+// Worker runs a handler for a queue's records. It locks only as many records as it has free
+// handlers.
 type Worker struct {
 	client           *Client
 	namespace, queue string
-	// The client's own namespace with a slash, which TopicName omits.
+	// The client's namespace and a slash. [Record.TopicName] is the topic without this prefix.
 	topicPrefix string
 	options     WorkerOptions
 	log         warningLog
@@ -49,7 +53,8 @@ type Worker struct {
 	stop        context.CancelFunc
 	hasRun      atomic.Bool
 	finished    chan struct{} // closed at the end of Run
-	// Separate, so that a renewal is not queued behind outcomes.
+	// Outcomes and lock renewals use separate requests, so that a renewal never waits behind
+	// outcomes.
 	outcomes, renewals *acknowledger
 }
 
@@ -70,8 +75,9 @@ func (c *Client) Worker(queue string, options *WorkerOptions) *Worker {
 }
 
 // Run handles each delivery on a goroutine of its own. It returns nil once the worker is closed, or
-// else the error of ctx or a pull. Before that, the running handlers finish, and all other deliveries
-// return to the queue. The handlers' contexts have the values of ctx, but do not end with it.
+// an error if ctx ends or pulling records fails. Before Run returns, the running handlers finish,
+// and all other deliveries return to the queue. The handlers' contexts have the values of ctx, but
+// do not end with it.
 //
 // A worker runs only once.
 func (w *Worker) Run(ctx context.Context, handle Handler) error {
@@ -92,7 +98,8 @@ func (w *Worker) Run(ctx context.Context, handle Handler) error {
 	return cmp.Or(w.dispatch(calls, handle), ctx.Err())
 }
 
-// Close stops the worker, and waits for [Worker.Run]. A handler must end Run's context instead.
+// Close stops the worker, and waits for [Worker.Run] to return. Run waits for the handlers, so a
+// handler must not call Close. To stop the worker from a handler, cancel the context of Run.
 func (w *Worker) Close() error {
 	w.stop()
 	if w.hasRun.Load() {
@@ -108,7 +115,8 @@ func (w *Worker) dispatch(ctx context.Context, handle Handler) error {
 	defer context.AfterFunc(w.lifetime, func() { time.AfterFunc(lastPullTimeout, abandon) })()
 	var processing sync.WaitGroup
 	defer processing.Wait()
-	// The started jobs that still have their locks. A handler that hangs leaves this when its lock ends.
+	// Counts the started jobs that still hold their locks. If a handler hangs, its job stops
+	// counting when the lock expires.
 	var locked sync.WaitGroup
 
 	if err := w.resolveTopicPrefix(pulls); err != nil && pulls.Err() == nil {
@@ -134,7 +142,8 @@ func (w *Worker) dispatch(ctx context.Context, handle Handler) error {
 			deliveries = append(deliveries, w.hold(ctx, message, lockDuration))
 		}
 		for _, delivery := range deliveries {
-			// This record may crash the process, which would count as a failure of all locked jobs.
+			// RunAlone means that this record has failed so often that it may crash the process. A
+			// crash would count as a failure of every locked job, so wait for the other jobs first.
 			if response.RunAlone {
 				locked.Wait()
 			}
@@ -155,12 +164,13 @@ func (w *Worker) dispatch(ctx context.Context, handle Handler) error {
 	return nil
 }
 
-// resolveTopicPrefix requests the name of the cluster's default namespace, if the client uses that.
+// resolveTopicPrefix sets `topicPrefix`. If neither the client nor the queue's name has a
+// namespace, it asks the broker for the name of the default namespace.
 func (w *Worker) resolveTopicPrefix(ctx context.Context) error {
 	namespace := w.client.namespace
 	if namespace == "" && w.namespace == "" {
 		queue, err := w.client.GetQueue(ctx, w.queue)
-		// The first pull reports a permanent error.
+		// Ignore a permanent error here, because the first Pull call will report it.
 		if _, isOutage := asRetriable(err); isOutage {
 			return err
 		}
@@ -170,7 +180,8 @@ func (w *Worker) resolveTopicPrefix(ctx context.Context) error {
 	return nil
 }
 
-// hold renews the delivery's lock until it has an outcome.
+// hold creates the Delivery for `message`, and renews its lock in the background until the delivery
+// has an outcome.
 func (w *Worker) hold(ctx context.Context, message *v1.Delivery, lockDuration time.Duration) *Delivery {
 	record := cmp.Or(message.Record, &v1.Record{})
 	delivery := &Delivery{

@@ -28,7 +28,8 @@ func (f *fakeCluster) work(options *WorkerOptions, handle Handler) <-chan error 
 	return start(func() error { return f.client.Worker("default/jobs", options).Run(f.Context(), handle) })
 }
 
-// confirm expects one acknowledgement, given as its outcome, reason and delay.
+// confirm responds to the next Acknowledge call, which must have one acknowledgement. `want`
+// describes its outcome, reason and delay.
 func (f *fakeCluster) confirm(want string, failures ...*v1.AcknowledgementFailure) {
 	f.Helper()
 	entries := respond[v1.AcknowledgeRequest](f, &v1.AcknowledgeResponse{LockDurationMs: 3000, Failures: failures}).Acknowledgements

@@ -25,7 +25,8 @@ import (
 
 const (
 	startTimeout = time.Minute
-	// Another process can take a free port before the broker binds it.
+	// The broker's ports are chosen before it starts, so another process can take one in between.
+	// Start then tries again with other ports.
 	startAttempts = 3
 )
 
@@ -46,8 +47,9 @@ type Broker struct {
 	kill func()
 }
 
-// Start returns once the broker serves. Settings have the form key=value, as in "topics.partitions=1".
-// The broker forms a cluster of its own, unless they include join.
+// Start starts a broker, and returns once it serves requests. Settings have the form key=value, as
+// in "topics.partitions=1". The broker forms a cluster of its own, unless the setting "join" is
+// given.
 func Start(t testing.TB, settings ...string) *Broker {
 	t.Helper()
 	program, err := findProgram()
@@ -56,7 +58,7 @@ func Start(t testing.TB, settings ...string) *Broker {
 	}
 	b := &Broker{t: t, directory: t.TempDir(), settings: settings}
 	t.Cleanup(b.Stop)
-	// The program is a broker under this name.
+	// The program acts as a broker when it is started under the name headwater-broker.
 	if err := os.Symlink(program, b.path("headwater-broker")); err != nil {
 		t.Fatalf("headwatertest: %v", err)
 	}
@@ -74,8 +76,8 @@ func Start(t testing.TB, settings ...string) *Broker {
 	return b
 }
 
-// Client returns a client of the broker, which is closed at the end of the test. Its error from
-// closing fails the test.
+// Client returns a client of the broker. The client is closed at the end of the test, and the test
+// fails if Close returns an error.
 func (b *Broker) Client() *headwater.Client {
 	b.t.Helper()
 	client, err := headwater.NewClient(&headwater.Config{Endpoint: b.Endpoint})
@@ -125,7 +127,7 @@ func (b *Broker) choosePorts() error {
 		if err != nil {
 			return err
 		}
-		// Closed only after both are chosen, so that they differ.
+		// Each listener stays open until both ports are chosen, so that the two ports differ.
 		defer listener.Close()
 		*address = listener.Addr().String()
 	}
@@ -181,13 +183,15 @@ func (b *Broker) command() *exec.Cmd {
 	for _, setting := range append(settings, b.settings...) {
 		command.Args = append(command.Args, "--set", setting)
 	}
-	// A broker would take these variables for settings.
+	// The broker reads HEADWATER_ variables as its settings, so it must not inherit those of the
+	// test.
 	command.Env = slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "HEADWATER_") })
 	return command
 }
 
-// startWatchdog starts a shell that kills the process if its input ends without a line. That happens
-// when the test's process dies without its cleanups, for example at the timeout of go test.
+// startWatchdog starts a shell that kills the process `pid` if the test's process dies without
+// running its cleanups, for example at the timeout of go test. The shell notices this because its
+// input closes. The function `dismiss` writes a line instead, which ends the shell without a kill.
 func startWatchdog(pid int) (dismiss func(), err error) {
 	watchdog := exec.Command("/bin/sh", "-c", `trap '' INT TERM HUP; read -r line || kill -9 "$0"`, strconv.Itoa(pid))
 	input, err := watchdog.StdinPipe()
@@ -198,7 +202,7 @@ func startWatchdog(pid int) (dismiss func(), err error) {
 		return func() {}, err
 	}
 	return func() {
-		// Both fail only if the shell is gone already.
+		// These two calls fail only if the shell has exited already.
 		_, _ = io.WriteString(input, "\n")
 		_ = watchdog.Wait()
 	}, nil

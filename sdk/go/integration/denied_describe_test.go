@@ -11,7 +11,7 @@ import (
 	"headwater.dev/sdk/headwater"
 )
 
-// shop returns a client that may read and write orders.
+// shop returns a client that may read and write the topic "orders".
 func (s *site) shop() *headwater.Client {
 	passwordFile := filepath.Join(s.TempDir(), "password")
 	succeeds(s, os.WriteFile(passwordFile, []byte("a long password"), 0o600))

@@ -57,7 +57,8 @@ func TestClosingTheClientCommitsNoRecordWhoseOutputItRejected(t *testing.T) {
 		runtime.Gosched()
 		return nil
 	}))
-	// The output of the record that was in its handler may have been rejected.
+	// The closing client may have rejected the Send of a running handler. The check below verifies
+	// that the input record of such a Send is not committed.
 	<-closing
 	var stored int64
 	for _, err := range s.client.Read(s.ctx, "invoices", nil) {
@@ -117,7 +118,8 @@ func TestAMemberThatPausesADeletedTopicContinuesInItsSuccessor(t *testing.T) {
 	s.take(group, 10)
 	assigned := group.Assignment()
 	succeeds(s, s.client.DeleteTopic(s.ctx, "orders"))
-	// The revocation may arrive first.
+	// The broker may revoke the deleted topic's partition before Pause runs. Pause then fails with
+	// NOT_ASSIGNED, which is correct too.
 	if err := group.Pause(assigned...); headwater.Reason(err) != "NOT_ASSIGNED" {
 		succeeds(s, err)
 	}

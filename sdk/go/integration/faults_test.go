@@ -32,7 +32,8 @@ func TestEveryWebRequestLearnsThatItsRecordFailed(t *testing.T) {
 	var failed sync.WaitGroup
 	failed.Add(requests)
 	server := httptest.NewServer(http.HandlerFunc(func(response http.ResponseWriter, request *http.Request) {
-		// The hardest order: all records have failed before the first flush.
+		// All handlers wait until every record has failed, and only then flush. This is the hardest
+		// case, because the first Flush sees the failures of all requests.
 		<-producer.Send(request.Context(), numbered(0)).Done()
 		failed.Done()
 		failed.Wait()
@@ -247,7 +248,8 @@ func TestMemoryIsBoundedWhileTheBrokerIsDown(t *testing.T) {
 	must(shared.Send(s.ctx, numbered(0)).Wait(s.ctx))
 	s.broker.Stop()
 	before := heapBytes()
-	// Each caller gives up at once if the queue is full, and ignores its result. 60 MB in all.
+	// The loop sends 60 MB in all. Each call gives up at once if the queue is full, and ignores its
+	// result.
 	record := headwater.Record{Value: make([]byte, 1000)}
 	for range 30_000 {
 		ctx, cancel := context.WithCancel(s.ctx)

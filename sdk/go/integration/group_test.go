@@ -149,7 +149,7 @@ func TestBatchesAreBoundedAndPartitionsTakeTurns(t *testing.T) {
 	s := newSite(t, partitions(2))
 	for partition := range int32(2) {
 		producer := s.client.Producer("orders", &headwater.ProducerOptions{Partition: &partition})
-		// Together, more than a member prefetches.
+		// The two partitions together get 14 MB, which is more than a member prefetches.
 		for range 700 {
 			producer.Send(s.ctx, headwater.Record{Value: make([]byte, 10_000)})
 		}
@@ -186,7 +186,9 @@ func TestAHandlerMayOutlastTheSessionTimeout(t *testing.T) {
 		if record.Offset == 1 {
 			return errStop
 		}
-		// The control case: a member without heartbeats, which joined later with the same timeout, expires.
+		// Block the handler until the session timeout has certainly passed. To detect that, join
+		// another group with the same timeout, send no heartbeats, and wait until the broker
+		// expires that member.
 		stream := must(v1.NewConsumerServiceClient(s.stubs()).Consume(s.ctx))
 		open := &v1.ConsumeOpen{Group: "control", Topics: []string{"orders"}, SessionTimeoutMs: 2000}
 		err := stream.Send(&v1.ConsumeRequest{Message: &v1.ConsumeRequest_Open{Open: open}})
@@ -269,7 +271,8 @@ func TestARevokedPartitionIsCommittedBeforeItsNextOwnerReads(t *testing.T) {
 					owners[member] = true
 					isAlone := len(owners) == 1
 					mu.Unlock()
-					// The first member is still in the middle of its prefetched records when the second joins.
+					// Slow the first member down while it is alone, so that it still has prefetched
+					// records when the second member joins.
 					if isAlone {
 						time.Sleep(20 * time.Millisecond)
 					}

@@ -43,7 +43,7 @@ func TestAGroupReadsAKafkaProducersCodecsWithAppendTimes(t *testing.T) {
 		s.produceKafka(s.kafka(kgo.ProducerBatchCompression(codec)), 200*i, 200*i+200)
 	}
 	must(s.client.Producer("orders", nil).Send(s.ctx, headwater.Record{Timestamp: time.UnixMilli(1)}).Wait(s.ctx))
-	// The start is within the first batch.
+	// Offset 7 lies inside the first batch, so the SDK must skip that batch's earlier records.
 	equal(s, s.take(s.group(&headwater.GroupOptions{Start: headwater.AtOffset(7)}), 794), s.stored()[7:])
 	equal(s, s.log(), "")
 }

@@ -186,7 +186,9 @@ func TestAKeyGoesToItsPartitionOfAReplacedTopicAtOnce(t *testing.T) {
 	s := newSite(t, partitions(2))
 	producer := s.client.Producer("orders", nil)
 	must(producer.Send(s.ctx, headwater.Record{Key: []byte("a")}).Wait(s.ctx))
-	// This key takes the partitions 1, 3 and 7. The producer has used the stale one only in the second round.
+	// With 2, 5 and 11 partitions, this key belongs to partition 1, 3 and 7. Stale metadata would
+	// thus choose partition 1 in the first round, which the producer has never written to, and
+	// partition 3 in the second round, which it has written to.
 	record := headwater.Record{Key: []byte("d")}
 	for _, count := range []int32{5, 11} {
 		succeeds(s, s.client.DeleteTopic(s.ctx, "orders"))
@@ -238,7 +240,7 @@ func TestAProducerStaysWithinASmallCredit(t *testing.T) {
 	s := newSite(t, partitions(2), "limits.produce_stream_credit_bytes=16KiB")
 	producer := s.client.Producer("orders", nil)
 	for n := range 300 {
-		// Some records are larger than the whole credit.
+		// Some records are larger than the stream's whole flow-control credit.
 		producer.Send(s.ctx, headwater.Record{Key: numbered(n).Key, Value: make([]byte, 1000+n%50/49*40_000)})
 	}
 	succeeds(s, producer.Flush(s.ctx))

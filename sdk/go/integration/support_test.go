@@ -26,12 +26,12 @@ import (
 	"headwater.dev/sdk/headwatertest"
 )
 
-// The upper bound on a test, for a loaded machine.
+// The time limit of one test. It is generous, because the machine may be under load.
 const testTimeout = 90 * time.Second
 
 var errStop = errors.New("the test has seen enough")
 
-// site is a broker with the topic orders, and a client.
+// site is the fixture of a test: a broker with the topic "orders", and a client.
 type site struct {
 	*testing.T
 	ctx    context.Context
@@ -132,7 +132,7 @@ func (s *site) administer(arguments ...string) {
 	}
 }
 
-// fill stores count numbered records in one partition.
+// fill stores `count` numbered records in one partition.
 func (s *site) fill(partition int32, count int) {
 	s.Helper()
 	producer := s.client.Producer("orders", &headwater.ProducerOptions{Partition: &partition})
@@ -155,7 +155,7 @@ func (s *site) group(options *headwater.GroupOptions) *headwater.Group {
 	return s.client.Group("billing", []string{"orders"}, options)
 }
 
-// take polls until it has at least count records.
+// take polls until it has at least `count` records.
 func (s *site) take(group *headwater.Group, count int) (records []headwater.Record) {
 	s.Helper()
 	for len(records) < count {
@@ -166,7 +166,8 @@ func (s *site) take(group *headwater.Group, count int) (records []headwater.Reco
 	return records
 }
 
-// subprocess runs a test of this program as a helper, which finds the broker in HELPER_ENDPOINT.
+// subprocess returns a command that runs one test of this test binary in a new process. That test
+// finds the broker's address in HELPER_ENDPOINT.
 func (s *site) subprocess(test string) *exec.Cmd {
 	command := exec.CommandContext(s.ctx, os.Args[0], "-test.run=^"+test+"$")
 	command.Env = append(os.Environ(), "HELPER_ENDPOINT="+s.broker.Endpoint)
@@ -191,7 +192,7 @@ func sequence(first, end int) (values []int) {
 	return values
 }
 
-// proxy forwards TCP connections to a broker, and loses data on request.
+// proxy forwards TCP connections to a broker. A test can make it drop the data.
 type proxy struct {
 	address string
 
