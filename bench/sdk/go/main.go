@@ -22,7 +22,8 @@ import (
 
 const (
 	keyCount = 1024
-	// Values are windows into random bytes, so that no batch compresses. franz-go uses snappy by default.
+	// Each record's value is a slice of a random buffer of this size. franz-go compresses with
+	// snappy by default, and random values keep its batches from shrinking.
 	randomBytes = 16 << 20
 	usage       = "usage: run (headwater|franz-go) (produce|consume) ADDRESS TOPIC COUNT VALUE_BYTES"
 )
@@ -42,7 +43,8 @@ func (w *workload) value(n int) []byte {
 	return w.random[n*w.valueBytes%randomBytes:][:w.valueBytes]
 }
 
-// meter measures from the first stored or consumed record, which excludes connecting and joining.
+// meter measures time and CPU use. It starts at the first stored or consumed record, so that
+// connecting and joining the group are not measured.
 type meter struct {
 	startedAt  time.Time
 	startedCPU time.Duration
@@ -60,7 +62,8 @@ func (m *meter) stop() {
 	m.elapsed, m.cpu = time.Since(m.startedAt), cpuTime()-m.startedCPU
 }
 
-// consume reads a record's key and value, and reports whether it is the last.
+// consume reads a record's key and value, and reports whether the workload's last record has
+// arrived.
 func (m *meter) consume(load *workload, key, value []byte) bool {
 	if len(key) == 0 || len(value) != load.valueBytes {
 		log.Fatalf("a record has a key of %d bytes and a value of %d", len(key), len(value))
@@ -137,7 +140,7 @@ func produceHeadwater(ctx context.Context, load *workload, measured *meter) (err
 	for n := 1; n < load.count; n++ {
 		producer.Send(ctx, headwater.Record{Key: load.key(n), Value: load.value(n)})
 	}
-	// The results of Send need no check, because Flush fails if any record has failed.
+	// Flush returns an error if any record has failed, so the loop need not check each result.
 	return producer.Flush(ctx)
 }
 
@@ -167,7 +170,7 @@ func produceFranz(ctx context.Context, load *workload, measured *meter) error {
 	return *failure.Load()
 }
 
-// Both consumers commit in the background while they are timed.
+// consumeHeadwater commits offsets in the background while it is timed, as consumeFranz does.
 func consumeHeadwater(ctx context.Context, load *workload, measured *meter) (err error) {
 	client, err := headwater.NewClient(&headwater.Config{Endpoint: load.address})
 	if err != nil {

@@ -18,10 +18,10 @@ import confluent_kafka
 import headwater
 
 KEYS = [f"k{number}".encode() for number in range(1024)]
-# Records per call of confluent-kafka's `consume`, which has no useful default. The value equals the
-# default batch size of Headwater's SDK.
+# The default batch size of Headwater's SDK. The benchmark passes the same size to confluent-kafka's
+# `consume`, which has no useful default.
 BATCH_RECORDS = 500
-# Both producers check the results that have arrived after this many records.
+# Each time a producer has sent this many records, it checks the results that have arrived.
 CHECK_INTERVAL = 1000
 
 
@@ -109,8 +109,8 @@ def confluent_consume(address: str, topic: str, count: int, value_bytes: int) ->
     def sizes() -> Iterable[list[int]]:
         remaining = count
         while True:
-            # `consume` waits for a full batch, so ask for no more than the remaining records.
-            # Errors arrive as messages too, and fail the check of the value's size.
+            # `consume` waits for a full batch, so request no more records than remain. It returns
+            # an error as a message, whose value then fails the check of the sizes.
             batch = consumer.consume(min(BATCH_RECORDS, remaining), timeout=1)
             remaining -= len(batch)
             yield [len(message.value() or b"") for message in batch]

@@ -14,7 +14,8 @@ import (
 	v1 "headwater.dev/sdk/gen/headwater/v1"
 )
 
-// gRPC repeats the identical request. The cursors make that safe.
+// With this policy, gRPC retries a failed call with the identical request. Each request carries the
+// cursor from the previous response, so a retry neither duplicates nor skips a record.
 const retries = `{"methodConfig": [{"name": [{}], "timeout": "60s", "waitForReady": true, "retryPolicy": {
 	"maxAttempts": 5, "initialBackoff": "0.5s", "maxBackoff": "4s", "backoffMultiplier": 2,
 	"retryableStatusCodes": ["UNAVAILABLE"]}}]}`
@@ -40,7 +41,8 @@ func main() {
 				fmt.Printf("%d %d %s\n", partition.Partition, record.Offset, record.Value)
 			}
 		}
-		// Sending the cursor commits these records. A new assignment can end a poll before it has read any.
+		// The next poll sends the cursor back, which commits these records. The loop ends at an
+		// empty response, unless the assignment has changed: a new assignment can end a poll early.
 		assignment := fmt.Sprint(response.Assignment)
 		poll.Cursor, poll.Leave, previous = response.Cursor, len(response.Partitions) == 0 && assignment == previous, assignment
 	}

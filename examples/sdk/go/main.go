@@ -1,4 +1,4 @@
-// Produces a record to the topic orders, then prints the topic's records as the group billing.
+// Produces a record to the topic "orders", then prints the topic's records as the group "billing".
 package main
 
 import (

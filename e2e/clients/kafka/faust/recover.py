@@ -16,9 +16,9 @@ from aiokafka import AIOKafkaProducer
 from aiokafka.admin import AIOKafkaAdminClient, NewTopic
 from faust.transport.drivers.aiokafka import AIOKafkaConsumerThread
 
-# Works around a bug in Faust that also occurs against Kafka. With `exactly_once`, Faust takes the
-# end offsets from its last fetch, and recovers nothing if there was no fetch yet. This patch
-# requests the end offsets, as Faust does without `exactly_once`.
+# With `exactly_once`, Faust takes the end offsets from the last fetch response. If no fetch has
+# happened yet, Faust recovers nothing, even against Apache Kafka. This patch requests the end
+# offsets from the broker, as Faust does without `exactly_once`.
 AIOKafkaConsumerThread._highwaters = lambda self, tps: self._ensure_consumer().end_offsets(tps)
 
 
@@ -45,7 +45,7 @@ async def recover(bootstrap: str, topic: str, count: int, directory: str) -> Non
         topic_disable_leader=True,
         web_enabled=False,
     )
-    # The command `faust worker` sets this. Only workers use transactions.
+    # Faust uses transactions only if this flag is set, which the command `faust worker` does.
     app.in_worker = True
     lines = []
 
@@ -65,8 +65,8 @@ async def recover(bootstrap: str, topic: str, count: int, directory: str) -> Non
     changelog = app.topic(topic, key_serializer="raw", value_serializer="raw")
     app.Table("table", changelog_topic=changelog, on_changelog_event=on_event)
 
-    # A Faust worker recovers a table's partition only if it is assigned that partition of a source
-    # topic. This agent does nothing but subscribe to such a topic.
+    # Faust recovers only the table partitions that match the worker's assigned partitions of a
+    # source topic. This agent does nothing but subscribe to such a topic.
     @app.agent(app.topic(name), name="idle")
     async def idle(stream: faust.StreamT) -> None:
         async for _ in stream:

@@ -48,8 +48,8 @@ for partition, line in enumerate(partitions):
         elif words in ("commit", "abort"):
             marker_offset = end_offset(partition)
             (producer.commit_transaction if words == "commit" else producer.abort_transaction)()
-            # Kafka responds before it writes the marker. Wait for the marker, so that another
-            # producer's batch cannot get ahead of it.
+            # Kafka responds to a commit or an abort before it writes the marker. Wait for the
+            # marker, so that the next producer's records cannot precede it in the log.
             while end_offset(partition) == marker_offset:
                 time.sleep(0.01)
             producer.begin_transaction()

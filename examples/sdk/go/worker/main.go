@@ -1,4 +1,4 @@
-// Ships each record of the topic orders as a job of the queue shipping.
+// Ships each record of the topic "orders" as a job of the queue "shipping".
 package main
 
 import (

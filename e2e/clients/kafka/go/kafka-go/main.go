@@ -111,7 +111,8 @@ func (c client) Read(topic string, count int, since time.Time) {
 	}
 }
 
-// isMarker recognises a transaction marker as Kafka encodes it. kafka-go delivers markers as messages, also from Kafka.
+// isMarker recognises a transaction marker by its key and value. kafka-go delivers markers as
+// ordinary messages, even when it reads from Apache Kafka.
 func isMarker(message kafka.Message) bool {
 	return bytes.HasPrefix(message.Key, []byte{0, 0, 0}) && len(message.Value) == 6
 }

@@ -1,5 +1,5 @@
-// Command sarama-1.28 runs the step read of e2e/clients/kafka/README.md. This version decodes every control record as a
-// marker, and does not advance past empty batches.
+// Command sarama-1.28 runs the step `read` of e2e/clients/kafka/README.md. This version of sarama
+// decodes every control record as a transaction marker, and does not advance past empty batches.
 package main
 
 import (
