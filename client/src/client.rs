@@ -97,10 +97,10 @@ impl Client {
     /// Creates a [`Producer`] with its own connections, which it opens when the first record is
     /// sent. Must be called within a Tokio runtime.
     ///
-    /// Create one producer and clone it: records keep their order only within a producer. The order
-    /// also holds in a loop that creates and drops a producer for each record, because a new
-    /// producer takes over the buffer, connections and producer id of the last dropped one with
-    /// equal settings. This does not apply to producers with a `name` or with `stop_on_failure`.
+    /// Create one producer and clone it: records keep their order only within a producer. A loop
+    /// that creates and drops a producer for each record also keeps the order: if a dropped
+    /// producer had the same settings, the new producer takes over its buffer, connections and
+    /// producer id. This does not apply to producers with a `name` or with `stop_on_failure`.
     ///
     /// # Errors
     ///
@@ -134,8 +134,8 @@ impl Client {
         GroupBuilder::new(self.clone(), group.into())
     }
 
-    /// Returns a builder for a [`Worker`](crate::Worker) of the existing queue `name` or
-    /// `namespace/name`.
+    /// Returns a builder for a [`Worker`](crate::Worker) of an existing queue. `queue` has the form
+    /// `name` or `namespace/name`.
     pub fn worker(&self, queue: impl Into<String>) -> WorkerBuilder {
         WorkerBuilder::new(self.clone(), queue.into())
     }

@@ -63,8 +63,8 @@ pub struct ClientConfig {
     pub internal_listener: bool,
     /// An identifier sent with every request, for the broker's logs. Default: `headwater-rust`.
     pub client_id: String,
-    /// The client's rack or zone. Consumers then read from an in-sync replica on a broker with this
-    /// `rack`, and from the leader if there is none. Producers use it only if they are
+    /// The client's rack or zone. If it is set, consumers read from an in-sync replica in the same
+    /// rack, or from the leader if that rack has none. Producers use the rack only if they are
     /// [rack-aware](crate::ProducerConfig#structfield.rack_aware). Default: none.
     pub rack: Option<String>,
     /// Whether consumers also read the records of open and aborted transactions. Default: `false`.

@@ -199,9 +199,11 @@ async fn dial_tls(
     Err(tls_failure.map_or(failure, BoxError::from))
 }
 
-/// Whether the server of `tcp` responds to HTTP/2's preface within `timeout`. The probe opens a
-/// second connection and sends the preface there. Waiting on `tcp` would not work: a broker stays
-/// silent at first, because it does not know yet whether the client speaks HTTP/1.
+/// Whether the server that `tcp` is connected to responds to the HTTP/2 preface within `timeout`.
+///
+/// A broker sends nothing until it has seen whether the client speaks HTTP/1 or HTTP/2, so waiting
+/// for data on `tcp` would not work. This function therefore opens a second connection, and sends
+/// the preface there.
 async fn sends_preface(tcp: &TcpStream, timeout: Duration) -> bool {
     let probe = async {
         let mut probe = TcpStream::connect(tcp.peer_addr()?).await?;

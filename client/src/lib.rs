@@ -28,7 +28,8 @@
 //! ```
 //!
 //! To avoid waiting for each record, drop the deliveries and call [`Producer::flush`], which
-//! returns the first failure, or [`Producer::flush_within`], which has a deadline and counts them.
+//! returns the first failure, or [`Producer::flush_within`], which has a deadline and counts the
+//! failed records.
 //!
 //! # Consuming
 //!

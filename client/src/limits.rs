@@ -50,8 +50,9 @@ pub(crate) const PRODUCER_REUSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum failures that a flush lists. Further ones are only counted.
 pub(crate) const FAILURES_LISTED_MAX: usize = 100;
 
-/// Maximum number of tasks for which a producer remembers failed records, to report them when that
-/// task flushes. A task that never flushes leaves an entry of a few hundred bytes.
+/// A producer remembers each task's failed records, to report them when that task flushes. This is
+/// the maximum number of such tasks. A task that never flushes leaves an entry of a few hundred
+/// bytes.
 pub(crate) const FAILED_CALLERS_MAX: usize = 10_000;
 
 /// Minimum interval between a producer's log lines for one topic and reason.
@@ -65,8 +66,8 @@ pub(crate) const BATCHES_IN_FLIGHT_MAX: usize = 16;
 /// Direct replication is usually faster than this, and replication through the bucket slower.
 pub(crate) const PACING_LATENCY_MIN: Duration = Duration::from_millis(50);
 
-/// Maximum linger that slow acknowledgements can add. It keeps a single very slow one from delaying
-/// later records much.
+/// Maximum linger that a producer adds because acknowledgements are slow. Without this limit, a
+/// single very slow acknowledgement would delay later records for long.
 pub(crate) const PACING_LINGER_MAX: Duration = Duration::from_millis(20);
 
 /// Maximum delivery timeout. Batches older than this are never resent. Leaders forget idle
@@ -105,9 +106,9 @@ pub(crate) const FOLLOWER_LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 /// Maximum topics in one metadata lookup.
 pub(crate) const TOPICS_MAX: usize = 1_000;
 
-/// Maximum retries of a member's first join, or of its leave, while the group has no coordinator.
-/// They are [`LEADER_LOOKUP_INTERVAL`] apart, which is enough to wait for a change of coordinator,
-/// but not for an outage.
+/// Maximum number of times that a member retries its first join or its leave request while the
+/// group has no coordinator. The retries are [`LEADER_LOOKUP_INTERVAL`] apart. Together they last
+/// long enough for a change of coordinator, but not for an outage.
 pub(crate) const HANDOVER_RETRIES_MAX: u32 = 30;
 
 /// Deadline of a mirror's verification or promotion, which can read whole partitions from both
@@ -125,21 +126,23 @@ pub(crate) const PREFETCH_MAX: u32 = 10_000;
 /// worker may be idle.
 pub(crate) const PREFETCH_AGE_MAX: Duration = Duration::from_secs(10);
 
-/// Interval between checks of a worker's locks: a tenth of the shortest lock.
+/// Interval at which a queue's worker checks whether its locks need renewal. It is a tenth of the
+/// shortest lock duration that a queue can have.
 pub(crate) const LOCK_CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Maximum `Acknowledge` calls in flight per worker. Each waits for a replicated write.
 pub(crate) const ACKNOWLEDGE_CALLS_MAX: usize = 4;
 
-/// Maximum acknowledgements per call. It keeps a request below 1 MiB, even if each has the longest
-/// reason.
+/// Maximum acknowledgements per `Acknowledge` call. It keeps a request below 1 MiB, even if every
+/// acknowledgement has a reason of [`REASON_BYTES_MAX`].
 pub(crate) const ACKNOWLEDGEMENTS_PER_CALL_MAX: usize = 2_500;
 
 /// While an `Acknowledge` call is in flight, further acknowledgements normally wait for its end.
 /// Once this many are waiting, they are sent in a concurrent call.
 pub(crate) const ACKNOWLEDGEMENTS_PIPELINED_MIN: usize = 256;
 
-/// A broker truncates the reason of a release or a rejection to this length.
+/// A worker gives a reason when it releases or rejects a job. The broker truncates that text to
+/// this length.
 pub(crate) const REASON_BYTES_MAX: usize = 256;
 
 /// Maximum warnings that a worker keeps until the application takes them.

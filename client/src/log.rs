@@ -1,12 +1,13 @@
-//! Logs lost work. The messages must be visible even in a program that has not set up
-//! logging.
+//! Logs messages about records that may be lost or delivered twice. These must be visible even in a
+//! program that has not set up logging, so they go to standard error if `tracing` has no
+//! subscriber.
 
 use std::fmt;
 use std::io::Write as _;
 
 use tracing::subscriber::NoSubscriber;
 
-/// For records that may be delivered again.
+/// Logs a warning. Use it if records may be delivered again.
 pub(crate) fn warn(message: fmt::Arguments<'_>) {
     if has_subscriber() {
         tracing::warn!("{message}");
@@ -15,7 +16,8 @@ pub(crate) fn warn(message: fmt::Arguments<'_>) {
     }
 }
 
-/// For records that may not be stored. By default, `EnvFilter` passes only this level.
+/// Logs an error. Use it if records may not have been stored: by default, the `EnvFilter` of
+/// `tracing` hides all lower levels.
 pub(crate) fn error(message: fmt::Arguments<'_>) {
     if has_subscriber() {
         tracing::error!("{message}");

@@ -1,4 +1,4 @@
-//! Keeps records without a key in the client's rack (KIP-1123).
+//! Sends records without a key to partitions whose leader is in the client's rack (KIP-1123).
 
 use std::collections::HashMap;
 
@@ -15,8 +15,8 @@ pub(crate) fn validate(client: &ClientConfig, rack_aware: bool) -> Result<(), Er
     Ok(())
 }
 
-/// Returns the partitions for records without a key. Prefers those whose leader is in `rack`, and
-/// then those that have any leader.
+/// Returns the partitions that should receive records without a key. The first choice is the
+/// partitions whose leader is in `rack`. The second choice is all partitions that have a leader.
 pub(crate) fn keyless_partitions(
     brokers: &[Broker],
     topic: &TopicMetadata,

@@ -121,8 +121,9 @@ impl BatchAck {
 /// them for long, so that the buffer can be freed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConsumerRecord {
-    /// The topic name: for a [`Consumer`](crate::Consumer) as given in the subscription, and for a
-    /// group or a queue as `namespace/name`. See [`topic_name`](ConsumerRecord::topic_name).
+    /// The topic name. A [`Consumer`](crate::Consumer) returns the name as it was given in the
+    /// subscription. Groups and queues return `namespace/name`. See
+    /// [`topic_name`](ConsumerRecord::topic_name).
     pub topic: Arc<str>,
     /// The partition that the record was read from.
     pub partition: u32,
@@ -139,8 +140,9 @@ pub struct ConsumerRecord {
 }
 
 impl ConsumerRecord {
-    /// Returns the topic's name without its namespace: `orders` for `default/orders`. To tell equal
-    /// names in several namespaces apart, use [`topic`](ConsumerRecord#structfield.topic).
+    /// Returns the topic's name without its namespace: `orders` for `default/orders`. To
+    /// distinguish topics of the same name in different namespaces, use
+    /// [`topic`](ConsumerRecord#structfield.topic).
     pub fn topic_name(&self) -> &str {
         self.topic
             .split_once('/')

@@ -42,7 +42,8 @@ pub struct TestBroker {
 #[derive(Debug)]
 struct Process {
     broker: KillOnDrop,
-    /// Kills the broker if the test's process ends without running destructors.
+    /// A shell process that kills the broker if the test's process ends without running
+    /// destructors.
     watchdog: KillOnDrop,
 }
 
@@ -51,7 +52,7 @@ struct KillOnDrop(Child);
 
 impl TestBroker {
     /// Starts the program that `HEADWATER_PROGRAM` names, or else `headwater` in `PATH`, and waits
-    /// until it serves.
+    /// until the broker accepts requests.
     ///
     /// # Errors
     ///
@@ -80,12 +81,13 @@ impl TestBroker {
         Ok(broker)
     }
 
-    /// Returns the `host:port` of the gRPC listener, which a restart keeps.
+    /// Returns the `host:port` of the gRPC listener. It stays the same after a restart.
     pub fn endpoint(&self) -> &str {
         &self.endpoint
     }
 
-    /// Returns a client of this broker, which ignores the environment's endpoint and login.
+    /// Returns a client that connects to this broker. The client ignores any endpoint and
+    /// credentials in environment variables.
     ///
     /// # Errors
     ///

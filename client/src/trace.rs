@@ -8,7 +8,7 @@ use headwater_record::Header;
 use crate::config::ClientConfig;
 use crate::record::{ConsumerRecord, ProducerRecord};
 
-/// The function of [`ClientConfig::trace_context`].
+/// The function that the application has passed to [`ClientConfig::trace_context`].
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Injector(fn(&mut HashMap<String, String>));
 
@@ -22,8 +22,8 @@ impl Eq for Injector {}
 
 impl ClientConfig {
     /// Adds the trace context to the headers of each record that `Producer::send` or
-    /// `Transaction::send` receives. `inject` runs within that call. A record that already has one
-    /// of the headers keeps its own context.
+    /// `Transaction::send` receives. `inject` runs inside `send`, and writes the trace headers into
+    /// the map. If a record already has one of those headers, the record is left unchanged.
     ///
     /// With OpenTelemetry, pass
     /// `|headers| global::get_text_map_propagator(|it| it.inject(headers))`. Consumers read the
@@ -54,11 +54,12 @@ impl ClientConfig {
 }
 
 impl ConsumerRecord {
-    /// Returns the headers whose values are text, by lower-case name, for a propagator to extract
-    /// the trace context from.
+    /// Returns the record's text headers, keyed by their lower-case names. An OpenTelemetry
+    /// propagator can extract the trace context from this map.
     ///
-    /// With OpenTelemetry, run the handler's future `with_context` of
-    /// `global::get_text_map_propagator(|it| it.extract(&record.trace_context()))`.
+    /// Get the context with `global::get_text_map_propagator(|it|
+    /// it.extract(&record.trace_context()))`, and attach it to the handler's future with
+    /// `with_context`.
     pub fn trace_context(&self) -> HashMap<String, String> {
         let text = |header: &Header| {
             let value = str::from_utf8(header.value.as_deref()?).ok()?;

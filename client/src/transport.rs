@@ -115,7 +115,7 @@ impl Transport {
         transport
     }
 
-    /// Returns a handle to the same connection with another request timeout.
+    /// Returns a `Transport` that shares this connection, but has a different request timeout.
     pub(crate) fn with_timeout(&self, request_timeout: Duration) -> Transport {
         Transport {
             request_timeout,

@@ -21,8 +21,8 @@ pub struct ExtendedTopic {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ExtendedTopicConfig {
-    /// How records reach followers in other racks. To update it, name the path
-    /// `config.replication_transport`.
+    /// How records reach followers in other racks. To update this setting, pass the path
+    /// `config.replication_transport` to [`Admin::update_extended_topic`].
     pub replication_transport: Option<ReplicationTransport>,
 }
 
@@ -64,7 +64,8 @@ impl ExtendedTopic {
 }
 
 impl Admin {
-    /// Like [`create_topic_as`](Admin::create_topic_as), with further settings.
+    /// Like [`create_topic_as`](Admin::create_topic_as), but also sets the settings of
+    /// [`ExtendedTopicConfig`].
     pub async fn create_extended_topic(
         &self,
         topic: Topic,
@@ -109,7 +110,7 @@ impl Admin {
         Ok(ExtendedTopic::from_wire(topic, response.extended_config))
     }
 
-    /// Like [`get_topic`](Admin::get_topic), with further settings.
+    /// Like [`get_topic`](Admin::get_topic), but also returns the topic's [`ExtendedTopicConfig`].
     pub async fn get_extended_topic(&self, name: &str) -> Result<ExtendedTopic, Error> {
         let request = self.transport().unary_request(v1::GetTopicRequest {
             name: name.to_owned(),
@@ -120,7 +121,8 @@ impl Admin {
         Ok(ExtendedTopic::from_wire(topic, response.extended_config))
     }
 
-    /// Like [`list_topics`](Admin::list_topics), with further settings.
+    /// Like [`list_topics`](Admin::list_topics), but also returns each topic's
+    /// [`ExtendedTopicConfig`].
     pub async fn list_extended_topics(
         &self,
         namespace: Option<&str>,
@@ -151,8 +153,9 @@ impl Admin {
         }
     }
 
-    /// Like [`update_topic`](Admin::update_topic), with the extended settings. A broker that is too
-    /// old for those rejects them if they are named in `paths`, and otherwise ignores them.
+    /// Like [`update_topic`](Admin::update_topic), but also updates the settings of
+    /// [`ExtendedTopicConfig`]. An older broker does not know these settings. It rejects the
+    /// request if `paths` names one of them, and otherwise ignores them.
     pub async fn update_extended_topic(
         &self,
         topic: Topic,

@@ -17,23 +17,25 @@ use crate::wire::{non_empty, partition_number, unsigned};
 pub struct MirrorVerification {
     /// The first offset that both the source and the copy have.
     pub start_offset: u64,
-    /// The offset after the last one that both sides have.
+    /// The offset after the last one that both the source and the copy have.
     pub end_offset: u64,
-    /// The number of records that were equal on both sides.
+    /// The number of records that were equal in the source and the copy.
     pub equal_records: u64,
-    /// The first offset at which the sides differ. `None` if they are equal.
+    /// The first offset at which the source and the copy differ. `None` if they are equal.
     pub difference_offset: Option<u64>,
-    /// A description of that difference, or empty.
+    /// A description of the difference at `difference_offset`. Empty if there is none.
     pub difference: String,
 }
 
-/// The options of [`Admin::promote_mirror`]. The default is a planned promotion of all topics.
+/// The options of [`Admin::promote_mirror`]. The default is a planned promotion of all topics, that
+/// is, one without `accept_loss`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct PromoteOptions {
     /// Patterns of topics, by their names at the source. If empty, all topics are promoted.
     pub topics: Vec<String>,
-    /// Promotes without the source. Records that have not been copied are lost.
+    /// Promotes the topics without waiting for the source, which may be unreachable. Records that
+    /// have not been copied yet are lost.
     pub accept_loss: bool,
     /// Runs the checks and changes nothing.
     pub validate_only: bool,
@@ -45,12 +47,13 @@ pub struct PromoteOptions {
 pub struct Promotion {
     /// The checks that failed, each with its remedy. If any has failed, no topic was promoted.
     pub blockers: Vec<String>,
-    /// Facts that do not prevent the promotion, such as a group whose local offsets differ.
+    /// Facts that do not prevent the promotion. For example, a group's offsets in this cluster
+    /// differ from its offsets at the source.
     pub warnings: Vec<String>,
     /// The state of the selected topics after the call, with the source's last known end offsets.
     pub topics: Vec<MirroredTopic>,
-    /// The time at which the last copied group offsets were read from the source, in milliseconds
-    /// since the Unix epoch.
+    /// The time at which the mirror read the source's group offsets for its latest copy of them, in
+    /// milliseconds since the Unix epoch.
     pub checkpoint_time_ms: Option<i64>,
 }
 
@@ -67,7 +70,8 @@ pub struct TopicReadOnly {
 impl Admin {
     /// Creates a mirror, which copies topics from Kafka or Headwater with the same offsets.
     ///
-    /// It contacts the source in the background. [`Mirror::problems`] reports a failure.
+    /// The mirror contacts the source in the background. So this call succeeds even if the source
+    /// is unreachable, and [`Mirror::problems`] reports such a failure.
     pub async fn create_mirror(&self, name: &str, config: MirrorConfig) -> Result<(), Error> {
         let request = self.transport().unary_request(v1::CreateMirrorRequest {
             name: name.to_owned(),
@@ -78,8 +82,8 @@ impl Admin {
         Ok(())
     }
 
-    /// Replaces a mirror's configuration. A topic that no longer matches its patterns stays
-    /// read-only, unless it was promoted.
+    /// Replaces a mirror's configuration. If a mirrored topic does not match the new patterns, it
+    /// stays read-only, unless it was promoted.
     pub async fn update_mirror(&self, name: &str, config: MirrorConfig) -> Result<(), Error> {
         let request = self.transport().unary_request(v1::UpdateMirrorRequest {
             name: name.to_owned(),
@@ -161,9 +165,9 @@ impl Admin {
 
     /// Ends the mirroring of topics and makes them writable. This cannot be undone.
     ///
-    /// A failed check is not an error: see [`Promotion::blockers`]. A planned promotion takes at
-    /// least 10 seconds and may verify topics, so the deadline is a day, not the request timeout.
-    /// An interrupted call can be repeated.
+    /// A failed check is not an error: see [`Promotion::blockers`]. A planned promotion (one
+    /// without `accept_loss`) takes at least 10 seconds and may verify topics, so the deadline is a
+    /// day, not the request timeout. An interrupted call can be repeated.
     pub async fn promote_mirror(
         &self,
         name: &str,
@@ -214,8 +218,7 @@ impl Admin {
         })
     }
 
-    /// Makes a topic read-only for clients, or writable again. The topic must not be one that a
-    /// mirror writes.
+    /// Makes a topic read-only for clients, or writable again. Fails if a mirror writes the topic.
     pub async fn set_topic_read_only(&self, topic: &str, read_only: bool) -> Result<(), Error> {
         let request = self.transport().unary_request(v1::SetTopicReadOnlyRequest {
             topic: topic.to_owned(),

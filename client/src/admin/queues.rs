@@ -10,7 +10,8 @@ use super::{Admin, required};
 use crate::error::Error;
 use crate::wire::{split_group_name, unsigned, wire_count};
 
-/// The options of [`Admin::redrive_queue`]. The default appends all dead letters.
+/// The options of [`Admin::redrive_queue`]. By default, all dead letters are appended to their
+/// original topics again.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RedriveOptions {
@@ -144,10 +145,12 @@ impl Admin {
         Ok(())
     }
 
-    /// Appends the queue's dead letters to their topics again, where other groups see them too.
+    /// Appends the queue's dead letters to their original topics again. Other groups that read
+    /// those topics also see the appended records.
     ///
-    /// It continues after the previous redrive, and omits the dead letters that are written
-    /// meanwhile. After a failure, the next call may repeat records.
+    /// Each call starts at the dead letter where the previous call stopped. It omits the dead
+    /// letters that are written while it runs. If a call fails, the next call may append some
+    /// records a second time.
     pub async fn redrive_queue(
         &self,
         queue: &str,

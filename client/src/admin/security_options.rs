@@ -18,8 +18,9 @@ pub struct SecurityOptions {
     pub storage_quotas: BTreeMap<String, Option<i64>>,
 }
 
-/// Tells the broker how to read an issuer's tokens, if they differ from the usual form: the
-/// principal in `sub`, and one expected audience in `aud`.
+/// Tells the broker how to read an issuer's tokens. A mapping is needed only if the tokens differ
+/// from the usual form, in which `sub` names the principal and `aud` holds the one expected
+/// audience.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ClaimMapping {
@@ -65,8 +66,8 @@ impl Admin {
         })
     }
 
-    /// Like [`Admin::change_security`], but also changes the given options. If there is a claim
-    /// mapping for an issuer, `changes` must set that issuer too.
+    /// Like [`Admin::change_security`], but also changes the given options. If the options have a
+    /// claim mapping for an issuer, `changes` must set that issuer too.
     pub async fn change_security_options(
         &self,
         changes: Vec<SecurityChange>,

@@ -23,7 +23,7 @@ pub struct EffectiveSetting {
     pub name: String,
     /// The value, in the syntax of the configuration file. Credentials are masked.
     pub value: String,
-    /// `default`, or the file, variable or flag that sets it.
+    /// The origin of the value: `default`, or the file, environment variable or flag that sets it.
     pub source: String,
     /// If the value is `auto`, the value that the broker has derived from the machine's name, cores
     /// or memory.
@@ -35,9 +35,10 @@ pub struct EffectiveSetting {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RetentionPreview {
-    /// The number of counted partitions. It omits those whose leader or tier did not respond.
+    /// The number of partitions that were counted. A partition is left out if its leader or the
+    /// tiered storage did not respond.
     pub partitions: u32,
-    /// The records in those partitions.
+    /// The number of records in the counted partitions.
     pub records: u64,
     /// The records that the next retention check would delete.
     pub deleted_records: u64,
@@ -71,7 +72,8 @@ impl Admin {
         })
     }
 
-    /// Counts the records of a topic that these limits would delete now. `None` and -1 mean no limit.
+    /// Counts the records that retention would delete from a topic now, if the topic had the given
+    /// limits. `None` and -1 mean no limit.
     pub async fn preview_retention(
         &self,
         topic: &str,

@@ -119,10 +119,11 @@ impl GroupBuilder {
     }
 
     /// Sets the maximum time between calls for more records, like Kafka's `max.poll.interval.ms`.
-    /// If it is exceeded, the member leaves the group and rejoins on the next call. It then
-    /// continues after the batch that it has processed, unless another member has committed a later
-    /// offset. Later batches are sized to take a quarter of this time or of the rebalance timeout,
-    /// whichever is shorter.
+    /// If the application takes longer, the member leaves the group, and rejoins on the next call.
+    /// The member then continues after the batch that the application has processed, unless another
+    /// member has committed a later offset. The member also measures the application's speed, and
+    /// limits later batches so that each takes about a quarter of this time, or a quarter of the
+    /// rebalance timeout if that is shorter.
     ///
     /// Default: 5 min.
     pub fn processing_max(mut self, time: Duration) -> GroupBuilder {

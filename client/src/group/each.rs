@@ -13,13 +13,13 @@ use crate::log;
 use crate::record::ConsumerRecord;
 
 impl GroupConsumer {
-    /// Calls `handler` for each record, one at a time, until it fails. Only records for which it
-    /// has succeeded count as processed. They are committed every few seconds, before a partition
-    /// is released, and before this call returns, unless
+    /// Calls `handler` for each record, one at a time, until the handler fails. A record counts as
+    /// processed only once the handler has succeeded for it. Processed records are committed every
+    /// few seconds, before a partition is released, and before this call returns, unless
     /// [`auto_commit`](crate::GroupBuilder::auto_commit) is off.
     ///
     /// [`processing_max`](crate::GroupBuilder::processing_max) applies to each record, and a
-    /// rebalance waits only for the current one.
+    /// rebalance waits only for the current record.
     ///
     /// # Cancel safety
     ///
@@ -28,7 +28,8 @@ impl GroupConsumer {
     ///
     /// # Errors
     ///
-    /// Returns the handler's error, or one of [`next_batch`](GroupConsumer::next_batch).
+    /// Returns the handler's error, or any error that [`next_batch`](GroupConsumer::next_batch) can
+    /// return.
     pub async fn each<E: From<Error>, F: Future<Output = Result<(), E>>>(
         &mut self,
         handler: impl FnMut(ConsumerRecord) -> F,

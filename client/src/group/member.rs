@@ -54,11 +54,12 @@ pub(super) enum Queued {
 pub(super) struct Decoded {
     pub(super) partition: GroupPartition,
     pub(super) records: VecDeque<ConsumerRecord>,
-    /// The offset at which reading continues after `records`. It also skips any following offsets
-    /// that have no records.
+    /// The offset at which reading continues after `records`. If offsets without records follow the
+    /// last record, this offset lies after them.
     pub(super) next_offset: u64,
     pub(super) high_watermark: u64,
-    /// Fetched from a partition leader other than the group's coordinator.
+    /// Whether the records were fetched from a partition leader on a different broker than the
+    /// group's coordinator.
     pub(super) is_remote: bool,
 }
 
@@ -105,7 +106,9 @@ pub(super) struct Member {
     state: MemberState,
     pub(super) partitions: BTreeMap<GroupPartition, AssignedPartition>,
     lost: BTreeMap<GroupPartition, LostPartition>,
-    /// Partitions that this stream has announced at offset 0, and for which an error may follow.
+    /// Partitions that the broker has assigned at offset 0 on this stream. An older broker also
+    /// sends 0 if it could not look up the start offset, and then sends an error. A partition stays
+    /// in this set until it is clear whether such an error follows.
     unconfirmed_starts: BTreeSet<GroupPartition>,
     pub(super) queue: VecDeque<Queued>,
     pace: Pace,
@@ -135,7 +138,7 @@ pub(super) struct Member {
     /// The offsets of the commit in flight.
     commit_in_flight: Option<BTreeMap<GroupPartition, u64>>,
     commit_requested: bool,
-    /// Set if the application's last commit was for a single partition: that partition.
+    /// The partition of the application's last commit, if that commit was for a single partition.
     commit_scope: Option<GroupPartition>,
     /// Whether the application waits for the result of a commit.
     is_commit_awaited: bool,
@@ -547,9 +550,10 @@ impl Member {
             let is_same_topic = existing
                 .as_ref()
                 .is_some_and(|owned| owned.topic_id == entry.topic_id);
-            // A partition that this member already holds keeps its state. The exceptions are a
-            // recreated topic, and the first assignment on a new stream, if the broker resumes at an
-            // offset other than the position that this member sent.
+            // A partition that this member already holds keeps its state, with two exceptions. The
+            // state is reset if the topic was recreated. It is also reset if, in the first
+            // assignment on a new stream, the broker does not resume at the position that this
+            // member sent.
             let is_kept = existing.is_some_and(|owned| {
                 owned.is_revoked = false;
                 is_same_topic && (!is_first_on_stream || owned.cursor.position == offset)
@@ -609,8 +613,9 @@ impl Member {
         }
     }
 
-    /// Queues a change of the assignment before all records. Otherwise a rebalance would wait until
-    /// the application has processed everything that was prefetched.
+    /// Queues an event about a changed assignment ahead of all queued records. If the event waited
+    /// behind them, a rebalance would last until the application has processed every prefetched
+    /// record.
     fn push_event(&mut self, event: GroupEvent) {
         let is_event = |item: &&Queued| matches!(item, Queued::Event(_));
         let index = self.queue.iter().take_while(is_event).count();
@@ -647,7 +652,8 @@ impl Member {
         owned.is_start_in_doubt = false;
         let is_paused = self.paused.contains(&partition);
         if is_paused {
-            // The broker rejects a seek to a deleted record.
+            // `return_paused_records` below seeks back to the read position, and the broker rejects
+            // a seek to a deleted record. So first move the position past deleted records.
             owned.skip_deleted(&data);
         }
         self.queue

@@ -106,7 +106,8 @@ pub struct GroupConsumer {
     transport: Transport,
     /// The assignment epoch under which the last batch was read.
     batch_epoch: i64,
-    /// Whether the application has ever called `mark`.
+    /// Whether the application has ever marked a record explicitly, as with
+    /// [`GroupConsumer::mark`].
     uses_marks: bool,
 }
 
@@ -179,8 +180,9 @@ impl GroupConsumer {
             .update(|member| member.mark_processed(partition, offset));
     }
 
-    /// Returns the next offset to read, or `None` if the partition is not assigned to this member or
-    /// its start is not resolved yet. It also advances over offsets without records.
+    /// Returns the next offset to read, or `None` if the partition is not assigned to this member
+    /// or its start is not resolved yet. The position also advances over offsets that have no
+    /// records, such as compacted ones.
     pub fn position(&self, partition: &GroupPartition) -> Option<u64> {
         self.shared
             .read(|member| member.partitions.get(partition)?.position())
@@ -203,13 +205,13 @@ impl GroupConsumer {
     }
 
     /// [Marks](GroupConsumer::mark) a record, commits it and all earlier records of its partition,
-    /// and waits until that is stored. With [`auto_commit`](GroupBuilder::auto_commit) off, it
-    /// commits no other partition.
+    /// and waits until the commit is stored. With [`auto_commit`](GroupBuilder::auto_commit) off,
+    /// it commits no other partition.
     ///
     /// # Errors
     ///
-    /// Fails with [`Error::PartitionLost`] if this member no longer has the partition, and if the
-    /// broker rejects the commit.
+    /// Fails with [`Error::PartitionLost`] if this member no longer has the partition. Also fails
+    /// if the broker rejects the commit.
     pub async fn commit_record(&mut self, record: &ConsumerRecord) -> Result<(), Error> {
         self.uses_marks = true;
         let partition = GroupPartition::of(record);
@@ -274,8 +276,9 @@ impl GroupConsumer {
     /// if processed records cannot be committed, because this member no longer has their partition.
     pub async fn close(self) -> Result<(), Error> {
         self.shared.update(|member| {
-            // The last batch counts as processed only if the application never uses marks. If it
-            // does, a batch without a mark may have failed at its first record.
+            // If the application never marks records, closing means that it has processed the last
+            // batch. If it does mark records, it may have failed at the first record of that batch
+            // before marking any, so only its marks count.
             if !self.uses_marks {
                 member.finish_current();
             }

@@ -10,7 +10,8 @@ pub(super) struct Pace {
     /// The time that a batch should take.
     target: Duration,
     records_max: usize,
-    /// The delivery time and the size of the batch in progress.
+    /// The time at which the application received its current batch, and the number of records in
+    /// that batch.
     current: Option<(Instant, usize)>,
 }
 

@@ -11,7 +11,7 @@ pub(super) struct AssignedPartition {
     /// The application's read position, and the decoder of responses.
     pub(super) cursor: PartitionCursor,
     pub(super) topic_id: String,
-    /// The highest offset after a batch that the application has received.
+    /// The highest end offset (exclusive) of the batches that the application has received.
     pub(super) delivered_end: u64,
     /// All records below this offset were processed.
     pub(super) processed_offset: u64,
@@ -20,15 +20,17 @@ pub(super) struct AssignedPartition {
     pub(super) committed_offset: u64,
     /// The group's actual committed offset, while `committed_offset` holds a rejected one.
     offset_before_rejection: Option<u64>,
-    /// The position is also 0 if the broker could not look up the start. Until that offset is
-    /// confirmed, it must not be read from elsewhere, or be taken for the group's offset.
+    /// Set while a start at offset 0 is unconfirmed. An older broker also announces offset 0 if it
+    /// could not look up the start. While this is set, the member must neither resume at offset 0
+    /// on another stream, nor treat 0 as the group's committed offset.
     pub(super) is_start_in_doubt: bool,
     /// The partition is being reassigned to another member.
     pub(super) is_revoked: bool,
     /// Whether incoming data is discarded. Set while a seek is pending and after a decoding error,
     /// and cleared by the seek response.
     pub(super) is_stopped: bool,
-    /// The target of the pending seek, which a new stream or reader must repeat.
+    /// The target of the pending seek. If the stream or the reader is replaced before the seek
+    /// completes, the seek is sent again.
     pub(super) seek: Option<Position>,
     /// The seeks on the current stream that have no response yet.
     pub(super) seeks_in_flight: u32,
@@ -89,13 +91,15 @@ impl AssignedPartition {
         is_resolved.then_some(self.cursor.position)
     }
 
-    /// Whether another stream or reader may continue at the read position.
+    /// Whether the read position is reliable, so that a new stream or a reader at another broker
+    /// may start there.
     pub(super) fn is_resumable(&self) -> bool {
         self.position()
             .is_some_and(|position| position > 0 || !self.is_start_in_doubt)
     }
 
-    /// Advances over deleted records, with which a response's first batch may begin.
+    /// Moves the read position up to the log start offset. The first batch of a response may begin
+    /// with records below that offset, which are deleted.
     pub(super) fn skip_deleted(&mut self, data: &v1::PartitionData) {
         self.skip_to(u64::try_from(data.log_start_offset).unwrap_or_default());
     }

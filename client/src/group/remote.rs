@@ -106,7 +106,8 @@ impl Member {
                     // different offset.
                     self.start_offsets.insert(partition, offset);
                 }
-                // A seek starts the reader even for a paused partition, so apply the pause again.
+                // A seek makes the reader fetch the partition even if the partition is paused. Stop
+                // the fetch again in that case.
                 self.reconcile_remote();
             }
             ReadEvent::Batch(batch) => self.queue.push_back(Queued::Decoded(Decoded {
@@ -119,8 +120,9 @@ impl Member {
             ReadEvent::Failed(error) if owned.is_stopped => {
                 (owned.is_stopped, owned.seek) = (false, None);
                 self.seek_error = Some(error);
-                // The seek has failed, so the reader would continue after the records that were
-                // dropped for it. A new stream fetches them again.
+                // Starting the seek dropped the partition's prefetched records. The seek has
+                // failed, so the reader would continue after those records. Open a new stream to
+                // fetch them again.
                 self.needs_new_stream = true;
             }
             ReadEvent::Failed(error) => self.queue.push_back(Queued::Failed(error)),

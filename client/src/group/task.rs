@@ -37,7 +37,8 @@ pub(super) struct Shared {
 enum StreamEnd {
     /// The member has left, permanently or until the application polls again.
     Left,
-    /// The member needs a new stream, which starts at its positions.
+    /// The member has dropped records that it must receive again. It needs a new stream, which
+    /// starts at the member's read positions.
     Repositioned,
     /// The broker is shutting down. Reconnect after this delay.
     Draining(Duration),
@@ -107,7 +108,8 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
         let reader = Reader::new(client.clone(), decoded_bytes_max);
         let delay = match run_stream(&shared, &transport, reader, &mut backoff).await {
             Ok(StreamEnd::Left) => Duration::ZERO,
-            // The cause may recur on the new stream.
+            // Whatever made the member ask for a new stream may happen again at once, so back off
+            // to avoid a busy loop.
             Ok(StreamEnd::Repositioned) => backoff.next_delay(),
             Ok(StreamEnd::Draining(delay)) => {
                 coordinator = None;

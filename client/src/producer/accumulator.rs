@@ -93,7 +93,8 @@ pub(super) enum NextBatch {
 pub(super) enum PushError {
     /// The topic must be looked up first.
     UnknownTopic,
-    /// The partition has used its share of the buffer. Try again after this notification.
+    /// The partition has used up its share of the buffer. The caller should wait for this
+    /// notification, and then try again.
     PartitionFull(OwnedNotified),
     /// The record is rejected with this error.
     Rejected(Error),
@@ -145,7 +146,8 @@ impl Accumulator {
             .map_err(|_closed| self.state().close_error.clone().unwrap_or(Error::Closed))
     }
 
-    /// Waits after [`PushError::PartitionFull`].
+    /// Waits until a partition may have buffer space again. `notified` comes from
+    /// [`PushError::PartitionFull`].
     pub(super) async fn wait_for_partition(&self, notified: OwnedNotified) {
         let _waiting = WaiterGuard::count(&self.waiter_count);
         self.wake_driver.notify_one();
@@ -479,7 +481,8 @@ impl State {
         Ok((queue, limit))
     }
 
-    /// Returns the ticket id of a new batch without records.
+    /// Creates a pending batch without records, and returns its id. The batch's tickets carry that
+    /// id.
     fn new_batch(&mut self, queue: usize) -> u64 {
         let id = self.next_ticket;
         self.next_ticket += 1;

@@ -37,8 +37,8 @@ pub struct ProducerConfig {
     /// The time an open batch waits for more records.
     ///
     /// Default: 0, which sends as soon as possible. Records still accumulate into batches while
-    /// earlier ones are in flight. If acknowledgements take 50 ms or more, such a batch waits for a
-    /// sixteenth of that time, and at most 20 ms.
+    /// earlier ones are in flight. If batches are in flight and acknowledgements take 50 ms or
+    /// more, the next batch waits for a sixteenth of the acknowledgement time, but at most 20 ms.
     pub linger: Duration,
     /// Maximum bytes of records that are buffered or awaiting acknowledgement. Beyond this, `send`
     /// waits. If the producer has several partitions, `send` also waits while the record's
@@ -68,8 +68,9 @@ pub struct ProducerConfig {
     /// Default: 10 s.
     pub refresh_interval: Duration,
     /// Whether records without a key go only to partitions whose leader is in the client's
-    /// [rack](crate::ClientConfig#structfield.rack), if there are any. The other partitions stay
-    /// idle unless their racks have producers too. Default: `false`.
+    /// [rack](crate::ClientConfig#structfield.rack). If no partition's leader is in that rack, the
+    /// setting has no effect. Run producers in every rack, or the partitions that are led elsewhere
+    /// get no such records. Default: `false`.
     pub rack_aware: bool,
 }
 

@@ -20,7 +20,7 @@ pub(crate) type Outcome = Result<BatchAck, Error>;
 /// The parts of a batch, in order. There are several only if the batch was split after a rejection.
 pub(super) type Outcomes = Arc<[Part]>;
 
-/// Consecutive records of a batch that were stored or have failed together.
+/// Consecutive records of a batch that have the same outcome: all were stored, or all have failed.
 #[derive(Debug)]
 pub(super) struct Part {
     pub(super) records: Range<u32>,
@@ -63,8 +63,8 @@ impl Future for BatchDelivery {
     type Output = Outcome;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Outcome> {
-        // Only batches that the application has built are awaited as a whole. Those are never
-        // split, so there is exactly one part.
+        // A caller awaits a whole batch only if the application has built that batch itself. The
+        // producer never splits such a batch, so it has exactly one part.
         Poll::Ready(ready!(self.poll_outcomes(cx))[0].outcome.clone())
     }
 }

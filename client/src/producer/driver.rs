@@ -60,7 +60,8 @@ pub(super) struct Driver {
     failure_log: FailureLog,
 }
 
-/// Fails the records that are still pending. There can be some if the runtime shuts down.
+/// Fails the records that are still pending. That happens if the runtime shuts down before the
+/// driver has finished.
 impl Drop for Driver {
     fn drop(&mut self) {
         let records = self.accumulator.abandon();

@@ -1,5 +1,5 @@
-//! Logs failed records at a limited rate. Failures are summed up between lines, so every failed
-//! record is counted exactly once.
+//! Logs failed records at a limited rate. Failures that occur between two log lines are added up
+//! and reported in the next line, so every failed record is counted exactly once.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,10 +1,11 @@
 //! Remembers failed records until a flush reports them.
 //!
-//! Each batch has a ticket id, and the ids increase. A flush covers all batches that exist when it
-//! starts, and reports the failures that no earlier flush has covered.
+//! Batches have increasing ids, called tickets here. A flush *covers* all batches that exist when
+//! it starts. It reports the failures in those batches that no earlier flush has covered.
 //!
-//! That alone could hide a failure from the task that sent the record, because another task's flush
-//! may cover it first. So a flush also reports the failures of its own task's records.
+//! With only that rule, a task could miss its own failure: task A sends a record that fails, task B
+//! flushes and gets the error, and A's flush then succeeds. So a flush also reports the failed
+//! records that its own task has sent.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -29,7 +30,7 @@ pub struct FailedRecords {
     pub error: Error,
 }
 
-/// The task that calls the producer, or the thread if it is in `block_on`.
+/// The task that calls the producer. Code in `block_on` has no task, so its thread identifies it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Caller {
     Task(task::Id),
@@ -42,7 +43,7 @@ impl Caller {
     }
 }
 
-/// The failures of one flush.
+/// The failures that one flush reports.
 #[derive(Debug, Default)]
 pub(super) struct Report {
     /// The number of failed records, including those that are not in `listed`.
@@ -61,16 +62,19 @@ impl Report {
 
 #[derive(Debug, Default)]
 pub(super) struct Failures {
-    /// The failures that no flush has covered yet, in order. Once there are more than a flush can
-    /// list, one last entry counts all the rest.
+    /// The failures that no flush has reported yet, in order. The first [`FAILURES_LISTED_MAX`]
+    /// have an entry each, and one more entry counts all further failures.
     unreported: Vec<Tally>,
-    /// For each caller, the failures of its records that none of its own flushes has covered yet.
+    /// For each task, the failed records that it has sent. The entry stays until that task itself
+    /// has flushed, even if another task's flush has reported the same records.
     by_caller: HashMap<Caller, Tally>,
-    /// A finished flush has covered the tickets below this id.
+    /// The failures of all batches with an id below this one were reported by a flush that has
+    /// finished.
     reported_before: u64,
 }
 
-/// One or more failures, summed up. It has the details of the first, and the record count of all.
+/// The sum of one or more failures. It keeps the topic, partition and error of the first failure,
+/// and counts the records of all of them.
 #[derive(Debug)]
 struct Tally {
     failed: FailedRecords,
@@ -126,7 +130,8 @@ impl Failures {
         report
     }
 
-    /// Forgets the failures of the tickets below `before`, which a flush has reported.
+    /// Called when a flush by `caller` has finished. Forgets the failures that the flush has
+    /// reported, which are those of the batches with an id below `before`.
     pub(super) fn finish_flush(&mut self, caller: Caller, before: u64) {
         self.reported_before = self.reported_before.max(before);
         let is_covered = |tally: &Tally| tally.last_ticket < before;
@@ -136,8 +141,8 @@ impl Failures {
         }
     }
 
-    /// Bounds `by_caller` by forgetting the half with the oldest failures. Most of those callers
-    /// are tasks that have ended without a flush.
+    /// Limits the size of `by_caller` by removing half of its entries, those with the oldest
+    /// failures. Most of them belong to tasks that have ended without a flush.
     fn forget_older_callers(&mut self) {
         let mut tickets: Vec<_> = self.by_caller.values().map(|it| it.last_ticket).collect();
         let (_, &mut median, _) = tickets.select_nth_unstable(self.by_caller.len() / 2);

@@ -49,14 +49,16 @@ use crate::record::ProducerRecord;
 ///
 /// # Failures
 ///
-/// A record's [`Delivery`] has its outcome, so await that in a request handler. Failed records are
-/// also logged as errors, as are those that are pending when the runtime ends: through `tracing`, or
-/// to standard error if the program has no subscriber. The SDK cannot notice `std::process::exit` or
-/// a fatal signal, so those lose pending records without a message.
+/// To learn the outcome of one record, for example in a request handler, await its [`Delivery`].
+/// The producer also logs an error for failed records, and for records that are still pending when
+/// the runtime ends. It logs through `tracing`, or to standard error if the program has no
+/// subscriber. After `std::process::exit` or a fatal signal, pending records are lost without a
+/// message.
 ///
-/// A record that the broker rejects for its key, timestamp or size fails alone, unless
-/// [`stop_on_failure`](ProducerConfig#structfield.stop_on_failure) is set. A partition without a
-/// leader delays only its own records, and gets no new ones without a key.
+/// If the broker rejects a record for its key, timestamp or size, the other records of its batch do
+/// not fail, unless [`stop_on_failure`](ProducerConfig#structfield.stop_on_failure) is set. If a
+/// partition has no leader, only its own records are delayed, and new records without a key go to
+/// other partitions.
 ///
 /// # Examples
 ///
@@ -180,7 +182,8 @@ impl Producer {
         first.map_or(Ok(()), |failed| Err(failed.error))
     }
 
-    /// Like [`flush`](Producer::flush), with a deadline, and with an error that counts the records.
+    /// Like [`flush`](Producer::flush), but with a deadline. Its errors tell how many records are
+    /// pending or have failed.
     ///
     /// # Errors
     ///

@@ -16,7 +16,8 @@
 //! A batch is *in doubt* if it may or may not be stored. Such a batch is resent unchanged, so that
 //! the broker can detect a duplicate. Any other batch gets a new sequence number if necessary.
 //!
-//! A batch that is rejected for the content of some records is replaced by its pieces.
+//! If the broker rejects a batch because of some of its records, the sender splits the batch into
+//! smaller ones, called *pieces*, and retries those.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -46,7 +47,8 @@ pub(super) struct PartitionSender {
     partition: u32,
     idempotent: bool,
     stop_on_failure: bool,
-    /// Maximum unacknowledged batches. After a split, `in_flight` may hold more, which then wait.
+    /// Maximum number of unacknowledged batches. Splitting a rejected batch can put more than this
+    /// into `in_flight`. The extra batches then wait to be sent.
     batches_max: usize,
     /// The delivery timeout. Older batches are not sent.
     timeout: Duration,
@@ -70,7 +72,7 @@ pub(super) struct PartitionSender {
     repair: Repair,
     /// The last retriable rejection. Cleared when a batch is stored.
     last_rejection: Option<Error>,
-    /// The time from the creation of the last stored batch to its acknowledgement.
+    /// The latency of the last stored batch, from its creation to its acknowledgement.
     last_latency: Duration,
     /// The end of the retry backoff.
     backoff_until: Option<BootTime>,
@@ -102,10 +104,11 @@ struct InFlightBatch {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Origin {
-    /// Built by the caller, and so stored whole or not at all.
+    /// The application has built the batch itself. Such a batch is never split: it is stored whole
+    /// or not at all.
     Caller,
     Accumulator,
-    /// A piece of a rejected batch.
+    /// One of the smaller batches into which a rejected batch was split.
     Split,
 }
 
@@ -199,9 +202,9 @@ impl PartitionSender {
         self.may_send(now) && self.in_flight.len() < self.batches_max
     }
 
-    /// Returns an extra linger for when acknowledgements are slow. Without it, many tiny batches
-    /// would reach the in-flight limit at once, and later records would have to wait for an
-    /// acknowledgement before they are even sent.
+    /// Returns an extra linger time, which is zero unless acknowledgements are slow. With slow
+    /// acknowledgements and no linger, tiny batches would quickly fill all in-flight slots. Later
+    /// records could then not be sent until an acknowledgement arrives.
     pub(super) fn pacing_linger(&self) -> Duration {
         if self.in_flight.is_empty() || self.last_latency < PACING_LATENCY_MIN {
             return Duration::ZERO;

@@ -97,7 +97,8 @@ impl PendingBatch {
     /// Wakes the callers that wait for the records.
     pub(super) fn complete(mut self) {
         self.parts.sort_by_key(|part| part.records.start);
-        // The send cannot fail, because `delivery` is a receiver.
+        // Sending cannot fail, because this batch holds a receiver of the channel in its field
+        // `delivery`.
         drop(self.outcome_sender.send(Arc::from(self.parts)));
     }
 }

@@ -1,8 +1,9 @@
 //! A pipeline is a producer's buffer, connections and producer id. It is kept for a while after the
 //! producer is dropped.
 //!
-//! A loop may create a producer for each record. With a pipeline for each of them, the records
-//! would overtake each other. A new producer therefore takes over the pipeline of a dropped one.
+//! A loop may create a producer for each record. If each producer had its own pipeline, the records
+//! could overtake each other. A new producer therefore takes over the pipeline of a dropped
+//! producer.
 
 use std::sync::{Arc, Weak};
 
@@ -20,8 +21,8 @@ use crate::error::Error;
 pub(super) struct Pipeline {
     pub(super) accumulator: Arc<Accumulator>,
     pub(super) brokers: Brokers,
-    /// The runtime on which the driver task runs. A producer on another runtime must not take over,
-    /// because this runtime may stop.
+    /// The runtime on which the driver task runs. A producer on another runtime must not take over
+    /// this pipeline, because the driver's runtime could stop while that producer still needs it.
     runtime: runtime::Id,
 }
 

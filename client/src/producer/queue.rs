@@ -79,7 +79,8 @@ pub(super) struct TopicState {
     pub(super) is_fresh: bool,
     /// The queue index of each partition that has been written to.
     pub(super) queue_indexes: Vec<Option<usize>>,
-    /// The candidates for `sticky_partition`, in ascending order.
+    /// The partitions that may receive records without a key, in ascending order.
+    /// `sticky_partition` is one of them.
     pub(super) keyless_partitions: Vec<u32>,
     /// The partition that receives records without a key. It changes when its open batch is full or
     /// has been closed.
@@ -115,7 +116,8 @@ impl TopicState {
         self.sticky_partition
     }
 
-    /// Replaces the candidates, which must not be empty.
+    /// Replaces the partitions that may receive records without a key. `candidates` must not be
+    /// empty.
     pub(super) fn set_keyless_partitions(&mut self, candidates: Vec<u32>) {
         if !candidates.contains(&self.sticky_partition) {
             self.sticky_partition = candidates[rand::random_range(0..candidates.len())];
@@ -145,7 +147,8 @@ impl Queue {
         }
     }
 
-    /// Whether the partition has used its share of a buffer with this much free space.
+    /// Whether the partition has used up its share of the producer's buffer. `free_bytes` is the
+    /// free space of the whole buffer.
     pub(super) fn is_full(&self, free_bytes: usize) -> bool {
         self.held_bytes > free_bytes.saturating_mul(PARTITION_BUFFER_RATIO)
     }

@@ -1,4 +1,5 @@
-//! Splits a batch that the broker has rejected for the content of some records, so that only those fail.
+//! The broker rejects a whole batch if one record is invalid. This module splits such a batch into
+//! smaller ones, so that only the invalid records fail.
 
 use std::ops::Range;
 
@@ -7,13 +8,15 @@ use headwater_record::{Batch, BatchBuilder, Record};
 /// Consecutive records of a rejected batch.
 #[derive(Debug)]
 pub(super) struct Piece {
-    /// Indexes in the rejected batch.
+    /// The indexes of these records in the rejected batch.
     pub(super) records: Range<u32>,
-    /// The records, encoded to be sent again. `None` if they are known to be the rejected ones.
+    /// The records, encoded as a new batch to retry. `None` if these records are known to have
+    /// caused the rejection, so that they fail without a retry.
     pub(super) batch: Option<Batch>,
 }
 
-/// Returns the pieces in order, or `None` if the rejection applies to the whole batch.
+/// Splits a batch that the broker has rejected with `reason`, and returns the pieces in order.
+/// Returns `None` if the rejection applies to the whole batch.
 pub(super) fn split(batch: &Batch, reason: &str) -> Option<Vec<Piece>> {
     let is_timestamp = matches!(reason, "TIMESTAMP_AHEAD" | "TIMESTAMP_BEHIND");
     let is_key = reason == "KEY_REQUIRED";

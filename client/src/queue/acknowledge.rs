@@ -1,4 +1,4 @@
-//! Sends a worker's outcomes and renewals, many per call.
+//! Sends a worker's job outcomes and lock renewals to the broker, batched into `Acknowledge` calls.
 
 use std::pin::pin;
 

@@ -34,7 +34,7 @@ impl WorkerBuilder {
     ///
     /// Raise it for short jobs. With 0, a job is requested only while `next` waits. A prefetched
     /// job returns to the queue after 10 seconds, or after a third of the lock duration if that is
-    /// shorter. If the process crashes, its delivery counts as failed.
+    /// shorter. If the process crashes, each prefetched job counts as a failed delivery.
     ///
     /// Default: 4.
     pub fn prefetch(mut self, jobs: u32) -> WorkerBuilder {
@@ -42,8 +42,8 @@ impl WorkerBuilder {
         self
     }
 
-    /// Sets the time for which a job may be held. After it, the job is released, and its
-    /// acknowledgement fails with [`Error::LockLost`].
+    /// Sets the maximum time for which the application may hold a job. After that time, the worker
+    /// releases the job, and a later acknowledgement of it fails with [`Error::LockLost`].
     ///
     /// Default: 1 h.
     pub fn processing_max(mut self, time: Duration) -> WorkerBuilder {
@@ -51,8 +51,8 @@ impl WorkerBuilder {
         self
     }
 
-    /// Connects to the queue. The worker has its own connection, and locks no record before its
-    /// first call for a job.
+    /// Connects to the queue. The worker has its own connection, and locks no record before the
+    /// application first asks for a job.
     ///
     /// # Errors
     ///

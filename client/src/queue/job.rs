@@ -19,8 +19,9 @@ use crate::wire::wire_millis;
 /// One delivery of a record. The record stays locked while the job is held, for up to
 /// [`processing_max`](crate::WorkerBuilder::processing_max). Dropping the job releases it.
 ///
-/// If a release or a rejection makes the record a dead letter, its `reason` becomes the dead
-/// letter's message. The reason is truncated to 256 bytes.
+/// [`release`](Job::release) and [`reject`](Job::reject) take a `reason`. If the call makes the
+/// record a dead letter, that reason is stored as the dead letter's message. The reason is
+/// truncated to 256 bytes.
 #[must_use = "a dropped job is released"]
 #[non_exhaustive]
 pub struct Job {
@@ -82,8 +83,8 @@ impl Job {
         self.confirm(acknowledgement(DeliveryOutcome::Accept, ""))
     }
 
-    /// Fails this delivery. The record is delivered again after the queue's backoff, or becomes a
-    /// dead letter at the delivery limit.
+    /// Reports that this delivery has failed. The record is delivered again after the queue's
+    /// backoff. If it has reached the delivery limit, it becomes a dead letter instead.
     pub fn release(self, reason: impl AsRef<str>) -> Confirmation {
         self.confirm(acknowledgement(DeliveryOutcome::Release, reason.as_ref()))
     }
@@ -101,7 +102,8 @@ impl Job {
         self.confirm(acknowledgement(DeliveryOutcome::Reject, reason.as_ref()))
     }
 
-    /// Makes the record available at once, and does not count this delivery.
+    /// Returns the record to the queue, where it is available at once. This delivery does not count
+    /// towards the delivery limit.
     pub fn return_unstarted(self) -> Confirmation {
         self.confirm(acknowledgement(DeliveryOutcome::Return, ""))
     }

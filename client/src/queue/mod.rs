@@ -1,8 +1,9 @@
 //! The worker of a queue.
 //!
-//! The module `state` makes all decisions, and does no I/O. One background task runs `receive` and
-//! `acknowledge`. It continues until the worker is closed and its last job has ended, because
-//! ending the stream would release the locks of the jobs that are still held.
+//! The module `state` makes all decisions, and does no I/O. One background task runs the loops in
+//! the modules `receive` and `acknowledge`. The task continues until the worker is closed and its
+//! last job has ended, because ending the stream would release the locks of the jobs that are still
+//! held.
 
 mod acknowledge;
 mod config;
@@ -24,7 +25,7 @@ use self::task::Shared;
 use crate::clock::BootTime;
 use crate::error::Error;
 
-/// Takes jobs from a queue, which any number of workers share. Created by
+/// Takes jobs from a queue. Any number of workers can share one queue. Created by
 /// [`Client::worker`](crate::Client::worker).
 ///
 /// Delivery is at least once and in no order. A background task renews the locks of held jobs, so
@@ -52,17 +53,17 @@ pub struct Worker {
 }
 
 impl Worker {
-    /// Waits for a job. Cancelling the call loses none.
+    /// Waits for a job. No job is lost if the call is cancelled.
     ///
-    /// A record that has failed often may be crashing the process, so it runs alone. This call
-    /// returns it only after all held jobs are acknowledged, and returns no further job until that
-    /// record is acknowledged too. So do not hold a job while you wait for another without a
-    /// timeout. This needs a broker of version 0.3.0.
+    /// If a record has failed often, it may be what crashes the process. With a broker of version
+    /// 0.3.0 or later, the worker therefore runs such a record alone. This call returns the record
+    /// only after all held jobs are acknowledged, and returns no further job until the record is
+    /// acknowledged too. So if you call `next` while you hold a job, use a timeout.
     ///
     /// # Errors
     ///
-    /// An error is permanent, such as a deleted queue or a missing permission. After any other
-    /// failure the worker reconnects, through any broker.
+    /// Returns only permanent errors, such as a deleted queue or a missing permission. After a
+    /// transient failure, the worker reconnects by itself, through any broker.
     pub async fn next(&mut self) -> Result<Job, Error> {
         // Yield now and then. Prefetched jobs are ready at once, so a loop over them could
         // otherwise starve the task that renews their locks.
@@ -94,8 +95,8 @@ impl Worker {
         started.map(|started| Job::new(started, Arc::clone(&self.shared)))
     }
 
-    /// Returns the latest distinct problems that the worker has survived since the last call, such
-    /// as an unreadable partition or a broken connection. They are also logged.
+    /// Returns the non-fatal problems since the last call, such as an unreadable partition or a
+    /// broken connection. Only the latest ones are kept, without duplicates. They are also logged.
     pub fn take_warnings(&mut self) -> Vec<Error> {
         self.shared.state.lock().take_warnings()
     }

@@ -78,7 +78,8 @@ pub(super) async fn run(shared: &Shared, first: Stream, mut backoff: Backoff) ->
     }
 }
 
-/// Resolves once the connection has moved away from a broker without a quorum.
+/// Each time that `suspect_broker` is notified, checks whether the connected broker has lost
+/// contact with the quorum. If so, switches the connection to another broker and returns.
 async fn leave_isolated_broker(shared: &Shared) {
     loop {
         shared.suspect_broker.notified().await;
@@ -90,7 +91,8 @@ async fn leave_isolated_broker(shared: &Shared) {
 }
 
 impl Stream {
-    /// Opens a stream without granting credit. So no record is locked if the attempt is abandoned.
+    /// Opens a stream, but grants no credit yet. The broker therefore locks no record, and nothing
+    /// needs to be released if the caller abandons the attempt.
     async fn open(shared: &Shared) -> Result<Stream, Error> {
         let transport = shared.admin.transport();
         let (requests, unsent) = mpsc::unbounded_channel();
@@ -146,8 +148,8 @@ impl Stream {
         }
     }
 
-    /// Sends any new credit, or a drain request if the credit must be withdrawn. Returns whether it
-    /// has requested a drain.
+    /// Sends any new credit to the broker. If the credit must be withdrawn instead, sends a request
+    /// with `drain` set. Returns whether it has sent such a request.
     fn send_credit_or_drain(&self, shared: &Shared) -> bool {
         let mut state = shared.state.lock();
         let drain = state.needs_drain();

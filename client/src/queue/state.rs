@@ -1,9 +1,10 @@
 //! A worker's deliveries. Each is prefetched, then held by the application, then acknowledged.
 //!
-//! A crash fails all deliveries that the worker has locked. A record that has failed often may be
-//! the cause of such crashes, so the broker asks the worker to run it alone. Its delivery starts
-//! only once no other is locked or can arrive. The worker returns its other prefetched deliveries,
-//! withdraws its credit by draining the stream, and waits for the held jobs.
+//! If the process crashes, every delivery that the worker has locked counts as failed. A record
+//! that has failed often may be the cause of such crashes, so the broker asks the worker to run it
+//! alone. The worker then *isolates* that record: it returns all other prefetched deliveries to the
+//! queue, withdraws its credit (which *drains* the stream), and waits until the application has
+//! finished its held jobs. Only then does the application get the record.
 
 mod calls;
 
@@ -28,22 +29,26 @@ pub(super) struct State {
     processing_max: Duration,
     prefetched: VecDeque<Prefetched>,
     held: BTreeMap<JobId, Held>,
-    /// Jobs that the application still has, with the reason that their locks are lost.
+    /// Jobs that the application still holds although their locks are lost, each with the cause of
+    /// the loss.
     lost: BTreeMap<JobId, &'static str>,
     last_id: u64,
     unsent: VecDeque<Pending>,
     calls_in_flight: usize,
-    /// The number of deliveries that may still arrive. These and the prefetched ones together are
-    /// at most `prefetch`, or 1 if `prefetch` is 0.
+    /// The number of deliveries that the broker may still send. This number plus the length of
+    /// `prefetched` is at most `prefetch`, or at most 1 if `prefetch` is 0.
     credit: u32,
-    /// The part of `credit` that the broker has not been sent.
+    /// The part of `credit` that the worker has not yet sent to the broker.
     credit_unsent: u32,
-    /// Whether a stream is open and not drained.
+    /// Whether deliveries can arrive: a stream is open, and its credit was not withdrawn with
+    /// `drain`.
     is_receiving: bool,
-    /// Set from the arrival of a delivery that must run alone until its outcome is confirmed.
+    /// Set when the broker asks the worker to run a delivery alone. Cleared after the outcome of
+    /// that delivery is confirmed.
     is_isolating: bool,
-    /// Set if the last delivery had to run alone. The next may have to as well, so the worker
-    /// grants a credit of only 1. No credit is then left to withdraw by draining the stream.
+    /// Set if the last delivery had to run alone. The next delivery may have to run alone too, so
+    /// the worker grants a credit of only 1. That delivery then uses up all credit, which saves
+    /// draining and reopening the stream.
     is_cautious: bool,
     is_closed: bool,
     failure: Option<Error>,
@@ -79,8 +84,8 @@ pub(super) struct Lock {
 #[derive(Debug)]
 struct Held {
     lock: Lock,
-    /// The time of the next renewal. `None` while one is in flight, and after the broker has
-    /// rejected one.
+    /// The time of the lock's next renewal. `None` while a renewal is in flight, and after the
+    /// broker has rejected a renewal.
     renew_at: Option<BootTime>,
     release_at: BootTime,
 }
@@ -143,9 +148,11 @@ impl State {
         })
     }
 
-    /// Grants credit to refill the prefetch once half of it is used. This happens only when the
-    /// application asks for a job, so a stuck application stops taking records. Returns whether
-    /// credit was added.
+    /// Once half of the prefetched jobs are used up, grants the broker credit to replace them.
+    /// Returns whether credit was added.
+    ///
+    /// This is called only when the application asks for a job. So if the application is stuck, the
+    /// worker stops taking records.
     pub(super) fn grant_credit(&mut self, is_waiting: bool) -> bool {
         if self.is_isolated() && self.prefetched.is_empty() {
             self.is_isolating = false;
@@ -232,15 +239,16 @@ impl State {
         self.credit_unsent = 0;
     }
 
-    /// Whether the worker wants deliveries again after a drain, and so must open a new stream. By
-    /// then the drained stream holds no locks, and can be closed.
+    /// Whether the worker wants deliveries again after it has drained its stream. A drained stream
+    /// delivers nothing more, so the worker must open a new one. The old stream holds no locks by
+    /// then, and can be closed.
     pub(super) fn needs_deliveries(&self) -> bool {
         !self.is_closed && !self.is_isolating
     }
 
-    /// Whether the worker is isolating a delivery, and has no held job, credit or pending
-    /// acknowledgement. That is true just before that delivery starts, and again after it has
-    /// ended.
+    /// Whether the worker must run a delivery alone, and nothing else is in progress: there is no
+    /// held job, no credit and no pending acknowledgement. That is true just before the application
+    /// gets that delivery, and again after the delivery has ended.
     pub(super) fn is_isolated(&self) -> bool {
         self.is_isolating
             && self.credit == 0
@@ -249,9 +257,9 @@ impl State {
             && self.calls_in_flight == 0
     }
 
-    /// Handles the end of the stream. That normally releases its locks, but not if the stream's
-    /// broker has ended it or has died. So renew each held job at once, to find out if it is still
-    /// locked.
+    /// Handles the end of the stream. If the worker's side has ended the stream, the broker
+    /// releases the worker's locks. If the broker has ended the stream or has died, the locks
+    /// remain. To find out whether a held job is still locked, renew its lock at once.
     pub(super) fn on_stream_end(&mut self, now: BootTime) {
         self.on_drained();
         self.return_prefetched();

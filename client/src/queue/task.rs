@@ -61,7 +61,7 @@ impl Shared {
         Ok(shared)
     }
 
-    /// Changes the state, and wakes the application and the acknowledger.
+    /// Changes the state, and wakes both the application and the loop that sends acknowledgements.
     pub(super) fn update<T>(&self, update: impl FnOnce(&mut State) -> T) -> T {
         let result = update(&mut self.state.lock());
         self.wake_app.notify_one();

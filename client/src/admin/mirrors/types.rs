@@ -21,9 +21,10 @@ pub struct MirrorConfig {
     pub include_groups: Vec<String>,
     /// Patterns of groups that are not copied, even if they are included.
     pub exclude_groups: Vec<String>,
-    /// Whether ACLs are copied. The source's administrator can then grant access to this cluster.
+    /// Whether ACLs are copied. If they are, the source's administrator can grant access to this
+    /// cluster.
     pub copy_acls: bool,
-    /// Maps a principal of the source, such as `User:shop`, to one of this cluster.
+    /// Maps a principal of the source, such as `User:shop`, to a principal of this cluster.
     pub principals: BTreeMap<String, String>,
     /// The rate at which each broker may fetch, or 0 for no limit.
     pub bytes_per_second_max: u64,
@@ -42,8 +43,8 @@ pub struct Mirror {
     pub source_cluster_id: Option<String>,
     /// Whether the whole mirror is paused.
     pub paused: bool,
-    /// The time at which the last copied group offsets were read from the source, in milliseconds
-    /// since the Unix epoch.
+    /// The time at which the mirror read the source's group offsets for its latest copy of them, in
+    /// milliseconds since the Unix epoch.
     pub checkpoint_time_ms: Option<i64>,
     /// The mirrored and promoted topics, ordered by name.
     pub topics: Vec<MirroredTopic>,
@@ -59,7 +60,7 @@ pub struct Mirror {
 pub enum MirrorState {
     /// The source's history is being copied. Group offsets follow when that is complete.
     FirstCopy,
-    /// Records and group offsets follow the source.
+    /// New records and group offsets are copied continuously.
     Mirroring,
     /// Nothing is copied until the topic is resumed.
     Paused,
@@ -84,13 +85,14 @@ pub struct MirroredTopic {
     pub state: MirrorState,
     /// The cause of [`MirrorState::Failed`], or the error of a partition that is being retried.
     pub error: Option<String>,
-    /// The number of offsets that remain to be copied. `None` unless every partition is in contact
+    /// The number of offsets that remain to be copied. `None` if any partition is out of contact
     /// with the source.
     pub lag: Option<u64>,
-    /// The time at which every partition last had all of the source's records, since the Unix epoch.
+    /// The last time at which every partition had all of the source's records, in milliseconds
+    /// since the Unix epoch.
     pub caught_up_time_ms: Option<i64>,
     /// Whether the copy has lagged by more than `delete.retention.ms`, and so may have missed a
-    /// tombstone. A planned promotion then verifies the topic.
+    /// tombstone. A promotion without `accept_loss` then compares the topic with its source first.
     pub needs_verification: bool,
     /// The partitions, ordered by index.
     pub partitions: Vec<MirroredPartition>,

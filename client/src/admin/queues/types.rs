@@ -15,15 +15,19 @@ use crate::wire::{millis, non_empty, unsigned, wire_count, wire_millis};
 pub struct QueueSettings {
     /// The time for which a delivery or a renewal locks a record, from 1 s to 1 h. Default: 30 s.
     pub lock_duration: Option<Duration>,
-    /// The number of deliveries after which a record has failed, from 2 to 100. Default: 5.
+    /// The maximum number of deliveries of a record, from 2 to 100. If the last one fails, the
+    /// record becomes a dead letter. Default: 5.
     pub delivery_limit: Option<u32>,
-    /// The limit of locked, delayed and failed records per partition, from 100 to 10,000. Default: 2,000.
+    /// The maximum number of records per partition that are locked, wait for a retry, or wait to be
+    /// written as dead letters. From 100 to 10,000. Default: 2,000.
     pub max_unfinished: Option<u32>,
-    /// The delay after the first failed delivery, which doubles with each further one. Default: 1 s.
+    /// The delay before a record is delivered again after its first failure. The delay doubles with
+    /// each further failure. Default: 1 s.
     pub backoff: Option<Duration>,
     /// The maximum delay between deliveries, up to 24 h. Default: 5 min.
     pub max_backoff: Option<Duration>,
-    /// The topic for failed records. If it is empty, they are discarded. Default: `<queue>.dlq`.
+    /// The topic for failed records. If the name is empty, failed records are discarded. Default:
+    /// `<queue>.dlq`.
     pub dead_letter_topic: Option<String>,
     /// Whether a dead letter has the record's key, value and headers. Default: true.
     pub copy_records: Option<bool>,
@@ -42,13 +46,14 @@ pub struct Queue {
     pub namespace: String,
     /// The queue's name. A queue and a consumer group in one namespace cannot share a name.
     pub name: String,
-    /// The topics that the caller may describe, as `namespace/name`.
+    /// The queue's topics, as `namespace/name`. Omits those that the caller has no permission to
+    /// describe.
     pub topics: Vec<String>,
     /// The settings in effect.
     pub settings: QueueSettings,
     /// The number of Kafka clients that consume the queue. Workers that use gRPC are not counted.
     pub members: u32,
-    /// The sum of the partitions' backlogs. `None` if one is unknown.
+    /// The sum of the partitions' backlogs. `None` if any partition's backlog is unknown.
     pub backlog: Option<u64>,
     /// The partitions in which the queue has a start offset. Empty in the result of
     /// `Admin::list_queues`.

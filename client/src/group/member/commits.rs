@@ -1,4 +1,4 @@
-//! A member's offset commits. One is in flight at a time.
+//! A member's offset commits. At most one commit is in flight at a time.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -33,14 +33,18 @@ impl Member {
         next_offset: u64,
     ) -> Result<(), Error> {
         if !self.lost.contains_key(&partition) {
-            // A later record is from an earlier ownership, possibly of a topic that was recreated.
+            // If the record lies beyond everything that was delivered since the partition was
+            // assigned, it stems from an earlier assignment. The topic may have been recreated
+            // since then, so reject the commit.
             let owned = self.partitions.get_mut(&partition);
             let Some(owned) =
                 owned.filter(|it| next_offset <= it.delivered_end.max(it.cursor.position))
             else {
                 return Err(partition.lost_error());
             };
-            // The record is due again because its handler has failed, so the commit skips it.
+            // If the handler has failed for this record, the read position was moved back to it.
+            // Committing the record means that the application wants to skip it, so move the
+            // position past it.
             if owned.cursor.position + 1 == next_offset && owned.seek.is_none() {
                 owned.cursor.position = next_offset;
                 self.drop_queued(|item| *item == partition);
@@ -48,7 +52,8 @@ impl Member {
             }
         }
         self.mark_processed(&partition, next_offset);
-        // A commit is progress, so the processing timeout starts again.
+        // A commit shows that the application is making progress, so restart the timer for
+        // `processing_max`.
         self.busy_since = self.busy_since.map(|_| Instant::now());
         self.rejoin_if_idle();
         self.request_commit(Some(partition));
@@ -63,8 +68,8 @@ impl Member {
         self.resume_lost();
     }
 
-    /// Forgets that offsets were rejected. The next commit then sends them again, so that it cannot
-    /// report success while they are not stored.
+    /// Forgets which offsets the broker has rejected, so that the next commit sends them again. If
+    /// that commit left them out, it would report success although they are not stored.
     pub(super) fn forget_rejected_commits(&mut self) {
         self.commit_error = None;
         for owned in self.partitions.values_mut() {
@@ -72,14 +77,16 @@ impl Member {
         }
     }
 
-    /// Whether the next commit may include this partition. A manual commit of one partition
-    /// excludes the others, unless automatic commits are on, which may commit them at any time.
+    /// Whether the next commit may include `partition`. If automatic commits are off and the
+    /// application commits a single partition, only that partition is included. If they are on,
+    /// every partition may be committed at any time.
     pub(super) fn is_in_commit_scope(&self, partition: &GroupPartition) -> bool {
         self.has_auto_commit() || self.commit_scope.as_ref().is_none_or(|it| it == partition)
     }
 
     pub(super) fn is_commit_pending(&self) -> bool {
-        // The progress in a partition that was lost is committed once its new start is confirmed.
+        // If a lost partition is assigned again at offset 0, its processed records are committed
+        // only after that start offset is confirmed. The commit is pending until then.
         let is_awaited = |partition| self.unconfirmed_starts.contains(partition);
         self.commit_requested || self.commit_in_flight.is_some() || self.lost.keys().any(is_awaited)
     }

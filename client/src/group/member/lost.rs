@@ -1,8 +1,9 @@
-//! The progress in partitions that a member has lost, usually because its application was too slow.
+//! Remembers how far the application got in partitions that the member has lost, usually because
+//! the application was too slow.
 //!
-//! If the member gets such a partition back, and the group's offset is still among the records that
-//! the application has processed, it continues after them. Otherwise a slow application would
-//! repeat its first batch forever.
+//! The member may get such a partition back. If the group's committed offset then points at records
+//! that the application has already processed, the member skips those records. Without this, a slow
+//! application would process its first batch again and again.
 
 use super::{InProgress, Member};
 use crate::error::Error;
@@ -44,7 +45,8 @@ impl Member {
         }
     }
 
-    /// Ends an ownership that was interrupted, and fails its pending seek.
+    /// Moves a partition's progress to `lost`, after the member has lost the partition without an
+    /// orderly revocation. A pending seek in the partition fails.
     pub(super) fn keep_progress(
         &mut self,
         partition: GroupPartition,
@@ -60,7 +62,8 @@ impl Member {
             self.fail_seek(&partition);
         }
         owned.forget_rejected_commit();
-        // After a second loss during one batch, the first entry has the progress.
+        // The member can lose a partition twice while the application processes one batch. The
+        // entry from the first loss then has the application's progress, so keep that entry.
         self.lost.entry(partition).or_insert(LostPartition {
             topic_id: owned.topic_id,
             committed_offset: owned.committed_offset,
@@ -69,10 +72,11 @@ impl Member {
         });
     }
 
-    /// Skips and commits the processed records of lost partitions that are assigned again.
+    /// For each lost partition that is assigned to this member again, skips the records that the
+    /// application has already processed, and requests a commit of them.
     pub(super) fn resume_lost(&mut self) {
-        // Without automatic commits, records count as processed only when the application commits
-        // them. So skip nothing before it does.
+        // Without automatic commits, records count as processed only once the application commits
+        // them. So skip no records unless the application is committing right now.
         if !self.has_auto_commit() && !self.is_commit_awaited {
             return;
         }
@@ -87,8 +91,8 @@ impl Member {
             let processed = lost.committed_offset..lost.processed_offset;
             let is_within = owned.is_resumable() && processed.contains(&owned.cursor.position);
             if is_within && owned.topic_id == lost.topic_id {
-                // The stream still delivers from the old position, but the decoder skips all
-                // records below the cursor.
+                // The broker still sends records from the old position. Moving the cursor is enough
+                // to skip them, because the decoder drops all records below the cursor.
                 owned.cursor.position = processed.end;
                 owned.processed_offset = processed.end;
                 self.commit_requested = true;
@@ -104,7 +108,8 @@ impl Member {
         }
     }
 
-    /// Whether a lost partition has processed records that an automatic commit has yet to store.
+    /// Whether the application has processed records of a lost partition that still await an
+    /// automatic commit.
     pub(super) fn owes_lost_commit(&self) -> bool {
         let has_progress = |lost: &LostPartition| lost.processed_offset > lost.committed_offset;
         self.has_auto_commit() && self.lost.values().any(has_progress)

@@ -1,4 +1,5 @@
-//! A member's seeks and pauses. Both drop prefetched records, so the broker must read them again.
+//! A member's seeks and pauses. A seek or a pause drops the partition's prefetched records, so the
+//! broker must send them again.
 
 use std::collections::BTreeSet;
 
@@ -125,8 +126,8 @@ impl Member {
         owned.is_stopped = false;
         let is_requested = owned.seek.take().is_some();
         if let Some(error) = sought.error {
-            // The seek has failed, so the broker would continue after the records that were dropped
-            // for it. A new stream fetches them again.
+            // Starting the seek dropped the partition's prefetched records. The seek has failed, so
+            // the broker would continue after those records. Open a new stream to fetch them again.
             self.needs_new_stream |= !owned.is_revoked;
             if is_requested {
                 self.seek_error = Some(error.into());
@@ -139,9 +140,11 @@ impl Member {
         }
     }
 
-    /// Forgets the seeks of the previous stream. A new stream starts at the member's positions,
-    /// which makes the seeks for pauses unnecessary. Only partitions with a seek of the application
-    /// stay stopped, until that seek is repeated.
+    /// Forgets the seeks that were meant for the previous stream.
+    ///
+    /// A pause seeks only to get dropped records again. A new stream starts at the member's read
+    /// positions anyway, so such a seek is no longer needed. If the application has requested a
+    /// seek, its partition stays stopped until the seek is repeated on the new stream.
     pub(super) fn forget_sent_seeks(&mut self) {
         for (partition, owned) in &mut self.partitions {
             let is_unsent = self.seeks.iter().any(|(it, _)| it == partition);

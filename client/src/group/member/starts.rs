@@ -1,14 +1,17 @@
-//! Tells a real start at offset 0 from a failed lookup.
+//! Distinguishes a partition that really starts at offset 0 from one whose start offset the broker
+//! could not look up.
 //!
-//! A broker before version 0.3.0 announces offset 0 if it cannot look up a partition's start. The
-//! errors of all such partitions follow the assignment directly, so any other message confirms the rest.
+//! If the lookup fails, a broker before version 0.3.0 assigns the partition at offset 0, and sends
+//! an error for it directly after the assignment. So once any other message arrives, offset 0 is
+//! correct for every partition that got no error.
 
 use headwater_proto::v1::consume_response::Message as ResponseMessage;
 
 use super::{Member, group_partition};
 
 impl Member {
-    /// Must see each message before it is handled.
+    /// Updates `unconfirmed_starts` from a message of the broker. Call it for every message, before
+    /// the message is handled.
     pub(super) fn confirm_starts(&mut self, message: &ResponseMessage) {
         if self.unconfirmed_starts.is_empty() {
             return;

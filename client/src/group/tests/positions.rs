@@ -1,4 +1,4 @@
-//! A member continues only from positions that are valid for the partition as it is now.
+//! Tests that a member resumes only at positions that are still valid in the partition.
 
 use super::*;
 
@@ -153,7 +153,8 @@ async fn records_below_the_log_start_are_not_delivered() {
     assert_eq!(first_offset(next_event(&mut member)), 8);
 }
 
-/// Such a seek fails, and so would that of each new stream.
+/// A pause seeks back to the read position. If that position were below the log start, the broker
+/// would reject the seek, and would do so again on each new stream.
 #[tokio::test]
 async fn a_pause_does_not_seek_below_the_log_start() {
     let mut member = processing(None);

@@ -11,7 +11,7 @@ use crate::producer::failures::{Caller, FailedRecords, Report};
 use crate::producer::pending::PendingBatch;
 use crate::producer::queue::Ticket;
 
-/// A flush in progress. It waits for the batches whose ticket ids are below `before`.
+/// A flush in progress. It waits for the batches whose ids are below the field `before`.
 #[derive(Debug)]
 pub(in crate::producer) struct Flush {
     caller: Caller,
@@ -28,7 +28,7 @@ struct CoveredBatch {
 }
 
 impl Flush {
-    /// Waits until each covered record has an outcome. Cancel safe.
+    /// Waits until every record of the flushed batches is acknowledged or has failed. Cancel safe.
     pub(in crate::producer) async fn wait(&mut self) {
         while let Some(batch) = self.batches.front_mut() {
             let outcomes = poll_fn(|cx| batch.delivery.poll_outcomes(cx)).await;
@@ -43,8 +43,9 @@ impl Flush {
 }
 
 impl Accumulator {
-    /// Stores the outcome of a ticket's records. Once all records of their batch have one, completes
-    /// its deliveries and releases its buffer space. Returns the failure to log, if there is one.
+    /// Stores the outcome of the records that `ticket` tracks. Once every record of the batch has
+    /// an outcome, wakes the callers that wait for the batch, and releases its buffer space.
+    /// Returns the failure to log, if there is one.
     pub(in crate::producer) fn resolve(
         &self,
         ticket: Ticket,
@@ -53,8 +54,8 @@ impl Accumulator {
         let mut state = self.state();
         let batch = state.pending.get_mut(&ticket.id);
         let batch = batch.expect("a ticket's batch is pending");
-        // With `stop_on_failure`, a failure stops the producer. An application that still holds a
-        // delivery of this batch will notice that, so the failure need not be logged.
+        // With `stop_on_failure`, a failure stops the producer. If the application still holds a
+        // `Delivery` of this batch, it will notice the failure, which then need not be logged.
         let is_known = self.config.stop_on_failure && batch.delivery.has_clones();
         let is_complete = batch.resolve(ticket.records, outcome);
         if !is_complete {
@@ -70,8 +71,8 @@ impl Accumulator {
         failed.filter(|_| !is_known)
     }
 
-    /// Closes the accumulator, and fails all pending records because their driver has ended.
-    /// Returns their number.
+    /// Closes the accumulator and fails all pending records, because the driver task that sends
+    /// them has ended. Returns the number of failed records.
     pub(in crate::producer) fn abandon(&self) -> u64 {
         self.close(Error::Closed);
         let state = &mut *self.state();
@@ -134,7 +135,8 @@ impl State {
         failed_records(&queue.topic, queue.partition, batch.parts().last()?)
     }
 
-    /// Accounts for a batch that is no longer pending.
+    /// Subtracts a finished batch from the used buffer space, and remembers its failures for the
+    /// next flush.
     fn remove_batch(&mut self, id: u64, batch: &PendingBatch) {
         let queue = &mut self.queues[batch.queue];
         self.held_bytes -= batch.reserved_bytes;

@@ -9,9 +9,9 @@ use crate::producer::failures::Failures;
 impl Accumulator {
     /// Called when the last clone of the producer is dropped. Buffered records are still sent.
     pub(in crate::producer) fn release(&self) {
-        // Two kinds of producer cannot be taken over. With a `name`, the next producer must fence
-        // this one. With `stop_on_failure`, the next one must not be stopped by this one's
-        // failures.
+        // Normally a new producer may take over this accumulator, but not in two cases. If this
+        // producer has a `name`, the next producer of that name must fence it. If it has
+        // `stop_on_failure`, its failures must not stop the next producer.
         if self.config.name.is_some() || self.config.stop_on_failure {
             return self.close(Error::Closed);
         }
@@ -23,7 +23,8 @@ impl Accumulator {
         }
     }
 
-    /// The time at which the producer was dropped, if another can take over.
+    /// The time at which the producer was dropped. `None` unless a new producer can take over this
+    /// accumulator.
     pub(in crate::producer) fn released_at(&self) -> Option<BootTime> {
         self.state().released_at
     }
