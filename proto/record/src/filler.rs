@@ -1,5 +1,6 @@
-//! Fillers: control batches that stand for the offsets that compaction has removed, so that a log's
-//! batches stay contiguous (`docs/internals/format/record-batch.md`).
+//! A filler is a control batch that takes the place of offsets whose records compaction has
+//! removed. With fillers, the batches of a log cover its offsets without gaps
+//! (`docs/internals/format/record-batch.md`).
 
 use std::ops::Range;
 

@@ -1,5 +1,6 @@
-//! Reads the batches of another cluster. [`BatchHeader::decode`] may reject those, because Kafka's
-//! cleaner leaves batches without records, and sets the delete horizon attribute.
+//! Reads batches that were fetched from another cluster. Kafka's log cleaner leaves batches without
+//! records, and sets the delete horizon attribute. [`BatchHeader::decode`] may reject such batches,
+//! so this module parses them itself.
 
 use std::ops::Range;
 
@@ -9,8 +10,8 @@ use crate::encode::write_header;
 use crate::header::{CONTROL, CRC_RANGE_START, MAGIC, TRANSACTIONAL, size_from_length};
 use crate::{Batch, BatchBuilder, BatchHeader, Decoding, Offset, ProducerIdentity, RecordError};
 
-/// An attribute bit. If it is set, the base timestamp is the time at which tombstones expire. The
-/// records' deltas are still relative to it.
+/// An attribute bit. If it is set, the batch's base timestamp is the time at which its tombstones
+/// expire. The records' timestamp deltas are still relative to the base timestamp.
 const DELETE_HORIZON: u16 = 1 << 6;
 const ATTRIBUTES: Range<usize> = 21..23;
 /// Id, epoch and base sequence.
@@ -99,7 +100,7 @@ impl SourceBatch {
         }))
     }
 
-    /// Returns whether the batch has records of an application.
+    /// Returns whether the batch has data records: it is neither empty nor a control batch.
     pub fn has_records(&self) -> bool {
         self.record_count > 0 && self.attributes & CONTROL == 0
     }
@@ -136,7 +137,8 @@ impl Batch {
         self.scan(decoding, |_| {}).map(drop)
     }
 
-    /// Encodes the records from `start` on again, as one batch per run of consecutive offsets.
+    /// Re-encodes the records at offset `start` and above. Each run of consecutive offsets becomes
+    /// one batch.
     pub fn records_from(
         &self,
         start: Offset,

@@ -60,7 +60,9 @@ pub(crate) const SNAPPY_RATIO_MAX: usize = 22;
 /// Largest zstd window, as a power of two. Kafka's consumers reject larger ones.
 pub const ZSTD_WINDOW_LOG_MAX: u32 = 27;
 
-/// Maximum number of bytes that are decompressed into one buffer to read timestamps. A time lookup
-/// decompresses a larger batch as a stream. Timestamps are also read if a producer leaves a batch's
-/// maximum timestamp unset, but those producers limit their batches to 1 MB by default.
+/// Maximum number of bytes that are decompressed into one buffer to read the records' timestamps.
+///
+/// A lookup by time reads the timestamps, and decompresses a larger batch as a stream instead. The
+/// timestamps are also read if a producer has left the batch's maximum timestamp unset. Such
+/// producers limit their batches to 1 MB by default, which is far below this limit.
 pub(crate) const TIMESTAMP_SCAN_BYTES_MAX: usize = 16 * 1024 * 1024;

@@ -33,8 +33,9 @@ impl Batch {
     ///
     /// A large batch is decompressed as a stream. If a zstd window or a snappy block exceeds
     /// `decoded_bytes_max`, the records cannot be examined, and only the batch's maximum timestamp
-    /// is compared. If that matches, the result is the batch's first offset in `offsets`, with that
-    /// timestamp. So a reader may start too early, but misses no record.
+    /// is compared. If the maximum is at or after `timestamp_ms`, the result is the batch's first
+    /// offset in `offsets`, with the maximum timestamp. So a reader may start too early, but misses
+    /// no record.
     pub fn find_time(
         &self,
         timestamp_ms: i64,
@@ -55,8 +56,8 @@ impl Batch {
         })
     }
 
-    /// Like [`Batch::find_time`], but fails if the records before a match cannot be read with
-    /// this decoding.
+    /// Like [`Batch::find_time`], but fails if a record before the match cannot be decoded with
+    /// `decoding`.
     pub fn try_find_time(
         &self,
         timestamp_ms: i64,
