@@ -16,8 +16,8 @@ use clap::Args;
 
 pub(crate) use self::checkout::{Checkout, git};
 
-/// The file with the results of the proofs. It is never an input of a proof, because recording a
-/// pass would then make that pass outdated.
+/// The file with the results of the proofs. It never counts as an input of a proof. If it did,
+/// recording a pass would change the inputs, and the proof would have to run again.
 pub(crate) const RESULTS_FILE: &str = "proofs.json";
 
 #[derive(Args)]
@@ -36,7 +36,7 @@ pub(crate) struct Arguments {
     list: bool,
 }
 
-/// The inputs that a check declares. [`Checkout`] derives the rest.
+/// The inputs that a check declares. [`Checkout`] adds the files that these depend on.
 #[derive(Clone, Default)]
 pub(crate) struct Inputs {
     pub(crate) packages: Vec<(String, Part)>,
@@ -50,7 +50,7 @@ pub(crate) struct Inputs {
 /// The part of a package that a check runs.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Part {
-    /// Its library and programs.
+    /// The package's library and binaries.
     Code,
     /// The code, and the tests inside it.
     UnitTests,

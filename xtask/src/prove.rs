@@ -1,5 +1,6 @@
-//! `cargo xtask prove`: runs the proofs, which are test suites too slow for every change.
-//! `docs/internals/proofs.md` describes the units and their results.
+//! `cargo xtask prove`: runs the proofs, which are test suites too slow for every change. Each
+//! proof is divided into units, which run and pass separately. `docs/internals/proofs.md` describes
+//! the units and their results.
 
 mod catalog;
 mod changed;

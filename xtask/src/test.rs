@@ -14,7 +14,8 @@ use clap::Args;
 use self::names::Names;
 use self::program::Program;
 
-/// Selecting this package enables every feature of the workspace's build; see its manifest.
+/// A package that exists only to enable features. If a build also selects it, every library gets
+/// the same features as with `--workspace`, and so is not compiled again.
 pub(crate) const FEATURES_PACKAGE: &str = "headwater-test-features";
 
 const ALL_IGNORED: &str = "all matching tests are ignored; to run them, add `-- --include-ignored`";

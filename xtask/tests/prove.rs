@@ -1,4 +1,5 @@
-//! `cargo xtask prove` with its real units, in a repository whose programs are shell scripts.
+//! Tests `cargo xtask prove` with its real list of units, in a repository where shell scripts take
+//! the place of cargo and the test programs.
 #![allow(
     clippy::print_stderr,
     reason = "a failing test shows what xtask printed"
@@ -205,7 +206,8 @@ fn a_terminated_run_ends_all_processes_of_its_unit() {
     kill.args(["-c", &format!("kill -TERM {}", child.id())]);
     assert!(kill.status().unwrap().success());
     assert!(!child.wait().unwrap().success());
-    // The output ends once no process has it open.
+    // The output reaches its end only once every process of the unit has exited. A surviving
+    // process would print `survived` first.
     assert_eq!(Vec::from_iter(lines.map(Result::unwrap)), [""; 0]);
     assert_eq!(repository.states("scale"), "never");
 }

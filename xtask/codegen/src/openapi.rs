@@ -104,7 +104,8 @@ fn has_records(message: &MessageDescriptor) -> bool {
 struct Schemas(BTreeMap<String, Value>);
 
 impl Schemas {
-    /// Adds the message with all that it contains, and returns a reference to it.
+    /// Adds schemas for the message and for all types that it contains. Returns a `$ref` to the
+    /// message's schema.
     fn message(&mut self, message: &MessageDescriptor) -> Value {
         let name = schema_name(message.full_name());
         if !self.0.contains_key(&name) {
@@ -144,7 +145,7 @@ impl Schemas {
             kind if field.is_list() => json!({"type": "array", "items": self.kind(&kind)}),
             kind => self.kind(&kind),
         };
-        // OpenAPI 3.0 ignores a description that stands beside a reference.
+        // OpenAPI 3.0 ignores a `description` next to a `$ref`. So wrap the reference in `allOf`.
         if schema.get("$ref").is_some() {
             schema = json!({"allOf": [schema]});
         }
@@ -152,7 +153,8 @@ impl Schemas {
         schema
     }
 
-    /// Follows protobuf's JSON mapping, in which 64-bit numbers are strings.
+    /// Returns the schema of a field's type. It follows protobuf's JSON mapping, in which 64-bit
+    /// numbers are strings.
     fn kind(&mut self, kind: &Kind) -> Value {
         match kind {
             Kind::Message(it) if it.full_name() == FIELD_MASK => json!({"type": "string"}),
@@ -173,8 +175,8 @@ impl Schemas {
     }
 }
 
-/// Describes the JSON of records and headers. It differs from protobuf's mapping, because the
-/// parameter `format` selects its form.
+/// Adds the JSON properties for the keys and values of records and headers. These do not follow
+/// protobuf's mapping: the request parameter `format` selects how they are encoded.
 fn add_record_forms(message: &MessageDescriptor, properties: &mut Map<String, Value>) {
     let forms: &[&str] = match message.full_name() {
         RECORD => &["key", "keyBase64", "value", "valueText", "valueBase64"],

@@ -1,12 +1,15 @@
 //! Gives each method of the public server traits a default that responds with `UNIMPLEMENTED`. A
-//! fake broker then implements only the calls that it serves, and still compiles after a new one is
-//! added. tonic's own option for that would change the signatures of streaming methods.
+//! fake broker then implements only the calls that it serves, and still compiles after a new call
+//! is added. tonic's own option for default methods would change the signatures of streaming
+//! methods.
 //!
-//! `broker/tests/security/security/table.rs` makes every call, and so finds one that the broker lacks.
+//! With these defaults, the compiler no longer notices if the real broker lacks a call.
+//! `broker/tests/security/security/table.rs` notices, because it makes every call.
 
 use anyhow::{Context, Result};
 
-/// The start of a method in a server trait. The methods of clients are `pub`.
+/// The text that starts a method in a generated server trait. It does not match the methods of
+/// clients, because those start with `pub`.
 const METHOD: &str = "\n        async fn ";
 
 pub(crate) fn add_default_methods(code: &str) -> Result<String> {
@@ -21,8 +24,8 @@ pub(crate) fn add_default_methods(code: &str) -> Result<String> {
     Ok(output)
 }
 
-/// Returns the name of a method's call. It is taken from the request's type, which is named
-/// `{call}Request`.
+/// Returns the name of the RPC that a method serves. The name is taken from the request's type:
+/// `FetchRequest` gives `Fetch`.
 fn call_name(signature: &str) -> Option<&str> {
     let (_, request) = signature.split_once("super::")?;
     Some(request.split_once("Request")?.0)

@@ -1,5 +1,5 @@
-//! Sends the unary calls of the generated clients and servers through `proto/src/unary.rs`, which
-//! is compiled once instead of once for each method.
+//! Rewrites the generated clients and servers so that their unary calls use the shared code in
+//! `proto/src/unary.rs`. That code is compiled once, instead of once for each method.
 
 use anyhow::{Context, Result};
 

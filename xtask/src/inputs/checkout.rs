@@ -16,11 +16,11 @@ use super::references::{self, Reference};
 use super::scope::Scope;
 use super::{Inputs, RESULTS_FILE};
 
-/// Length of a hash in hex digits, which is 128 bits.
+/// The length of a hash in hex digits. 32 digits are 128 bits.
 const HASH_DIGITS: usize = 32;
 
-/// The files and packages of a working tree. Each file is read at most once, so only a new
-/// `Checkout` notices a later change.
+/// The files and packages of a working tree. Each file is read at most once, so create a new
+/// `Checkout` to see later changes.
 pub(crate) struct Checkout {
     root: PathBuf,
     pub(crate) workspace: Metadata,
@@ -138,7 +138,8 @@ impl Checkout {
     }
 }
 
-/// Returns what git stores of a file: its kind, and its content or the target of its link.
+/// Returns the two things that git stores about a file: its kind, and its content. For a symbolic
+/// link, the content is the link's target.
 fn read_file(path: &Path) -> std::io::Result<(&'static str, Vec<u8>)> {
     let metadata = path.symlink_metadata()?;
     if metadata.is_symlink() {

@@ -4,7 +4,7 @@ use std::path::{Component, Path, PathBuf};
 
 use super::Checkout;
 
-/// The code that precedes a string literal if that literal names a file for the compiler to read.
+/// If a string literal follows one of these texts, it names a file that the compiler reads.
 const INCLUDES: [&str; 4] = ["include!(", "include_str!(", "include_bytes!(", "#[path ="];
 
 pub(super) struct Reference {
@@ -22,8 +22,9 @@ pub(super) fn find(checkout: &Checkout, file: &Path, content: &[u8]) -> Vec<Refe
     let directory = file.parent().unwrap_or(file);
     let bases = [directory, checkout.owner(file), Path::new("")];
     let content = String::from_utf8_lossy(content);
-    // Treat the text between any two consecutive quotes as a possible literal. If quotes were
-    // paired as opening and closing ones, a stray quote in a comment could hide a real literal.
+    // Treat the text between any two consecutive quotes as a possible literal, even between a
+    // closing quote and the next opening one. If this code tracked which quotes open and close, one
+    // stray quote in a comment would make it miss the real literals that follow.
     let pieces: Vec<&str> = content.split('"').collect();
     let mut references = Vec::new();
     for pair in pieces.windows(2) {
@@ -40,9 +41,9 @@ pub(super) fn find(checkout: &Checkout, file: &Path, content: &[u8]) -> Vec<Refe
     references
 }
 
-/// Returns the part of a literal that is a path. For a format string, that is the directory before
-/// the first placeholder. After a leading `{}/` or `/`, the path is relative to the package's
-/// directory.
+/// Returns the part of a string literal that may be a path. For a format string, that is the
+/// directory before the first placeholder: `data/cases/{name}.json` gives `data/cases`. A leading
+/// `{}/` or `/` is removed, because the rest is relative to the package's directory.
 fn fixed_part(literal: &str) -> Option<&str> {
     if literal.contains(char::is_whitespace) || !literal.contains(['/', '.']) {
         return None;
@@ -54,8 +55,8 @@ fn fixed_part(literal: &str) -> Option<&str> {
     }
 }
 
-/// Whether a path is specific enough to count as a reference. A top-level directory is not, because
-/// many texts merely start with a word such as `broker/`.
+/// Whether a path is specific enough to count as a reference. A top-level directory such as
+/// `broker/` does not count, because many strings start with such a word without naming a file.
 fn is_specific(checkout: &Checkout, path: &Path) -> bool {
     let is_nested = path.components().count() > 1;
     checkout.files.contains(path) || (is_nested && checkout.files_under(path).next().is_some())

@@ -17,7 +17,7 @@ const BUILD_FILES: [&str; 4] = [
     ".cargo/config.toml",
 ];
 
-/// The directories of a package that its dependents do not compile.
+/// The directories of a package that are not compiled when another package depends on it.
 const DEVELOPMENT_DIRECTORIES: [&str; 3] = ["tests", "benches", "examples"];
 
 /// The libraries in these directories serve tests, so they may read the repository at run time.
@@ -150,7 +150,8 @@ impl Member {
     }
 }
 
-/// Returns the sources of a package's test programs, benchmarks and examples, except for one.
+/// Returns the source paths of a package's test programs, benchmarks and examples. Omits the target
+/// that `except` names.
 fn separate_programs(checkout: &Checkout, package: &Package, except: Option<&str>) -> Vec<PathBuf> {
     let mut paths = Vec::new();
     for target in &package.targets {
@@ -166,7 +167,8 @@ fn separate_programs(checkout: &Checkout, package: &Package, except: Option<&str
     paths
 }
 
-/// Returns the packages with all that they depend on in the workspace, optional dependencies included.
+/// Returns the given packages and all workspace packages that they depend on, including optional
+/// dependencies.
 fn closure(checkout: &Checkout, packages: &[(String, Part)]) -> Result<Vec<Member>> {
     let mut members = Vec::new();
     let mut visited = BTreeSet::new();

@@ -13,7 +13,8 @@ base = { path = "../base" }
 helper = { path = "../helper" }
 "#;
 
-/// `app` depends on `base`, and its tests on `helper`. Only the tests of `base` need `app/nested`.
+/// Creates a workspace in which `app` depends on `base`, and the tests of `app` depend on `helper`.
+/// Only the tests of `base` depend on `app/nested`.
 fn workspace() -> TempDir {
     let root = tempfile::tempdir().unwrap();
     let add = |file: &str, content: &str| write(root.path(), file, content);

@@ -10,8 +10,8 @@ mod tests;
 use super::suite::{Suite, Target};
 use super::unit::{Features, Unit};
 
-/// The proofs, in the order in which they run. Those that need only the smaller of the optimised
-/// builds come first.
+/// The proofs, in the order in which they run. There are two optimised builds (see [`Features`]),
+/// and the proofs that need only the smaller build come first.
 const PROOFS: [(&str, &str); 37] = [
     (
         "cluster-simulation",

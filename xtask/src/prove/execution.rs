@@ -14,9 +14,9 @@ use crate::execute;
 use crate::inputs::Checkout;
 use crate::programs::{self, static_cargo};
 
-/// The `HEADWATER_` variables that a unit inherits, because they locate prerequisites. All others
-/// are removed: they could shorten a test or replace a program without changing the hash of the
-/// unit's inputs.
+/// The `HEADWATER_` environment variables that a unit inherits, because they locate prerequisites.
+/// All other `HEADWATER_` variables are removed. Such a variable could shorten a test or replace a
+/// program, and the hash of the unit's inputs would not show that.
 const INHERITED_VARIABLES: [&str; 7] = [
     "HEADWATER_COMMIT",
     "HEADWATER_E2E_API_START",
@@ -31,7 +31,8 @@ struct Execution<'a> {
     root: &'a Path,
     checkout: &'a Checkout,
     programs: PathBuf,
-    /// `PATH`, with the unit's tools.
+    /// The value of `PATH` for the unit's commands. It includes the tools that the unit has
+    /// installed.
     path: OsString,
 }
 
@@ -113,9 +114,9 @@ impl Execution<'_> {
         command.env("PATH", &self.path);
     }
 
-    /// Builds a test program, and returns a command that starts it directly. `cargo test` would run
-    /// every target of that name in the selected packages, and selecting fewer packages would
-    /// change the features.
+    /// Builds a test program, and returns a command that starts it directly. `cargo test` is not
+    /// used, because it would run the targets of that name in all selected packages. Selecting only
+    /// one package is no solution, because cargo would then resolve other features.
     fn build_tests(&self, tests: &Tests) -> Result<Command> {
         let manifest = &self.checkout.package(tests.package)?.manifest_path;
         let messages = output(&mut self.command(&tests.build()))?;

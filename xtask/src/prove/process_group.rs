@@ -7,8 +7,9 @@ use anyhow::{Context as _, Result};
 
 /// A process group that is terminated when this value is dropped, or this process ends.
 ///
-/// Its leader is a shell that waits for the end of its input. Only this process has the other end
-/// of that pipe, so it needs no signal handler.
+/// The group's leader is a shell that reads from a pipe, and kills the group when the pipe closes.
+/// Only this process holds the writing end, so the pipe closes however this process ends. No signal
+/// handler is needed.
 pub(super) struct ProcessGroup {
     leader: Child,
 }
@@ -32,7 +33,7 @@ impl ProcessGroup {
 
 impl Drop for ProcessGroup {
     fn drop(&mut self) {
-        // `wait` closes the shell's input first.
+        // `wait` first closes the shell's standard input, which makes the shell kill the group.
         drop(self.leader.wait());
     }
 }

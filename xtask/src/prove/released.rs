@@ -1,4 +1,4 @@
-//! The releases, built from their commits for the upgrade proofs and the benchmarks.
+//! Builds earlier releases from their commits, for the upgrade proofs and the benchmarks.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -10,7 +10,8 @@ use crate::{execute, programs};
 
 /// Commit of the last release.
 const RELEASED_COMMIT: &str = "7ea6e5f8";
-/// The releases with clusters of several brokers, which must upgrade one broker at a time.
+/// The commits of the releases that support clusters of several brokers. A rolling upgrade from
+/// each of them must work.
 pub(super) const UPGRADED_COMMITS: [&str; 3] = ["cef6a7d", RELEASED_COMMIT, "17bcac56"];
 const PROGRAMS_VARIABLE: &str = "HEADWATER_RELEASED";
 const CHECKOUT_VARIABLE: &str = "HEADWATER_E2E_EARLIER";
@@ -32,7 +33,8 @@ impl Release {
         }
     }
 
-    /// Returns the variable that tells the tests where the build is.
+    /// Builds the release. Returns the name and the value of the environment variable that tells
+    /// the tests where the build is.
     pub(super) fn build(self) -> Result<(&'static str, PathBuf)> {
         match self {
             Release::Programs(commit) => {

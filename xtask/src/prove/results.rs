@@ -42,11 +42,11 @@ pub(super) struct Run {
     pub(super) seconds: u64,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) seeds: Vec<Seeds>,
-    /// Set if the unit had failed with the same inputs before this pass: the commit of that
-    /// failure.
+    /// The commit of an earlier failure, if the unit had failed with the same inputs before this
+    /// pass.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) failed_before: Option<String>,
-    /// Set if the unit has failed with the same inputs since this pass: the commit of that failure.
+    /// The commit of a later failure, if the unit has failed with the same inputs since this pass.
     /// The pass then does not count.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) failed_after: Option<String>,
@@ -167,7 +167,7 @@ impl Record {
         self.failure = Some(run);
     }
 
-    /// Returns the remarks of `--status`.
+    /// Returns the remarks that `--status` prints for this unit.
     pub(super) fn details(&self, unit: &Unit, state: State) -> Vec<String> {
         let mut details = Vec::new();
         let is_superseded = |failure: &&Run| {

@@ -34,7 +34,8 @@ enum Outcome {
     Advanced {
         seed_count: u64,
     },
-    /// The unit was not run, because it would exceed the limit of this flag.
+    /// The unit was not run, because it would exceed the limit that a flag sets. The string is the
+    /// name of that flag.
     Deferred(&'static str),
     /// The unit lacks these prerequisites.
     Blocked(String),
@@ -119,8 +120,8 @@ impl<'a> Runner<'a> {
 
     /// Chooses the seeds for a unit's next run. Returns `None` if `--seeds` allows too few.
     fn choose_seeds(&self, goal: SeedGoal, record: &Record, inputs: &str) -> Option<Seeds> {
-        // Repeat the seeds that have failed. The simulator is deterministic and most seeds pass, so
-        // new ones would hide the failure.
+        // If some seeds have failed, run the same seeds again. Most seeds pass, so a run with new
+        // seeds would probably pass and hide the failure.
         let seeds = record.failed_seeds(inputs).unwrap_or_else(|| {
             let missing = goal.count.saturating_sub(record.partial_seed_count(inputs));
             let limit = if goal.is_divisible {
@@ -153,7 +154,8 @@ impl<'a> Runner<'a> {
             seeds: Vec::from_iter(seeds),
             ..Run::default()
         };
-        // A failed download or build says nothing about the unit, so it leaves the earlier results as they are.
+        // A failed download or build says nothing about whether the unit's checks pass. So return
+        // the error without changing the recorded results.
         let mut commands = execution::prepare(self.root, checkout, unit, seeds)?;
         self.ensure_unchanged(unit, &run.inputs)?;
         let group = ProcessGroup::start()?;

@@ -1,4 +1,4 @@
-//! Divides the tests of one program among units, so that each test belongs to exactly one.
+//! Divides the tests of one program among units, so that each test belongs to exactly one unit.
 
 use anyhow::{Result, ensure};
 
@@ -85,7 +85,8 @@ impl Tests {
         }
     }
 
-    /// Returns the command that builds the test program, and prints its path in a JSON message.
+    /// Returns the cargo command that builds the test program. The command prints the program's
+    /// path in a JSON message.
     pub(super) fn build(&self) -> String {
         let target = match self.target {
             Target::Library => "--lib".to_owned(),
@@ -107,8 +108,9 @@ impl Tests {
         arguments
     }
 
-    /// Checks the output of the program's `--list` for [`Tests::arguments`]. This is needed because
-    /// the program succeeds even if no test matches.
+    /// Checks that the filters match tests. `listing` is the output of the test program for
+    /// `--list` with [`Tests::arguments`]. The check is needed because a test program succeeds even
+    /// if no test matches.
     pub(super) fn check_listing(&self, listing: &str) -> Result<()> {
         let names: Vec<_> = listing
             .lines()

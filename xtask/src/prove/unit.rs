@@ -7,23 +7,23 @@ use super::suite::Tests;
 use crate::inputs::{Inputs, Part};
 use crate::programs::{PACKAGES, static_cargo};
 
-/// The time that a unit may take besides its build.
+/// The maximum duration of a unit, not counting its build.
 pub(super) const SECONDS_MAX: u64 = 20 * 60;
 
 /// A placeholder in a unit's commands for the directory with the optimised programs.
 pub(super) const PROGRAMS: &str = "{programs}";
 
-/// The selection of packages for a build. Cargo resolves different features for each selection, so
-/// each needs its own build of `core`.
+/// The set of packages that a build selects. Cargo resolves different features for each set, so
+/// each variant compiles `headwater-core` separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Features {
     /// The features of the released container image.
     Shipped,
-    /// The features that add the planted bugs and give the model checker access to
-    /// private state.
+    /// The features that compile in the deliberate ("planted") bugs, and give the model checker
+    /// access to private state.
     Planted,
-    /// The unoptimised build of `cargo test --workspace`, for a package that the other two do not
-    /// select.
+    /// The unoptimised build of `cargo test --workspace`. It serves the packages that neither
+    /// `Shipped` nor `Planted` selects.
     Workspace,
 }
 
@@ -54,15 +54,15 @@ pub(super) struct Unit {
 pub(super) enum Check {
     Command(String),
     Tests(Tests),
-    /// A command that also gets `--first` and `--seeds`.
+    /// A command that runs the simulator. The runner appends the arguments `--first` and `--seeds`.
     Simulation(String, SeedGoal),
 }
 
 #[derive(Clone, Copy)]
 pub(super) struct SeedGoal {
     pub(super) count: u64,
-    /// Whether the seeds may be spread over several runs. A unit that checks coverage cannot do
-    /// that, because the simulator checks it only within one run.
+    /// Whether the seeds may be spread over several runs. False for a unit that checks coverage,
+    /// because the simulator measures coverage only within one run.
     pub(super) is_divisible: bool,
 }
 

@@ -48,7 +48,7 @@ pub(super) fn build(programs: &[Program]) -> Result<Vec<Built>> {
     built.collect()
 }
 
-/// Returns the executables by the root file of their crate.
+/// Builds the programs. Returns a map from each crate's root file to its executable.
 fn run_cargo(programs: &[&Program]) -> Result<BTreeMap<PathBuf, PathBuf>> {
     let mut cargo = crate::cargo();
     cargo

@@ -1,5 +1,5 @@
-//! Finds the programs that a filter can match, from their source text. Asking a program for its
-//! tests would require building it first.
+//! Finds the test programs that may have a test that matches a filter, by searching their source
+//! text. Asking a program for its list of tests would require building it first.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -52,8 +52,8 @@ fn names_in(program: &Program) -> Result<BTreeSet<String>> {
         let text = read(&path)?;
         names.extend(declared(&text, "mod"));
         names.extend(macro_arguments(&text));
-        // Collect function names only from the file's first test on. The functions before it are
-        // production code, and would match too many filters.
+        // Collect only the function names that follow the file's first test attribute. Earlier
+        // functions are production code, and would match too many filters.
         if let Some(start) = first_test(&text) {
             names.extend(declared(&text[start..], "fn"));
         }

@@ -1,4 +1,5 @@
-//! Runs test programs side by side. Cargo runs one at a time, although most of them mainly wait.
+//! Runs test programs in parallel. Cargo runs one program at a time, although most of them spend
+//! their time waiting.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -91,8 +92,8 @@ fn run_one(name: String, mut command: Command, is_alone: bool) -> Result<Outcome
     let mut child = command
         .spawn()
         .with_context(|| format!("cannot start {name}"))?;
-    // Drop the command first. It holds the pipe's writing end, so the reader would never see the
-    // end.
+    // Drop the command before reading. It holds the pipe's writing end, and the reader would never
+    // see the end of the output while that is open.
     drop(command);
 
     let mut output = String::new();

@@ -36,12 +36,14 @@ pub(super) struct Program {
     pub(super) directory: PathBuf,
     /// The crate's root file.
     pub(super) root: PathBuf,
-    /// Whether the program needs the feature `tools`. All its tests are then ignored.
+    /// Whether the program needs the feature `tools`. All tests of such a program are marked
+    /// `#[ignore]`.
     pub(super) needs_tools: bool,
 }
 
 impl Program {
-    /// Returns whether `scope` names this program or its package. `service` stands for `headwater-broker-service`.
+    /// Returns whether `scope` names this program or its package. The package's prefix may be left
+    /// out: `service` matches `headwater-broker-service`.
     pub(super) fn is_in(&self, scope: &str) -> bool {
         let is_package = |prefix: &&str| self.package.strip_prefix(prefix) == Some(scope);
         self.name == scope
@@ -71,8 +73,8 @@ pub(super) fn all(workspace: &Metadata) -> Vec<Program> {
 }
 
 fn programs_of(package: &Package) -> impl Iterator<Item = Program> {
-    // Leave out the programs that need other features. The model's feature `search` adds
-    // stateright, which changes the features of other libraries.
+    // Leave out the programs that need the model checker's feature `search`. That feature adds the
+    // crate `stateright`, which changes the features of other libraries.
     let targets = package.targets.iter();
     targets
         .filter(|target| target.test && !requires(target, "search"))

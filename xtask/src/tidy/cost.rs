@@ -27,7 +27,8 @@ const OBJECT_MIB: f64 = 4.0;
 const SWEEP_INTERVAL_SECONDS: f64 = 10.0;
 const OBJECT_PRICE: f64 = PUT + FOLLOWERS * GET;
 
-/// The setups that are compared. Each adds one feature to the previous one.
+/// The cluster configurations whose costs are compared. Each variant adds one feature to the
+/// previous variant.
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
 enum Setup {
     Disks,
@@ -54,15 +55,16 @@ fn crossing(rate: f64) -> f64 {
     gib(rate, MONTH_HOURS) * CROSS_ZONE_GIB
 }
 
-/// The monthly price of one leader's transfer objects. A listing costs as much as a PUT.
+/// The monthly price of the objects that one leader uploads to replicate through the bucket. It
+/// includes the periodic listing of those objects, and a listing costs as much as a PUT.
 fn transfers(rate: f64) -> f64 {
     let flushes = 1000.0 / FLUSH_INTERVAL_MS;
     let objects = flushes * (rate / flushes / OBJECT_MIB).ceil();
     (objects * OBJECT_PRICE + PUT / SWEEP_INTERVAL_SECONDS) * MONTH_SECONDS
 }
 
-/// The write rate of one leader at which its transfer objects cost as much as the cross-zone
-/// traffic that they save.
+/// The write rate of one leader at which replication through the bucket costs as much as the
+/// cross-zone traffic that it saves.
 fn break_even_rate() -> f64 {
     1000.0 / FLUSH_INTERVAL_MS * OBJECT_PRICE * MONTH_SECONDS / crossing(FOLLOWERS)
 }

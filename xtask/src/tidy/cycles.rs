@@ -9,7 +9,8 @@ use self::imports::{Import, imports};
 use super::expect_none;
 use crate::repository;
 
-/// For each top-level module, the others that it imports, each with one of the importing files.
+/// Maps each top-level module to the modules that it imports. The innermost value is one file that
+/// has such an import.
 type Graph<'a> = BTreeMap<&'a str, BTreeMap<&'a str, &'a str>>;
 
 #[test]
@@ -72,7 +73,8 @@ fn origin<'a>(import: &Import, modules: &'a [String], imports: &[Import]) -> Opt
     })
 }
 
-/// Returns the modules of a cycle through `start`, rotated so that equal cycles compare equal.
+/// Returns the modules of the shortest cycle through `start`. The list is rotated to a fixed first
+/// module, so that one cycle gives the same list for every `start`.
 fn shortest_cycle<'a>(graph: &Graph<'a>, start: &'a str) -> Option<Vec<&'a str>> {
     let mut visited = BTreeSet::new();
     let mut paths = VecDeque::from([vec![start]]);
@@ -91,7 +93,7 @@ fn shortest_cycle<'a>(graph: &Graph<'a>, start: &'a str) -> Option<Vec<&'a str>>
     None
 }
 
-/// Checks a crate in which `a` imports `b`, and `b` imports `c`. `files` add to it.
+/// Checks a crate in which `a` imports `b`, and `b` imports `c`. `files` are added to that crate.
 fn check(files: &[(&str, &str)]) -> Vec<String> {
     let base = [
         ("lib.rs", "pub mod a; mod b; pub(crate) mod c;"),

@@ -58,7 +58,9 @@ fn every_task_in_the_head_of_a_crate_names_up_to_three_paths_with_its_identifier
     assert_eq!(crates, map.matches("/src/lib.rs)").count());
 }
 
-/// A path that starts with `src/` is relative to `crate_directory`, and any other to the repository.
+/// Checks one list item of a crate's `//!` header: the paths and names in it must exist. A path
+/// that starts with `src/` is relative to `crate_directory`. Any other path is relative to the
+/// repository.
 fn check_task(task: &str, crate_directory: &Path) {
     let (paths, names): (Vec<_>, Vec<_>) = code_spans(task).partition(|span| span.contains('/'));
     assert!((1..=3).contains(&paths.len()), "{task}");

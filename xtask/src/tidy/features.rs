@@ -1,5 +1,5 @@
-//! Commands that are meant to share a build must resolve the same features. Otherwise cargo
-//! silently builds a library twice, and with it every crate that depends on it.
+//! Checks that cargo commands that should share a build resolve the same features. If the features
+//! differ, cargo silently builds a library twice, along with every crate that depends on it.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! The top-level modules of the broker form layers, in the order that ARCHITECTURE.md lists them, and
-//! the client protocols do not know each other.
+//! Checks two rules. The broker's top-level modules form layers, in the order in which
+//! ARCHITECTURE.md lists them. And the crates of the client protocols do not depend on each other.
 
 use std::fs;
 use std::path::Path;
@@ -49,7 +49,8 @@ fn the_broker_imports_only_lower_layers() {
     expect_none("layers of the broker", &findings);
 }
 
-/// The rules in `dependencies.rs` check this too, but they do not cover dev-dependencies.
+/// The rules in `dependencies.rs` also forbid one protocol's crate to depend on another's, but they
+/// do not cover dev-dependencies.
 #[test]
 fn no_protocol_imports_another() {
     let metadata = MetadataCommand::new()

@@ -1,5 +1,5 @@
-//! Checks that each command in the remedy of a health finding has a test on real processes. See
-//! `e2e/src/remedy.rs`.
+//! A health finding has a remedy, which may tell the operator to run a command. This module checks
+//! that each such command is tested against real processes. See `e2e/src/remedy.rs`.
 
 use std::path::Path;
 
@@ -23,7 +23,8 @@ fn commands(source: &str) -> Vec<String> {
     text.split("headwater ").skip(1).map(name).collect()
 }
 
-/// Returns each finding's name with each command of its default remedy.
+/// Returns a pair of a finding's name and a command, for each command in the finding's default
+/// remedy.
 fn declared() -> Vec<(String, String)> {
     let table = std::fs::read_to_string(crate::repository().join(TABLE)).unwrap();
     let (_, rows) = table.split_once("\nfindings! {").unwrap();

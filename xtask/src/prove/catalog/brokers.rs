@@ -112,8 +112,8 @@ fn cluster() -> Vec<Unit> {
     units
 }
 
-/// Returns the units for the long tests of the program `security`. Its other tests are short, and
-/// `cargo test --workspace` runs them.
+/// Returns the units for the long tests in the test program `security`. The program's other tests
+/// are short, and `cargo test --workspace` runs them.
 fn tenants() -> Vec<Unit> {
     let mut suite = Suite::new(
         Features::Shipped,

@@ -4,7 +4,8 @@ use crate::inputs::Part;
 use crate::prove::suite::{Suite, Target};
 use crate::prove::unit::{Check, Features, PROGRAMS, SeedGoal, Unit};
 
-/// The ending of the names of most tests that plant a bug.
+/// Some tests switch on a deliberate ("planted") bug, to show that a check detects it. Most of
+/// their names end with this text.
 const PLANTING_TESTS: &str = "is_found";
 
 pub(super) fn units() -> Vec<Unit> {
@@ -29,7 +30,8 @@ fn simulations() -> Vec<Unit> {
         unit
     };
     vec![
-        // Checking coverage needs 2,000 seeds, because fewer may miss a rare fault.
+        // This unit checks that every kind of fault has occurred. It needs 2,000 seeds, because
+        // fewer may miss a rare fault.
         seeds("cluster-simulation/coverage", 16, 2_000, true),
         seeds("cluster-simulation/1", 8, 1_000, false),
         seeds("cluster-simulation/2", 8, 1_000, false),

@@ -7,8 +7,8 @@ use crate::prove::unit::Unit;
 const INSTALL: &str = "e2e/clients/kafka/install";
 const INSTALL_PROOFS: &str = "e2e/clients/kafka/install-proofs";
 
-/// Filters for the tests that start their own brokers. They ignore `HEADWATER_KAFKA_BROKERS`, so
-/// running them again with that variable would test nothing new.
+/// Filters for the tests that start their own brokers. These tests ignore
+/// `HEADWATER_KAFKA_BROKERS`, so running them again with that variable would test nothing new.
 const WITH_OWN_BROKERS: &str = "consumer_protocol:: delivery:: external:: logs_in_ nearest:: patterns:: \
     reads_a_compacted stopped_coordinator:: tour::";
 

@@ -161,7 +161,8 @@ fn after_comment(text: &str) -> Option<&str> {
     Some(&rest[2..])
 }
 
-/// Skips a string or a character. The quote of a lifetime is not one.
+/// If `text` starts with a string or character literal, returns the text after it. The quote in a
+/// lifetime such as `'a` does not start a literal.
 fn after_literal(text: &str) -> Option<&str> {
     if let Some(raw) = ["r", "br", "cr"]
         .iter()
