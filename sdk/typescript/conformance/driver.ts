@@ -101,7 +101,7 @@ async function produceMixed(client: Client, topic: string, numbers: number[]): P
       (error: unknown) => console.log(`failed mixed-${number} ${reasonOf(error)}`),
     );
   }
-  // The failures are printed, and closing the client would report them again.
+  // The failures are printed above. A flush marks them as reported, so that closing the client does not fail.
   await producer.flush().catch(() => {});
 }
 
@@ -268,5 +268,5 @@ try {
   fail(error);
 }
 await write("");
-// The input may still be open.
+// Standard input may still be open, which would keep the process alive.
 process.exit();

@@ -3,7 +3,7 @@ import { fromEntry } from "./errors.js";
 import { type Acknowledgement, QueueServiceService } from "./gen/headwater/v1/queue_service.js";
 import type { QueueKey } from "./queues.js";
 
-/** Keeps a request with the longest reasons near 1 MiB. */
+/** The most acknowledgements in one request. The request then has about 1 MiB even if every `reason` is long. */
 const BATCH_MAX = 1000;
 
 interface Pending {
@@ -12,7 +12,10 @@ interface Pending {
   reject: (error: unknown) => void;
 }
 
-/** Has one request in flight. The acknowledgements that arrive meanwhile share the next. */
+/**
+ * Sends a worker's acknowledgements, one request at a time. Acknowledgements that arrive during a request are sent
+ * together in the next request.
+ */
 export class Acknowledger {
   readonly #connection: Connection;
   readonly #key: QueueKey;
@@ -25,7 +28,9 @@ export class Acknowledger {
     this.#key = key;
   }
 
-  /** Resolves at the broker's confirmation, with the milliseconds that a renewed lock lasts. */
+  /**
+   * Resolves when the broker confirms `entry`. For a renewal, the result is the lock's new duration in milliseconds.
+   */
   send(entry: Acknowledgement): Promise<number> {
     if (!this.#isSending) setImmediate(() => void this.#sendPending());
     this.#isSending = true;
@@ -44,7 +49,7 @@ export class Acknowledger {
       try {
         const response = await this.#connection.call(QueueServiceService.acknowledge, request, { signal });
         for (const { index, error } of response.failures) batch[index]?.reject(error && fromEntry(error));
-        // A rejected promise stays rejected.
+        // The entries that failed were rejected above. Resolving their promises now has no effect.
         for (const { resolve } of batch) resolve(response.lockDurationMs);
       } catch (error) {
         for (const { reject } of batch) reject(error);

@@ -7,7 +7,7 @@ export const BACKOFF_MAX_MS = 1000;
 export class Backoff {
   #ceilingMs = BACKOFF_MIN_MS;
 
-  /** Returns the delay before the next attempt, which is at least the one that the broker asks for. */
+  /** Returns the delay before the next attempt. If `error` has a `retryAfterMs`, the delay is at least that long. */
   next(error: HeadwaterError): number {
     const delayMs = (this.#ceilingMs * (1 + Math.random())) / 2;
     this.#ceilingMs = Math.min(2 * this.#ceilingMs, BACKOFF_MAX_MS);

@@ -16,31 +16,36 @@ const CHANNEL_OPTIONS: ChannelOptions = {
   "grpc.max_reconnect_backoff_ms": BACKOFF_MAX_MS,
   "grpc.enable_retries": 0,
   "grpc.service_config_disable_resolution": 1,
-  // The shared pool would give a new channel the frozen connection of the one that it replaces.
+  // The client replaces a channel whose connection has frozen. With grpc-js's global pool of connections, the new
+  // channel would get the same frozen connection.
   "grpc.use_local_subchannel_pool": 1,
-  // Node's window of 64 KiB would cost a large response many round trips.
+  // With Node's default flow-control window of 64 KiB, a large response would need many round trips.
   "grpc-node.flow_control_window": 4 << 20,
 };
 
-/** A broker limits the calls of one connection, by default to 1,024, and each topic's producer holds a stream. */
+/**
+ * A broker limits the concurrent calls on one connection, by default to 1,024. The client keeps a stream open for each
+ * topic that it produces to, so it opens another socket after this many streams.
+ */
 const STREAMS_PER_SOCKET_MAX = 100;
 
 /**
- * The connection to one broker. Its sockets do not keep the process alive. A unary call does so with the timer of its
- * deadline, and the user of a stream needs a timer while it waits.
+ * The connection to one broker. Its sockets do not keep the Node process alive. During a unary call, the timer of the
+ * call's deadline keeps the process alive. Code that waits on a stream must run a timer of its own.
  */
 export class Channel {
   readonly address: string;
   readonly certificate: string | undefined;
   readonly #client: Client;
-  /** The open streams of each socket. The first is that of `#client`. */
+  /** The number of open streams of each gRPC client. Each client has one socket. The first key is `#client`. */
   readonly #streamCounts = new Map<Client, number>();
   readonly #connect: () => Client;
   readonly #rack: string;
 
   constructor({ rack, transport }: Config, address: string) {
     const { credentials, certificate } = transport();
-    // A proxy would see the plain-text login that is meant for this machine.
+    // The client may send credentials in plain text to a loopback address. An HTTP proxy would see them, so loopback
+    // addresses bypass the proxy.
     const options = { ...CHANNEL_OPTIONS, "grpc.enable_http_proxy": isLoopback(address) ? 0 : 1 };
     this.#connect = () => new Client(`dns:${address}`, withUnreferencedSockets(credentials), options);
     this.#client = this.#connect();
@@ -97,8 +102,10 @@ export class Channel {
 }
 
 /**
- * grpc-js references a socket while it has an open stream, so a program that does not close its client would never
- * end. There is no option for this, and only the credentials get to see the socket.
+ * Wraps `credentials` so that the channel's sockets do not keep the Node process alive.
+ *
+ * grpc-js calls `ref` on a socket that has an open stream, so a program that does not close its client would never
+ * exit. grpc-js has no option to prevent that, and it passes the socket only to the credentials object.
  */
 function withUnreferencedSockets(credentials: ChannelCredentials): ChannelCredentials {
   const wrapped = Object.create(credentials) as ChannelCredentials;

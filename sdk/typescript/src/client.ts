@@ -20,7 +20,10 @@ export class Client implements AsyncDisposable {
   readonly #open = new Set<GroupConsumer | Worker>();
   #closing: Promise<void> | undefined;
 
-  /** Without options, it reads the `HEADWATER_` variables, or else a mounted User's Secret. */
+  /**
+   * Without options, the client is configured by the `HEADWATER_` environment variables, or else by the Kubernetes
+   * Secret of a User resource, if that Secret is mounted.
+   */
   constructor(options: ClientOptions = {}) {
     this.#connection = new Connection(resolveConfig(options, process.env));
     this.#pipelines = new Pipelines(this.#connection);
@@ -28,7 +31,10 @@ export class Client implements AsyncDisposable {
     this.queues = new Queues(this.#connection);
   }
 
-  /** Returns a cheap handle. Those with the same topic and options share one queue, and keep the order of their calls. */
+  /**
+   * Returns a producer, which is cheap to create. Producers with the same topic and options share one send queue, so
+   * their records keep the order of the `send` calls.
+   */
   producer(topic: string, options: ProducerOptions = {}): Producer {
     if (this.#pipelines.isClosed) throw closed("client");
     return new Producer(this.#pipelines, topic, options);
@@ -39,19 +45,25 @@ export class Client implements AsyncDisposable {
     return this.#track((onClose) => new GroupConsumer(this.#connection, group, [topics].flat(), options, onClose));
   }
 
-  /** Creates a worker of a declared queue, which `run` starts. */
+  /** Creates a worker for a queue that has been declared. Call `run` to start the worker. */
   worker(queue: string, options: WorkerOptions = {}): Worker {
     return this.#track((onClose) => new Worker(this.#connection, queue, options, onClose));
   }
 
-  /** Yields non-empty batches without a group. The start and the end are resolved when the first is requested. */
+  /**
+   * Reads a topic without a consumer group, and yields non-empty batches. The start and end offsets are looked up when
+   * the first batch is requested.
+   */
   read(topic: string, options: ReadOptions = {}): AsyncGenerator<ConsumerRecord[], void> {
     return new Reader(this.#connection, topic, options).batches();
   }
 
   /**
-   * Closes the workers and consumers, waits for all records, and disconnects. Records that are pending after
-   * `timeoutMs` fail. Rejects with the failed records that no `flush` has reported, or else with a consumer's failure.
+   * Closes the workers and consumers, waits until every produced record is stored or has failed, and disconnects.
+   * Records that are still pending after `timeoutMs` fail.
+   *
+   * Rejects if a record has failed and no `flush` has reported it. Otherwise it rejects if closing a consumer has
+   * failed.
    */
   close({ timeoutMs = this.#pipelines.flushTimeoutMs }: FlushOptions = {}): Promise<void> {
     return (this.#closing ??= this.#close(integer("timeoutMs", timeoutMs, 0)));
@@ -69,7 +81,7 @@ export class Client implements AsyncDisposable {
   }
 
   async #close(timeoutMs: number): Promise<void> {
-    // Their handlers and hooks may still produce.
+    // The handlers and hooks of consumers and workers may still send records, so the producers are closed last.
     const readers = [...this.#open].map((it) => it.close());
     const results = readers.length > 0 ? await Promise.allSettled(readers) : [];
     results.unshift(...(await Promise.allSettled([this.#pipelines.close(timeoutMs)])));

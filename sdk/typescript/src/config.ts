@@ -10,26 +10,34 @@ const PORT_DEFAULT = 7650;
 /** These options override the environment, which overrides the contexts file. */
 export interface ClientOptions {
   /**
-   * Addresses as `host:port`, `http://host:port` or `https://host:port`, in an array or separated by commas.
-   * It replaces the whole context, with its CA and login. Default: `localhost:7650`.
+   * Addresses as `host:port`, `http://host:port` or `https://host:port`, in an array or separated by commas. If this
+   * option is set, the client ignores the contexts file, including its CA and login. Default: `localhost:7650`.
    */
   endpoint?: string | readonly string[];
   /** The namespace of topics and groups whose names have no `/`. Default: the cluster's. */
   namespace?: string;
-  /** The client's rack or zone. A client that produces moves to a broker there. Default: `HEADWATER_CLIENT_RACK`. */
+  /**
+   * The client's rack or zone. A producing client switches to a broker in this rack, if there is one. Default:
+   * `HEADWATER_CLIENT_RACK`.
+   */
   rack?: string;
   /** A PEM file with the CAs to trust in place of Node's. It turns TLS on. */
   caFile?: string;
   login?: Login;
-  /** Allows a password or a token in plain text to other machines, because a mesh encrypts the traffic. */
+  /**
+   * Allows sending a password or a token to other machines without TLS. Set it if a service mesh encrypts the traffic.
+   */
   tlsTerminatedElsewhere?: boolean;
-  /** The limit for one attempt, beside the time that the broker waits for records. Default: 10,000. */
+  /** The timeout of one attempt. If a request lets the broker wait for records, that wait is added. Default: 10,000. */
   requestTimeoutMs?: number;
   /** The time after which a failing request is no longer repeated. Default: 120,000. */
   retryTimeoutMs?: number;
   /** Receives warnings about retries, failed records and a group's conditions. Default: `console`. */
   logger?: { warn(message: string): void };
-  /** Carries OpenTelemetry's context from producers to handlers in headers. Needs `@opentelemetry/api`. Default: false. */
+  /**
+   * Passes OpenTelemetry's trace context from producers to handlers, in record headers. Needs `@opentelemetry/api`.
+   * Default: false.
+   */
   tracing?: boolean;
 }
 
@@ -37,7 +45,7 @@ export interface Config extends Required<Pick<ClientOptions, "requestTimeoutMs" 
   addresses: string[];
   namespace: string;
   rack: string;
-  /** The login is sent in plain text. */
+  /** True if a password or token is sent without encryption. The client may then connect only to loopback addresses. */
   isLoopbackOnly: boolean;
   transport: () => Transport;
   authorization: Authorization | undefined;
@@ -86,7 +94,11 @@ export function resolveConfig(options: ClientOptions, env: NodeJS.ProcessEnv): C
   };
 }
 
-/** A login replaces a weaker one. A user and a password complete each other, unless the users differ. */
+/**
+ * Merges two logins, of which `login` takes precedence over `weaker`. If `login` has a password but no user, it takes
+ * the user of `weaker`. If it has a user but no password, it takes the password file of `weaker`, unless `weaker` names
+ * a different user.
+ */
 function mergeLogins(login: Login, weaker: Login): Login {
   if (Object.values(login).every((value) => value === undefined)) return weaker;
   if ((login.password ?? login.passwordFile) !== undefined) return { ...login, user: login.user ?? weaker.user };

@@ -13,11 +13,11 @@ const PROBE_INTERVAL_MS = 10_000;
 
 export interface CallOptions<Response> {
   signal?: AbortSignal;
-  /** The time for which the request lets the broker wait. */
+  /** How long the request lets the broker wait for records. This time is added to the timeout of each attempt. */
   waitMs?: number;
-  /** False makes one attempt, for a caller with its own retries. */
+  /** If false, the call makes only one attempt. This is for callers that have their own retry loop. */
   retries?: boolean;
-  /** Throws to treat a response as a failed attempt. */
+  /** Checks each response. If it throws, the attempt counts as failed. */
   validate?: (response: Response) => void;
   onRetry?: (error: HeadwaterError) => void;
 }
@@ -93,7 +93,7 @@ export class Connection {
     }
   }
 
-  /** Opens a stream to the current broker. After a transient failure, the next one goes to the next address. */
+  /** Opens a stream to the current broker. If it fails with a transient error, later streams go to the next address. */
   stream<Request, Response>(
     method: MethodDefinition<Request, Response>,
     listener: StreamListener<Response>,
@@ -108,7 +108,11 @@ export class Connection {
     });
   }
 
-  /** Moves to a broker in the client's rack, once it has accepted the probe's cursor. Never rejects. */
+  /**
+   * Switches to `address`, a broker in the client's rack, if that broker accepts `probe`. The probe is a request
+   * without records. It carries a token from the current broker (`cursor`), which a broker of another cluster refuses.
+   * The promise never rejects.
+   */
   async prefer(address: string, probe: ProduceRecordsRequest): Promise<void> {
     const { isLoopbackOnly, authorization, requestTimeoutMs } = this.#config;
     if (this.#isClosed || (isLoopbackOnly && !isLoopback(address))) return;
@@ -169,12 +173,15 @@ export class Connection {
     }
   }
 
-  /** Leaves a broker that has failed. Returns the error, which is transient if a retry may succeed. */
+  /**
+   * Handles a failed attempt. After a transient error, it drops the channel, so the next attempt uses the next address.
+   * Returns the error, and makes an authentication error transient if the credentials have changed meanwhile.
+   */
   #onFailure(failure: HeadwaterError, channel: Channel, header: string | undefined): HeadwaterError {
     const { message, code, reason, metadata } = failure;
     const hasNewLogin = code === status.UNAUTHENTICATED && this.#loginChanged(channel, header);
     const error = hasNewLogin ? new HeadwaterError(message, { code, reason, metadata, retryAfterMs: 0 }) : failure;
-    // A quota is no fault of the broker.
+    // `RESOURCE_EXHAUSTED` reports a limit such as a quota. The broker itself is healthy, so the client stays with it.
     if (isTransient(error) && code !== status.RESOURCE_EXHAUSTED) this.#drop(channel);
     return error;
   }
@@ -191,7 +198,7 @@ export class Connection {
     return this.#channel;
   }
 
-  /** Other calls that have started on the channel continue. */
+  /** Makes the next call open a new channel. Calls that have already started on `channel` continue. */
   #drop(channel: Channel): void {
     if (this.#channel !== channel) return;
     this.#channel = undefined;

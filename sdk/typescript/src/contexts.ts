@@ -4,7 +4,7 @@ import { parse } from "yaml";
 import type { Login } from "./credentials.js";
 import { invalidOption, messageOf } from "./errors.js";
 
-/** The file in a User's Secret, at its usual mount path. */
+/** The contexts file inside the Kubernetes Secret of a User resource, at the path where pods usually mount it. */
 const MOUNTED_FILE = "/etc/headwater/user/context.yaml";
 const CONTEXT_KEYS = ["name", "endpoint", "namespace", "ca_file", "login"];
 const LOGIN_KEYS = ["user", "password_file", "token_file", "client_cert", "client_key"];

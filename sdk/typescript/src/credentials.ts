@@ -9,10 +9,10 @@ const SECRET_BYTES_MAX = 15 << 10;
 /** A user with a password, or a token, and optionally a client certificate. Files may be replaced at any time. */
 export interface Login {
   user?: string;
-  /** A function runs for every attempt of a request. */
+  /** If this is a function, the client calls it for every attempt of a request. */
   password?: string | (() => string);
   passwordFile?: string;
-  /** A function runs for every attempt of a request. */
+  /** If this is a function, the client calls it for every attempt of a request. */
   token?: string | (() => string);
   tokenFile?: string;
   /** A PEM file, which turns TLS on. */
@@ -95,7 +95,10 @@ function readPem(path: string | undefined, label: string): Buffer | undefined {
   return pem;
 }
 
-/** Only the first read must succeed, because a file can be unusable while it is being replaced. */
+/**
+ * Calls `read` now, and throws if it fails. Returns a function that calls `read` again. A file can be unusable while it
+ * is being replaced, so that function returns the last good result if `read` fails.
+ */
 function keepLastUsable<T>(read: () => T): () => T {
   let last: T;
   try {

@@ -7,24 +7,29 @@ import { Record as WireRecord } from "./gen/headwater/v1/types.js";
 import { type ConsumerRecord, recordFromWire } from "./records.js";
 
 const DELAY_MAX_MS = 24 * 60 * 60 * 1000;
-/** The broker keeps this many bytes. */
+/** The broker keeps only this many bytes of the `reason` of a release or a rejection. */
 const REASON_LENGTH_MAX = 256;
 
 export interface ReleaseOptions {
   /** The time until the next delivery, at most 24 hours. Default: the queue's backoff. */
   delayMs?: number;
-  /** The message of the dead letter, if the record has reached the delivery limit. */
+  /** If the record has reached the delivery limit, it becomes a dead letter with this text as its message. */
   reason?: string;
 }
 
-/** A locked record. It takes one outcome, which resolves once it is replicated, or rejects with a `LockLostError`. */
+/**
+ * A queue record that is locked for this worker. Give it one outcome: `accept`, `release` or `reject`. The returned
+ * promise resolves once the outcome is replicated, or rejects with a `LockLostError` if the lock has ended.
+ */
 export interface Delivery {
   readonly record: ConsumerRecord;
   /** 1 for the first delivery. */
   readonly deliveryCount: number;
-  /** Aborted with a `LockLostError` when the lock ends before an outcome. */
+  /** Aborted with a `LockLostError` if the lock ends before the delivery has an outcome. */
   readonly signal: AbortSignal;
-  /** Marks the record as done. A handler needs this only to wait for the confirmation. */
+  /**
+   * Marks the record as done. Returning from the handler does the same, so call this only to await the confirmation.
+   */
   accept(): Promise<void>;
   /** Fails this delivery, which counts towards the delivery limit. */
   release(options?: ReleaseOptions): Promise<void>;
@@ -36,12 +41,12 @@ export interface Delivery {
 export interface Holder {
   connection: Connection;
   outcomes: Acknowledger;
-  /** Separate, so that a renewal is not queued behind outcomes. */
+  /** Renewals of locks have their own `Acknowledger`, so that they do not wait behind `outcomes`. */
   renewals: Acknowledger;
   maxProcessingTimeMs: number;
 }
 
-/** Renews its lock until it has an outcome. */
+/** A `Delivery` that keeps renewing its lock until the record is accepted, released or rejected. */
 export class HeldDelivery implements Delivery {
   readonly record: ConsumerRecord;
   readonly deliveryCount: number;
@@ -81,7 +86,7 @@ export class HeldDelivery implements Delivery {
     return this.#acknowledge(DeliveryOutcome.REJECT, reason);
   }
 
-  /** Sends the outcome if it is the first, and returns the confirmation of the first. */
+  /** Sends `outcome`, unless the delivery has one already. Returns the broker's confirmation of the first outcome. */
   end(outcome: DeliveryOutcome, reason = "", delayMs?: number): Promise<void> {
     if (this.#confirmation) return this.#confirmation;
     const entry = { receipt: this.#receipt, outcome, reason: messageOf(reason).slice(0, REASON_LENGTH_MAX), delayMs };
@@ -92,7 +97,10 @@ export class HeldDelivery implements Delivery {
     return this.#confirmation;
   }
 
-  /** Misuse throws at once, so that it also fails a handler that ignores the promise. */
+  /**
+   * A second outcome for one delivery is a bug in the handler. This method then throws synchronously, because a handler
+   * might ignore a rejected promise.
+   */
   #acknowledge(outcome: DeliveryOutcome, reason?: string, delayMs?: number): Promise<void> {
     if (!this.#confirmation) return this.end(outcome, reason, delayMs);
     throw new HeadwaterError("the delivery already has an outcome", { code: status.CANCELLED, reason: "CLOSED" });

@@ -2,7 +2,7 @@ import { BinaryReader, WireType } from "@bufbuild/protobuf/wire";
 import { type ServiceError, status } from "@grpc/grpc-js";
 import type { Error as EntryError } from "./gen/headwater/v1/types.js";
 
-/** Without a reason from the broker, these codes stand for a broken connection or stream. */
+/** If an error has one of these codes and no `reason` from the broker, the connection or the stream has broken. */
 const TRANSPORT_CODES = [status.CANCELLED, status.INTERNAL, status.UNKNOWN];
 export const INT32_MAX = 2 ** 31 - 1;
 
@@ -39,8 +39,9 @@ export class HeadwaterError extends Error {
 }
 
 /**
- * A delivery had ended before its outcome arrived, so the record may be delivered again. Its lock has expired, the
- * queue's coordinator has changed, or an earlier attempt of the call has taken effect.
+ * The lock of a delivery had ended before the broker received its outcome, so the record may be delivered again. There
+ * are three causes: the lock has expired, the queue's coordinator has changed, or an earlier attempt of the same call
+ * has already taken effect.
  */
 export class LockLostError extends HeadwaterError {
   constructor(message: string, metadata?: Record<string, string>) {
@@ -50,7 +51,7 @@ export class LockLostError extends HeadwaterError {
 
 export function isOutcomeUnknown({ code, reason, message }: HeadwaterError): boolean {
   if (reason !== undefined) return code === status.UNKNOWN || code === status.DEADLINE_EXCEEDED;
-  // Only the text of grpc-js shows that a request was never sent.
+  // grpc-js has no error code for a request that was never sent. Only these messages show that case.
   return !/No connection established|Name resolution failed/.test(message);
 }
 
@@ -72,7 +73,7 @@ export function isTransient(error: unknown): error is HeadwaterError & { retryAf
   return error instanceof HeadwaterError && error.retryAfterMs !== undefined;
 }
 
-/** An error of the connection, which a retry may not meet. */
+/** Returns a transient error for a failed connection. The request may be retried. */
 export function unavailable(message: string, code = status.UNAVAILABLE): HeadwaterError {
   return new HeadwaterError(message, { code, retryAfterMs: 0 });
 }
@@ -85,7 +86,10 @@ export function closed(subject: string): HeadwaterError {
   return new HeadwaterError(`the ${subject} is closed`, { code: status.CANCELLED, reason: "CLOSED" });
 }
 
-/** Returns the value if it is absent, or fits both a timer and a 32-bit field. */
+/**
+ * Validates an integer option, and returns it. Undefined is valid. The default `max` is the largest value that fits
+ * both a Node timer and a 32-bit protobuf field.
+ */
 export function integer<T extends number | undefined>(option: string, value: T, min: number, max = INT32_MAX): T {
   if (value === undefined || (Number.isInteger(value) && min <= value && value <= max)) return value;
   throw invalidOption(`${option} is ${value}; it must be an integer from ${min} to ${max}`);
@@ -105,7 +109,7 @@ export function fromStatus({ code, details: message, metadata }: ServiceError, a
   return new HeadwaterError(details.reason ? message : `${status[code]} from ${address}: ${message}`, details);
 }
 
-/** Reads `ErrorInfo` and `RetryInfo` from a `google.rpc.Status`. A malformed one has no details. */
+/** Reads `ErrorInfo` and `RetryInfo` from a `google.rpc.Status`. Returns no details if the status is malformed. */
 function decodeDetails(encoded: Uint8Array): Partial<Details> {
   const details: Partial<Details> = {};
   try {

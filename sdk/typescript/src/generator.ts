@@ -1,6 +1,8 @@
 /**
- * Calls `interrupt` at once when the generator is told to end. A generator queues `return` and `throw` behind a request
- * that waits for records, so a destroyed stream would otherwise never close.
+ * Makes the generator's `return` and `throw` call `interrupt` first.
+ *
+ * An async generator runs `return` and `throw` only after a pending `next` has finished, and `next` may wait for
+ * records forever. Without the interrupt, a Node stream that reads the generator would never close after `destroy`.
  */
 export function interruptible<T>(generator: AsyncGenerator<T, void>, interrupt: () => void): AsyncGenerator<T, void> {
   for (const method of ["return", "throw"] as const) {

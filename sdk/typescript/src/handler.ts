@@ -3,7 +3,10 @@ import { type HeadwaterError, invalidOption } from "./errors.js";
 import type { ConsumerRecord } from "./records.js";
 import type { Tracing } from "./tracing.js";
 
-/** Rejects a handler whose body would never run, because its records would count as processed. */
+/**
+ * Throws unless the handler is a plain or async function. Calling a generator function does not run its body, so
+ * records would count as processed although nothing has handled them.
+ */
 export function checkHandler(handler: unknown): void {
   if (typeof handler !== "function") throw invalidOption(`the handler has the type ${typeof handler}; pass a function`);
   if (types.isGeneratorFunction(handler)) throw generatorError();

@@ -13,7 +13,7 @@ export interface RedriveOptions {
 
 export interface RedriveResult {
   redriven: number;
-  /** The dead letters whose record no longer exists. */
+  /** The number of dead letters that were skipped because their original record no longer exists. */
   skipped: number;
 }
 
@@ -52,7 +52,9 @@ export class Queues {
     return (await this.#connection.call(QueueServiceService.getQueue, queueKey(this.#connection, name))).queue as Queue;
   }
 
-  /** Lists the queues of a namespace, by default the client's, without their partitions. `""` selects all. */
+  /**
+   * Lists the queues of a namespace, by default the client's, without their partitions. `""` selects all namespaces.
+   */
   async list(namespace = this.#connection.namespace): Promise<Queue[]> {
     const queues: Queue[] = [];
     let pageToken = "";
@@ -65,8 +67,8 @@ export class Queues {
   }
 
   /**
-   * Appends the dead letters since the last redrive to their topics again, where other groups see them too.
-   * A retried request may append records twice or beyond `maxRecords`.
+   * Appends the records that became dead letters since the last redrive to their original topics again. Other groups of
+   * those topics see the records again too. A retried request may append records twice, or exceed `maxRecords`.
    */
   async redrive(name: string, { maxRecords, dryRun = false }: RedriveOptions = {}): Promise<RedriveResult> {
     integer("maxRecords", maxRecords, 1);

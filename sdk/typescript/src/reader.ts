@@ -20,7 +20,7 @@ export interface ReadOptions {
   maxBytes?: number;
   /** Default: `Isolation.COMMITTED`. */
   isolation?: Isolation;
-  /** Ends the iteration, also while it waits. */
+  /** Aborting it ends the iteration, even while the reader waits for records. */
   signal?: AbortSignal;
 }
 
@@ -31,7 +31,9 @@ export class Reader {
   readonly #givenName: string;
   readonly #options: ReadOptions;
   readonly #stop = new AbortController();
-  /** The partitions that are not read to their end, starting with the one that has waited longest for records. */
+  /**
+   * The partitions that have not been read to their end. The partition that has waited longest for records is first.
+   */
   readonly #partitions = new Map<number, { position: Position; end?: bigint }>();
 
   constructor(connection: Connection, topic: string, options: ReadOptions) {
@@ -114,7 +116,8 @@ export class Reader {
       waitMs: WAIT_MS,
       validate({ partitions }) {
         const errors = partitions.flatMap(({ error }) => error ?? []);
-        // An unavailable partition delays the request only if the others have no records.
+        // A retriable error of one partition fails the attempt, and so causes a backoff, only if no partition has
+        // records.
         const hasRecords = partitions.some(({ records }) => records.length > 0);
         const failure = errors.find(({ retriable }) => !retriable) ?? (hasRecords ? undefined : errors[0]);
         if (failure) throw fromEntry(failure);

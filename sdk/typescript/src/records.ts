@@ -19,7 +19,10 @@ export interface Header<Value = Buffer | null> {
 export interface TopicPartition {
   /** As `namespace/name`. */
   topic: string;
-  /** The name as the application gave it. For a queue, the name without the client's own namespace. */
+  /**
+   * The name as the application gave it. For a queue's record, it is `topic`, without the namespace if that is the
+   * client's namespace.
+   */
   topicName: string;
   partition: number;
 }
@@ -35,7 +38,7 @@ export interface ConsumerRecord extends TopicPartition {
   json(): unknown;
 }
 
-/** Its fields are own properties, so that a record can be spread and cloned. */
+/** A consumed record. Its fields are own properties, not getters, so that a record can be spread and cloned. */
 export class ReceivedRecord implements ConsumerRecord {
   declare topic: string;
   declare topicName: string;

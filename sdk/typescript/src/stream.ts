@@ -13,7 +13,7 @@ interface Route {
   onFailure(error: HeadwaterError): HeadwaterError;
 }
 
-/** A bidirectional call. Its users limit what they write by the protocol's credit. */
+/** A bidirectional gRPC call. `write` has no backpressure: the callers limit their writes by the broker's credit. */
 export class Stream<Request, Response> {
   readonly #call: ClientDuplexStream<Request, Response>;
   readonly #listener: StreamListener<Response>;
@@ -27,7 +27,8 @@ export class Stream<Request, Response> {
     call.on("data", (message: Response) => {
       if (!this.#hasEnded) listener.onMessage(message);
     });
-    // grpc-js emits an error before the messages that it has buffered, and `end` after them.
+    // grpc-js emits `error` before the messages that it has buffered, and `end` after them. So the error is kept until
+    // `end`, and the listener gets all messages first.
     let failure: HeadwaterError | undefined;
     call.on("error", (error: ServiceError) => (failure = fromStatus(error, route.address)));
     call.on("end", () => this.#end(failure));
@@ -42,7 +43,7 @@ export class Stream<Request, Response> {
     if (!this.#hasEnded) this.#call.write(message);
   }
 
-  /** Ends the stream, and makes the client leave its broker. */
+  /** Ends the stream with a transient error, which makes the client switch to the next broker address. */
   abandon(problem: string, code = status.UNAVAILABLE): void {
     this.#end(unavailable(`${status[code]} from ${this.#route.address}: ${problem}`, code));
   }

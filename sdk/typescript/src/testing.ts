@@ -16,7 +16,10 @@ const START_TIMEOUT_MS = 60_000;
 const START_ATTEMPTS = 3;
 const PROBE_INTERVAL_MS = 25;
 const LOG_TAIL_LENGTH = 4000;
-/** Its input ends when this process does, even by SIGKILL. It then ends the last broker whose id it has read. */
+/**
+ * A shell script that cleans up after the test process. It reads broker process ids from its input, which closes when
+ * the test process ends, even by SIGKILL. The script then kills the last broker, and deletes the directory `$0`.
+ */
 const GUARD_SCRIPT = 'while read -r line; do pid=$line; done; [ -z "$pid" ] || kill -9 "$pid"; rm -rf "$0"';
 
 export interface TestBrokerOptions {
@@ -26,7 +29,7 @@ export interface TestBrokerOptions {
   settings?: Readonly<Record<string, string>>;
 }
 
-/** A broker on free ports of 127.0.0.1, with a temporary directory. It ends with this process at the latest. */
+/** A broker on free ports of 127.0.0.1, with a temporary directory. If this process ends, the broker is killed. */
 export class TestBroker implements AsyncDisposable {
   /** The address for `new Client({ endpoint })`. */
   readonly endpoint: string;
@@ -52,7 +55,7 @@ export class TestBroker implements AsyncDisposable {
       "listen.web": "none",
       ...options.settings,
     };
-    // In its own process group, it outlives a Ctrl-C.
+    // `detached` gives the cleanup script its own process group, so that Ctrl-C does not kill it.
     const stdio = ["pipe", "ignore", "ignore"] as const;
     this.#guard = spawn("/bin/sh", ["-c", GUARD_SCRIPT, this.#directory], { stdio: [...stdio], detached: true });
     this.#guard.unref();
@@ -80,14 +83,14 @@ export class TestBroker implements AsyncDisposable {
     return this.#process?.pid;
   }
 
-  /** Creates a client, which `close` closes. */
+  /** Creates a client of this broker. Closing the broker closes the client too. */
   client(options: ClientOptions = {}): Client {
     const client = new Client({ endpoint: this.endpoint, ...options });
     this.#clients.push(client);
     return client;
   }
 
-  /** Ends the broker as a crash does, or gracefully with `SIGTERM`. Its data and its addresses stay. */
+  /** Kills the broker, or stops it gracefully with `SIGTERM`. A `restart` uses the same data and addresses. */
   async stop(signal: "SIGKILL" | "SIGTERM" = "SIGKILL"): Promise<void> {
     const child = this.#process;
     if (!child) return;
@@ -101,11 +104,11 @@ export class TestBroker implements AsyncDisposable {
     if (this.#isClosed) throw invalidOption("the test broker is closed; start another");
     await this.stop();
     const settings = Object.entries(this.#settings).flatMap(([key, value]) => ["--set", `${key}=${value}`]);
-    // The broker would take the clients' variables for its own settings.
+    // The `HEADWATER_` variables are meant for the clients, but the broker would read them as its own settings.
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("HEADWATER_")));
     const logFile = join(this.#directory, "log");
     const log = openSync(logFile, "w");
-    // Under this name, the program is a broker.
+    // The program `headwater` runs as a broker if it is started under this name.
     const argv0 = "headwater-broker";
     const child = spawn(this.#program, ["--form", ...settings], { argv0, env, stdio: ["ignore", log, log] });
     closeSync(log);
@@ -138,7 +141,9 @@ export class TestBroker implements AsyncDisposable {
     this.#guard.stdin?.write(`${child?.pid ?? ""}\n`);
   }
 
-  /** A producer id shows that the broker can change its metadata. */
+  /**
+   * Polls `InitProducer` until the broker answers it. Issuing a producer id shows that the broker can write metadata.
+   */
   async #waitUntilServing(): Promise<boolean> {
     const connection = new Connection(resolveConfig({ endpoint: this.endpoint }, {}));
     const giveUpAt = performance.now() + START_TIMEOUT_MS;

@@ -36,7 +36,10 @@ export class Topics {
     this.#connection = connection;
   }
 
-  /** Rejects with `TOPIC_EXISTS`, unless an attempt without a response may have created the matching topic. */
+  /**
+   * Creates a topic, or rejects with `TOPIC_EXISTS`. If an attempt got no response, that attempt may have created the
+   * topic. An existing topic with the requested settings then counts as success.
+   */
   async create(name: string, options: TopicOptions = {}): Promise<Topic> {
     const topic = WireTopic.create({
       name: this.#connection.qualify(name),
@@ -46,7 +49,8 @@ export class Topics {
     });
     const request = { topic, validateOnly: false, extendedConfig: ExtendedTopicConfig.create(options.config) };
     if (request.extendedConfig.replicationTransport !== undefined) {
-      // An older broker ignores the fields that it does not know.
+      // An older broker would silently ignore `replicationTransport`. So first validate the request, and check that the
+      // response has `extendedConfig`.
       const validated = await this.#connection.call(TopicServiceService.createTopic, {
         ...request,
         validateOnly: true,
@@ -120,7 +124,7 @@ export class Topics {
   }
 }
 
-/** Merges the settings that the API keeps beside a topic into it. */
+/** The API returns some settings in `extendedConfig`, beside the topic. This merges them into the topic's settings. */
 function decode(response: GetTopicResponse): Topic {
   const topic = response.topic as Topic;
   if (!response.extendedConfig) return topic;

@@ -16,7 +16,10 @@ export class Tracing {
     }
   }
 
-  /** Returns the headers with the active context, which replaces that of a forwarded record. */
+  /**
+   * Returns the headers with the active trace context added. If a forwarded record already has trace headers, they are
+   * replaced.
+   */
   inject(headers: readonly Header<Data>[]): readonly Header<Data>[] {
     const carrier: Record<string, string> = {};
     this.#api.propagation.inject(this.#api.context.active(), carrier);
@@ -24,7 +27,7 @@ export class Tracing {
     return [...kept, ...Object.entries(carrier).map(([name, value]) => ({ name, value }))];
   }
 
-  /** Runs an action in the context of the record's producer. */
+  /** Runs `action` in the trace context that the record's producer has put into the headers. */
   run<T>({ headers }: ConsumerRecord, action: () => T): T {
     const { context, propagation } = this.#api;
     const extracted = propagation.extract(context.active(), headers, {

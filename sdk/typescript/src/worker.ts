@@ -11,25 +11,34 @@ import { type QueueKey, queueKey } from "./queues.js";
 import type { ConsumerRecord } from "./records.js";
 
 const CONCURRENCY_MAX = 10_000;
-/** A cancelled pull could leave records locked. So a stopping worker waits for its last pull, which must be short. */
+/**
+ * How long a pull waits for records. Cancelling a pull could leave records locked, so a stopping worker waits for its
+ * last pull. A short wait lets it stop quickly.
+ */
 const PULL_WAIT_MS = 1000;
 const LAST_PULL_TIMEOUT_MS = 3000;
 
-/** Unless it has chosen an outcome, returning accepts the record, and throwing releases it. A promise is awaited. */
+/**
+ * Processes one delivery. If the handler has not called `accept`, `release` or `reject`, then returning accepts the
+ * record, and throwing releases it. A returned promise is awaited.
+ */
 export type Handler = (delivery: Delivery) => unknown;
 
 export interface WorkerOptions {
-  /** The most running handlers, and so the most locked records. Default: 1. */
+  /** The most handlers that run at once. The worker locks no more records than that. Default: 1. */
   concurrency?: number;
-  /** The time for which a delivery's lock is renewed. Default: 3,600,000. */
+  /** The worker stops renewing a delivery's lock after this time. Default: 3,600,000. */
   maxProcessingTimeMs?: number;
-  /** Receives a handler's exception or an outcome's failure, such as a `LockLostError`. Default: logs it. */
+  /**
+   * Called if a handler throws, or if accepting, releasing or rejecting a record fails, for example with a
+   * `LockLostError`. Default: logs the error.
+   */
   onError?: (record: ConsumerRecord, error: unknown) => void;
   /** Stops the worker like `close`. */
   signal?: AbortSignal;
 }
 
-/** Runs a handler for a queue's records, and locks only as many as it can start. */
+/** Runs a handler for a queue's records. It locks only as many records as it can start handlers for. */
 export class Worker implements AsyncDisposable {
   readonly #key: QueueKey;
   readonly #holder: Holder;
@@ -37,7 +46,7 @@ export class Worker implements AsyncDisposable {
   readonly #onError: NonNullable<WorkerOptions["onError"]>;
   readonly #onClose: () => void;
   readonly #abandon = new AbortController();
-  /** The `topicName` of each `topic`. */
+  /** Caches `ConsumerRecord.topicName` for each full topic name. */
   readonly #topicNames = new Map<string, string>();
   #isStopped = false;
   #running: Promise<void> | undefined;
@@ -69,13 +78,13 @@ export class Worker implements AsyncDisposable {
   }
 
   /**
-   * Waits for the running handlers and their outcomes, and returns all other deliveries to the queue.
-   * A handler must not await it.
+   * Waits for the running handlers and their outcomes, and returns all other deliveries to the queue. A handler must
+   * not await `close`, because it would wait for itself.
    */
   async close(): Promise<void> {
     this.#isStopped = true;
     const timer = setTimeout(() => this.#abandon.abort(), LAST_PULL_TIMEOUT_MS);
-    // `run` reports the failure.
+    // If the worker has failed, `run` rejects with the error, so `close` ignores it.
     await this.#running?.catch(() => {});
     clearTimeout(timer);
     this.#onClose();
@@ -97,10 +106,11 @@ export class Worker implements AsyncDisposable {
         });
       held.set(delivery, processing);
     };
-    // A crash costs a delivery without a lock nothing, and its handler may never end.
+    // The broker sets `runAlone` if a record may crash the worker. Such a record runs alone, so that a crash fails no
+    // other record. It is enough to wait until the other locks have ended. A handler without a lock may never end.
     const waitForLocked = async () => {
       await Promise.all([...held.keys()].map(({ unlocked }) => unlocked));
-      // The handlers that have ended free their capacity.
+      // One turn of the event loop lets the finished handlers remove their deliveries from `held`.
       await nextTurn();
     };
     try {
@@ -112,7 +122,8 @@ export class Worker implements AsyncDisposable {
           start(delivery);
         }
         if (response.runAlone) await waitForLocked();
-        // The other outcomes of the same request free their handlers before the next pull.
+        // One response can confirm several outcomes. `nextTurn` lets all of them leave `held`, so that the next pull
+        // asks for as many records as possible.
         while (held.size >= this.#concurrency) {
           await new Promise<void>((resolve) => (onCapacity = resolve));
           await nextTurn();
@@ -186,7 +197,7 @@ export class Worker implements AsyncDisposable {
   }
 }
 
-/** A handler may throw any value, even one that `String` rejects. */
+/** Returns a text for a thrown value. A handler may throw anything, even a value for which `String` would throw. */
 function describe(error: unknown): string {
   return error instanceof Error || typeof error === "string" ? messageOf(error) : inspect(error);
 }

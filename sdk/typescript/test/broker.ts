@@ -57,7 +57,7 @@ export class Broker {
     return client;
   }
 
-  /** Returns a function that waits for the method's next call. `type` completes partial responses. */
+  /** Returns a function that waits for the method's next call. `type` fills in the fields that a response omits. */
   serve<Request, Response>(
     method: grpc.MethodDefinition<Request, Response>,
     type: { create(partial: never): Response },

@@ -28,7 +28,7 @@ async function start(t: TestContext, options: GroupOptions = {}, group = "billin
   const consumer = client.group(group, ["orders", "a/b"], { autoCommit: false, ...options });
   let epoch = 0n;
 
-  /** Accepts a stream, and assigns partitions from 0 on. */
+  /** Accepts the next stream, and assigns one partition for each entry, numbered from 0. */
   const assign = async (...entries: { nextOffset: bigint; leaderAddress?: string }[]) => {
     const stream = await nextStream();
     const { open } = await stream.next();

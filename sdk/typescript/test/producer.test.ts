@@ -10,9 +10,9 @@ import * as wire from "../src/gen/headwater/v1/producer_service.js";
 import { type ClientOptions, Compression, type ProducerOptions } from "../src/index.js";
 import { Broker } from "./broker.js";
 
-/** A `number` would round it. */
+/** A `number` cannot hold this offset exactly, so the tests notice if the SDK converts it. */
 const FIRST_OFFSET = 2n ** 53n + 1n;
-/** The keys of partitions 0 and 1 of two. */
+/** In a topic with two partitions, "a" goes to partition 0, and "d" to partition 1. */
 const KEYS = ["a", "d"];
 const OFFLINE = { code: status.UNAVAILABLE, reason: "PARTITION_OFFLINE", retriable: true };
 const UNKNOWN = { code: status.UNKNOWN, reason: "OUTCOME_UNKNOWN", retriable: true };
@@ -136,7 +136,7 @@ test("a partition that does not answer holds neither the credit nor the records 
   await assert.rejects(producer.flush({ timeoutMs: 0 }), { reason: "FLUSH_TIMEOUT", pendingCount: 20 });
 });
 
-/** Stores the batches of partition 1, and those of partition 0 only after `recover`. */
+/** Starts a producer whose broker stores partition 1's batches at once, but partition 0's only after `recover`. */
 async function startStalled(t: TestContext, fault: string, queueBytes: number, clientOptions: ClientOptions = {}) {
   const { producer, accept } = await start(t, { queueBytes }, clientOptions, [1, 1]);
   const first = producer.send("first", { key: KEYS[1] });
@@ -179,7 +179,7 @@ for (const fault of ["hangs", "is offline"]) {
       await sendToHealthy();
       await sendToHealthy(null);
     }
-    // A record takes 1,446 bytes, and the share is four fifths of the queue.
+    // A stalled partition takes records until it exceeds four fifths of the queue. A record counts 1,446 bytes.
     assert.equal(queuedCount, 56);
     recover();
     await producer.flush();
@@ -189,7 +189,7 @@ for (const fault of ["hangs", "is offline"]) {
   test(`send rejects only the records of a partition that ${fault}, once that has used its share`, async (t) => {
     const { producer, sendToHealthy } = await startStalled(t, fault, 100_000, { requestTimeoutMs: 2000 });
     const errors: unknown[] = [];
-    // At this pace, the partition counts as stalled before it has its share.
+    // `send` limits only a stalled partition. Send slowly, so that it counts as stalled before its share is used up.
     while (errors.length < 20) {
       producer.send("stuck".padEnd(900), { key: KEYS[0] }).catch((error: unknown) => errors.push(error));
       await Promise.all([sendToHealthy(), sleep(errors.length > 0 ? 0 : 20)]);
@@ -206,7 +206,7 @@ test("calls of enqueue that wait for an offline partition are bounded, and fail 
     queued.then(({ stored }) => stored).catch((error: unknown) => errors.push(error));
     await sendToHealthy();
   }
-  // The share has 16 records, and 64 may wait.
+  // Of the 100 records, 16 fit the partition's share of the queue, and 64 (32 MiB) may wait. The other 20 fail.
   assert.equal(errors.length, 20);
   assert.match(String(errors[0]), /too many calls of enqueue/);
 });

@@ -4,10 +4,13 @@ import { codecId, compressorOf } from "./codecs.js";
 import { crc32c } from "./crc32c.js";
 import { Field, HEADER_BYTES, MAGIC } from "./format.js";
 
-/** The most bytes of a record beside its key, value and headers. */
+/** The most bytes that an encoded record takes in addition to its key, value and headers. */
 const RECORD_OVERHEAD_BYTES = 32;
 const HEADER_OVERHEAD_BYTES = 10;
-/** The zigzag encoding of a number below this fits 31 bits. */
+/**
+ * JavaScript's bit operators work on 32 bits. A number below this limit fits 31 bits after zigzag encoding, so it needs
+ * no `bigint`.
+ */
 const SMALL_LIMIT = 2 ** 30;
 
 export interface RecordContent {
@@ -17,7 +20,7 @@ export interface RecordContent {
   timestamp: number;
 }
 
-/** Returns an upper bound for a record's share of a batch. */
+/** Returns an upper bound for the bytes that the record takes in an uncompressed batch. */
 export function recordBytesMax({ key, value, headers }: RecordContent): number {
   let bytes = RECORD_OVERHEAD_BYTES + byteLength(key) + byteLength(value);
   for (const header of headers) bytes += HEADER_OVERHEAD_BYTES + byteLength(header.name) + byteLength(header.value);
@@ -67,7 +70,7 @@ export class BatchBuilder {
     }
   }
 
-  /** Returns the batch without a producer and a checksum, which `stamp` adds. */
+  /** Returns the encoded batch. Its producer fields and its checksum are not set yet; `stamp` writes them. */
   build(compression: Compression): Buffer {
     const plain = this.#buffer.subarray(0, this.#end);
     const compress = compressorOf(compression);
@@ -127,7 +130,10 @@ function byteLength(data: Data): number {
   return typeof data === "string" ? Buffer.byteLength(data) : data.length;
 }
 
-/** The length of null is -1, which takes one byte like 0. */
+/**
+ * Returns the size of a field with its length prefix. A null field has the prefix -1, which takes one byte as the
+ * prefix 0 does, so the caller may pass 0 for null.
+ */
 function fieldBytes(length: number): number {
   return varintBytes(length) + length;
 }

@@ -4,10 +4,16 @@ import lz4 from "lz4js";
 import snappy from "snappyjs";
 import { Compression } from "../gen/headwater/v1/types.js";
 
-/** Bounds the memory of one partition. The broker decodes a larger batch, and sends it in parts. */
+/**
+ * The largest batch that the client decompresses, which bounds its memory per partition. For a larger batch, the
+ * consumer asks the broker to decode the records, and the broker sends them in parts.
+ */
 export const DECOMPRESSED_BYTES_MAX = 8 << 20;
 
-/** The magic bytes of Kafka's Java client, then its version and the oldest compatible one. */
+/**
+ * The header that Kafka's Java client writes before Snappy blocks: eight magic bytes, the version of the format, and
+ * the oldest compatible version.
+ */
 const SNAPPY_HEADER = Buffer.from("82534e41505059000000000100000001", "hex");
 const SNAPPY_MAGIC = SNAPPY_HEADER.subarray(0, 8);
 const LZ4_FLAGS_POSITION = 4;
@@ -15,7 +21,7 @@ const LZ4_HAS_BLOCK_CHECKSUMS = 0x10;
 
 type Transform = (bytes: Buffer) => Buffer;
 
-/** Node has these since 22.15. */
+/** Node has zstd functions since version 22.15. In older versions, they are undefined. */
 const { zstdCompressSync, zstdDecompressSync } = zlib as {
   zstdCompressSync?: Transform;
   zstdDecompressSync?: (bytes: Buffer, options: { maxOutputLength: number }) => Buffer;
@@ -34,7 +40,7 @@ const DECOMPRESSORS: Partial<Record<number, Transform>> = {
   [Compression.ZSTD]: decompressZstd,
 };
 
-/** Returns nothing for a codec that only the broker can apply. */
+/** Returns undefined if this client cannot compress with the codec. The broker must then compress the records. */
 export function compressorOf(compression: Compression): Transform | undefined {
   return COMPRESSORS[compression];
 }
@@ -72,11 +78,15 @@ function decompressSnappy(bytes: Buffer): Buffer {
   return output.join();
 }
 
-/** lz4js needs the output's size in advance, so it writes here first. */
+/**
+ * lz4js needs an output buffer in advance, but the output's size is unknown. So it writes into this buffer of the
+ * maximum size, and `decompressLz4` copies the result out.
+ */
 let lz4Scratch: Buffer | undefined;
 
 function decompressLz4(bytes: Buffer): Buffer {
-  // lz4js looks for a block's checksum before the block, but it follows it.
+  // In an LZ4 frame, a block's checksum follows the block. lz4js wrongly expects the checksum before the block, so it
+  // cannot decode such a frame.
   if (bytes.readUInt8(LZ4_FLAGS_POSITION) & LZ4_HAS_BLOCK_CHECKSUMS) throw new Error("the frame has block checksums");
   lz4Scratch ??= Buffer.alloc(DECOMPRESSED_BYTES_MAX);
   const length = lz4.decompressFrame(bytes, lz4Scratch);

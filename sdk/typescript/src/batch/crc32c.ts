@@ -26,7 +26,10 @@ export function portableCrc32c(bytes: Uint8Array): number {
   return ~crc >>> 0;
 }
 
-/** The optional dependency may be absent, or have no build for this platform. */
+/**
+ * Loads the native CRC-32C of an optional dependency. Returns undefined if the package is not installed, or has no
+ * build for this platform.
+ */
 function loadNative(): typeof portableCrc32c | undefined {
   try {
     return (createRequire(import.meta.url)("@node-rs/crc32") as { crc32c: typeof portableCrc32c }).crc32c;

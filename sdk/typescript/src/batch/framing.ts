@@ -1,4 +1,5 @@
-// The generated code copies a batch up to twice for each message. These definitions of the two streams avoid that.
+// The generated protobuf code copies a record batch up to twice for each message. This file defines the methods
+// `ProduceStream` and `Consume` with serializers that avoid the extra copies.
 import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire";
 import type { MethodDefinition } from "@grpc/grpc-js";
 import {
@@ -14,10 +15,10 @@ import {
   type ProduceStreamResponse,
 } from "../gen/headwater/v1/producer_service.js";
 
-/** The numbers of `ProduceStreamRequest.batch` and `ConsumeResponse.data`. */
+/** The protobuf field numbers of `ProduceStreamRequest.batch` and `ConsumeResponse.data`. */
 const REQUEST_BATCH_FIELD = 2;
 const RESPONSE_DATA_FIELD = 1;
-/** The number of the encoded batches within both. */
+/** The protobuf field number of `ProduceStreamBatch.batch` and of `PartitionData.batches`. */
 const BATCHES_FIELD = 15;
 
 export const PRODUCE_STREAM: MethodDefinition<ProduceStreamRequest, ProduceStreamResponse> = {
@@ -44,7 +45,10 @@ export const CONSUME: MethodDefinition<ConsumeRequest, ConsumeResponse> = {
   },
 };
 
-/** Returns a view of a length-delimited field, and a copy of the message without it. */
+/**
+ * Splits a protobuf message. `value` is the length-delimited field with the given number, and shares the message's
+ * memory. `others` is a copy of all other fields.
+ */
 function cutField(message: Buffer, number: number): { value: Buffer; others: Buffer } | undefined {
   const reader = new BinaryReader(message);
   while (reader.pos < reader.len) {

@@ -3,7 +3,7 @@ import { decompress } from "./codecs.js";
 import { crc32c } from "./crc32c.js";
 import { Attribute, Field, HEADER_BYTES, MAGIC } from "./format.js";
 
-/** The constructor that `subarray` ends in, without its conversions of the arguments. */
+/** The constructor that `Buffer.subarray` uses internally. A direct call skips the conversion of the arguments. */
 const BufferView = Reflect.get(Buffer, Symbol.species) as new (
   memory: ArrayBufferLike,
   offset: number,
@@ -38,7 +38,10 @@ export class BatchReader {
   #nextBatchStart = 0;
   /** The records of the current batch, after decompression. */
   #records: Buffer;
-  /** The memory of `#records`. Its getters, which `subarray` calls too, cost more than decoding a field. */
+  /**
+   * Caches `#records.buffer`. The getters `buffer` and `byteOffset` take longer than decoding a field does, and
+   * `subarray` would call them for every field.
+   */
   #memory: ArrayBufferLike;
   #memoryOffset = 0;
   #position = 0;
@@ -107,7 +110,8 @@ export class BatchReader {
 
   #readVarint(): number {
     const first = this.#readByte();
-    // Without the sign bit, so that the sum is exact for every safe integer.
+    // The lowest bit of a zigzag number is its sign. Dropping that bit first keeps the sum below 2^53, and so exact,
+    // for every safe integer.
     let magnitude = (first & 0x7f) >> 1;
     for (let byte = first, factor = 64; byte > 0x7f; factor *= 128) {
       byte = this.#readByte();

@@ -9,13 +9,13 @@ import type { Partition } from "./partition.js";
 /** The least time between automatic commits. */
 const INTERVAL_MS = 100;
 
-/** Stores a member's processed offsets in its group. */
+/** Commits the offsets up to which the application has processed a group member's partitions. */
 export class Committer {
   readonly #connection: Connection;
   readonly #member: Member;
   readonly #group: string;
   #isRunning = false;
-  /** The error for commits after `close`. */
+  /** Set by `close`. Later commits throw this error. */
   #closedError: HeadwaterError | undefined;
 
   constructor(connection: Connection, member: Member, group: string) {
@@ -61,7 +61,7 @@ export class Committer {
       }
       try {
         if (await this.#attempt(partitions)) return;
-        // The session may have a more precise error, which the next round throws.
+        // If the session has failed, `member.join()` throws the session's more precise error in the next iteration.
         if (!member.session.failure) throw unavailable("the stream has ended before the commit was confirmed");
       } catch (error) {
         if (!isTransient(error) || performance.now() >= giveUpAt) throw error;
@@ -93,7 +93,10 @@ export class Committer {
     return true;
   }
 
-  /** Without a stream it stops. The application's next request starts it again. */
+  /**
+   * The background loop of `commitSoon`. It ends when everything is committed, a commit fails, or the member has no
+   * stream. The application's next request for records starts the loop again.
+   */
   async #run(): Promise<void> {
     this.#isRunning = true;
     const { session, partitions } = this.#member;
@@ -125,7 +128,7 @@ export function notAssigned({ topic, partition }: { topic: string; partition: nu
   return new HeadwaterError(message, { code: status.FAILED_PRECONDITION, reason: "NOT_ASSIGNED" });
 }
 
-/** A stream does not keep the process alive. */
+/** Runs a timer until `promise` settles. An open gRPC stream alone does not keep the Node process alive. */
 async function keepAlive<T>(promise: Promise<T>): Promise<T> {
   const timer = setInterval(() => {}, 60_000);
   return promise.finally(() => clearInterval(timer));

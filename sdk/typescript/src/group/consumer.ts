@@ -15,10 +15,13 @@ import { isCalledByStream, pipe } from "./streams.js";
 
 const WAIT_MS = 5000;
 const LEAVE_BUDGET_MS = 10_000;
-/** Another member reads the records again, or their topic is gone. That is no failure of `close`. */
+/**
+ * If the last commit fails with one of these reasons, another member will read the records again, or their topic was
+ * deleted. `close` only logs such a failure.
+ */
 const REASSIGNED_REASONS = ["NOT_ASSIGNED", "STALE_ASSIGNMENT", "TOPIC_NOT_FOUND"];
 
-/** A record, an entry of `assignment`, or a topic's name with a partition. */
+/** Identifies a partition. Pass a record, an entry of `assignment`, or an object with a topic name and a partition. */
 export interface PartitionRef {
   topic: string;
   partition: number;
@@ -37,17 +40,17 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
   readonly #stop = new AbortController();
   /** A call of `poll` or `each`, or an iterator's request, is in progress. */
   #isReading = false;
-  /** The batch after which the application has not asked for the next. */
+  /** The last batch that the application received. It counts as unfinished until the application asks for more. */
   #unfinishedBatch: readonly ConsumerRecord[] = [];
-  /** The record for which the handler of `each` has not returned. */
+  /** The record that the handler of `each` is processing. */
   #unfinishedRecord: ConsumerRecord | undefined;
-  /** A handler or a hook is on the stack. */
+  /** True during the synchronous part of a handler or a hook (`onAssign`, `onRevoke`), up to its first `await`. */
   #isInCallback = false;
-  /** A handler or a hook has started and not ended. */
+  /** True from the start of a handler or a hook until its promise has settled. */
   #isCallbackRunning = false;
   #isHookRunning = false;
   #closing: Promise<void> | undefined;
-  /** The positions before `close` rewound them to the processed offsets. */
+  /** Each partition's position when `close` ran, before `close` moved it back to the first unfinished record. */
   #finalPositions: Map<Partition, bigint> | undefined;
 
   constructor(connection: Connection, group: string, topics: string[], options: GroupOptions, onClose: () => void) {
@@ -75,7 +78,7 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     };
   }
 
-  /** The member's partitions. It changes when the application asks for records. */
+  /** The member's partitions. The list changes only while the application asks for records. */
   get assignment(): TopicPartition[] {
     const partitions = this.#announced().map((partition) => partition.describe());
     return partitions.sort((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition);
@@ -83,7 +86,8 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
 
   /**
    * Runs the handler for one record at a time, until the consumer is stopped or the handler throws. Then it closes the
-   * consumer. Exactly the records for which the handler has returned are committed. A promise is awaited.
+   * consumer. If the handler returns a promise, `each` awaits it. It commits exactly the records for which the handler
+   * has returned.
    */
   async each(handler: (record: ConsumerRecord) => unknown): Promise<void> {
     checkHandler(handler);
@@ -119,8 +123,9 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
   }
 
   /**
-   * Commits the previous batch, even if processing it has thrown, and returns the next. It is empty if no record
-   * arrives in time, or if the consumer is closed meanwhile. Joining and retries can exceed the timeout.
+   * Commits the previous batch, even if the application threw while processing it, and returns the next batch. The
+   * result is empty if no record arrives in time, or if the consumer is closed meanwhile. Joining the group and retries
+   * can make the call exceed the timeout.
    */
   async poll(timeoutMs = WAIT_MS): Promise<ConsumerRecord[]> {
     if (this.#stop.signal.aborted) throw closed("consumer");
@@ -128,9 +133,9 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
   }
 
   /**
-   * Commits a record and all before it in its partition, or without a record all that were delivered.
+   * Commits `record` and all earlier records of its partition. Without an argument, it commits all delivered records.
    * Resolves once the broker has stored the offsets. Rejects with `NOT_ASSIGNED` if the member has lost a partition,
-   * and with `CLOSED` if the consumer was closed with those records uncommitted.
+   * and with `CLOSED` if the consumer was closed before the records were committed.
    */
   async commit(...records: [] | [record: ConsumerRecord]): Promise<void> {
     const member = this.#member;
@@ -147,7 +152,7 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     }
   }
 
-  /** Stops delivering records of the partitions, by default of all. They stay assigned. */
+  /** Stops delivering records of the given partitions, by default of all partitions. The partitions stay assigned. */
   pause(partitions: readonly PartitionRef[] = this.assignment): void {
     for (const partition of partitions.map((it) => this.#owned(it))) {
       partition.isPaused = true;
@@ -165,7 +170,7 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     this.#member.fetcher.sendPauses();
   }
 
-  /** Moves the position in a partition, and resolves with its offset. An automatic commit then stores that. */
+  /** Moves the position in a partition, and resolves with the new offset. The next automatic commit stores it. */
   async seek(target: PartitionRef, to: Start | bigint): Promise<bigint> {
     if ((to as unknown) === undefined)
       throw invalidOption('seek needs "earliest", "latest", a Date or a bigint offset');
@@ -174,7 +179,8 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     partition.lookupCount++;
     try {
       const offset = await this.#member.fetcher.lookUp(partition, position, this.#stop.signal);
-      // After a loss, the partition restarts at its processed offset, which would undo the seek.
+      // If the member lost the partition during the lookup, the partition restarts at its `processed` offset. That
+      // would silently undo the seek, so the seek fails.
       const wasLost = partition.ownership === "lost" || partition.wasInterrupted;
       if (wasLost || this.#member.find(partition) !== partition) throw notAssigned(partition);
       partition.moveTo(offset);
@@ -195,8 +201,11 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
   }
 
   /**
-   * Interrupts a waiting poll, waits for the running handler of `each`, and leaves the group. An unfinished batch is
-   * delivered again. A handler that awaits this after another `await` waits for itself, until the processing timeout.
+   * Interrupts a waiting `poll`, waits for the running handler of `each`, and leaves the group. An unfinished batch is
+   * delivered again.
+   *
+   * A handler should not await `close` after an earlier `await`: the handler and `close` then wait for each other until
+   * the processing timeout.
    */
   close(): Promise<void> {
     this.#stop.abort();
@@ -210,13 +219,15 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
   async *#batches(): AsyncGenerator<ConsumerRecord[], void> {
     if (this.#closing) throw closed("consumer");
     const isReadAhead = this.#feed.autoCommit && isCalledByStream();
-    // Automatic commits would skip the records that the stream has buffered, so only an explicit option keeps them.
+    // A Node stream buffers records before its sink processes them. Automatic commits would cover those records, and a
+    // crash would skip them. So automatic commits stay on only if the application has set `autoCommit: true`.
     if (isReadAhead) this.#feed.autoCommit = this.#options.autoCommit ?? false;
     if (isReadAhead) this.#warnOfReadAhead();
     let hasFailed = false;
     try {
       for (let batch; (batch = await this.#nextBatch(Infinity)).length > 0;) {
-        // Nothing else shows that the group makes no progress, so the warning repeats while records arrive.
+        // With automatic commits turned off, the group's offsets never advance. This warning is the only sign of that,
+        // so it repeats while records arrive.
         if (isReadAhead && !this.#feed.autoCommit) this.#warnOfReadAhead();
         yield batch;
       }
@@ -253,7 +264,7 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     this.#beginRead();
     try {
       const batch = await this.#feed.nextBatch(timeoutMs);
-      // The application may empty the array that it receives.
+      // Keeps a copy, because the application may modify the array that it receives.
       this.#unfinishedBatch = batch.slice();
       return batch;
     } finally {
@@ -339,7 +350,9 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     return partition;
   }
 
-  /** A failure to leave must not hide the first one. */
+  /**
+   * Closes the consumer after an error. A failure of `close` is only logged, so that it does not hide that error.
+   */
   async #closeAfterFailure(): Promise<void> {
     await this.close().catch((error: unknown) => {
       this.#connection.warn("leave", `leaving group ${this.#settings.open.group} failed: ${messageOf(error)}`);
@@ -350,7 +363,8 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
     const member = this.#member;
     const isBusy = () => this.#isCallbackRunning && !isFromCallback;
     while (isBusy() && member.session.isRunning && !member.hasTimedOut) await member.changed();
-    // A handler that has closed the consumer may be about to return.
+    // If a handler has called `close`, it may be about to return. One turn of the event loop lets its record count as
+    // processed.
     if (isFromCallback) await nextTurn();
     const partitions = [...member.partitions.values(), ...member.lost];
     this.#finalPositions = new Map(partitions.map((partition) => [partition, partition.position]));
@@ -381,7 +395,8 @@ export class GroupConsumer implements AsyncIterable<ConsumerRecord[]>, AsyncDisp
       this.#connection.log(`group ${this.#settings.open.group}: the last commit failed: ${messageOf(error)}`);
     } finally {
       this.#committer.close(closed("consumer"));
-      // Without a confirmed leave, the partitions stay blocked until the session times out.
+      // If the broker does not receive the member's leave, no other member gets the partitions until the session times
+      // out. So wait for a stream, send the leave, and wait for its confirmation.
       await waitUntil(() => session.isJoined || !session.isRunning);
       session.leave();
       await waitUntil(() => !session.isRunning);

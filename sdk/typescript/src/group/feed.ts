@@ -6,10 +6,16 @@ import { Pace } from "./pace.js";
 import type { Partition } from "./partition.js";
 import type { Rebalancer } from "./rebalancer.js";
 
-/** Prefetched records need no I/O, so the feed lets the event loop run after this long, for heartbeats and signals. */
+/**
+ * Handing out prefetched records needs no I/O, so it could keep the event loop from sending heartbeats and handling
+ * signals. The feed lets the event loop run after this long. It is also the longest turn of one partition in `each`.
+ */
 const TURN_MS = 20;
 
-/** Hands a member's records to the application, and marks them as processed when it comes back for more. */
+/**
+ * Hands a member's records to the application. With `autoCommit`, it marks them as processed when the application asks
+ * for more records.
+ */
 export class Feed {
   autoCommit = true;
   readonly #settings: GroupSettings;
@@ -21,7 +27,7 @@ export class Feed {
   #hasCheckedTopics = false;
   #isStopped = false;
   #yieldedAt = 0;
-  /** The partition whose records `each` is handling, until its turn ends. */
+  /** `each` serves the partitions in turns. This is the partition whose turn it is. */
   #current: Partition | undefined;
   #turnCount = 0;
   #turnEndsAt = 0;
@@ -56,8 +62,8 @@ export class Feed {
   }
 
   /**
-   * Waits for the automatic commit of the previous batch, so that the application may end the process at any time.
-   * Returns an empty batch after the timeout, or once the consumer is stopped.
+   * Returns the next batch, which is empty after the timeout, or once the consumer is stopped. With `autoCommit`, it
+   * first waits for the commit of the previous batch, so that batch is not repeated if the process then ends.
    */
   async nextBatch(timeoutMs: number): Promise<ConsumerRecord[]> {
     if (!this.autoCommit) this.#committer.commitSoon();
@@ -66,7 +72,10 @@ export class Feed {
     return batch;
   }
 
-  /** Returns the next record of the current partition, if nothing else needs attention first. */
+  /**
+   * Returns the next record of the current partition. Returns undefined if the partition's turn is over, the assignment
+   * has changed, or the consumer has stopped. The caller then awaits `nextRecord`.
+   */
   takeRecord(): ConsumerRecord | undefined {
     const member = this.#member;
     if (!this.#current?.isReadable || this.#isStopped || member.hasChanged) return undefined;
@@ -87,7 +96,10 @@ export class Feed {
     if (this.autoCommit && this.#current) this.#current.processed = this.#current.position;
   }
 
-  /** Takes back records that the application has not finished, so that a hook's `commit()` does not cover them. */
+  /**
+   * Moves each partition's position back to its first unprocessed record among `records`. `commit()` covers everything
+   * before the position, so a call in `onRevoke` would otherwise commit these records.
+   */
   takeBack(records: readonly ConsumerRecord[]): void {
     for (const record of records) {
       const partition = this.#member.find(record);
@@ -123,7 +135,7 @@ export class Feed {
         }
         const taken = session.isJoined ? take() : undefined;
         if (taken !== undefined) return taken;
-        // The positions may have passed offsets without records.
+        // A position can advance without a record, for example over transaction markers. Commit that progress too.
         this.#commitDelivered();
         if (session.isJoined && hasWaited && performance.now() >= endsAt) break;
         if (!session.failure) await member.changed(session.isJoined ? endsAt - performance.now() : Infinity);
@@ -155,7 +167,8 @@ export class Feed {
         member.moveToBack(partition);
         return batch;
       }
-      // The records that are taken already must be delivered, so the error waits for the next request.
+      // The position has already passed the records in `batch`, so they must be delivered. The next request throws the
+      // error.
       if (partition.error && batch.length > 0) break;
       if (partition.error) throw partition.error;
     }

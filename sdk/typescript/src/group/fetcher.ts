@@ -10,15 +10,24 @@ import type { GroupSettings } from "./options.js";
 import { type Partition, UNKNOWN_OFFSET } from "./partition.js";
 import type { Session } from "./session.js";
 
-/** A partition recovers from these by itself. Other errors need a person. */
+/** After an error with one of these codes, the fetcher retries the partition, and only logs a warning. */
 const PASSING_CODES = [status.UNAVAILABLE, status.NOT_FOUND, status.RESOURCE_EXHAUSTED];
-/** The topic was created again, and the next assignment replaces the partition. */
+/**
+ * A read fails with this reason if the topic was deleted and created again. The next assignment then replaces the
+ * partition, so the application does not get the error.
+ */
 const OUTDATED_REASON = "NOT_ASSIGNED";
 const PROBE_INTERVAL_MS = 1000;
-/** Credit is returned in this many steps, to save messages. */
+/**
+ * Credit is the number of bytes that the broker may still send. To save messages, the fetcher returns credit only once
+ * it has collected `creditBytes / CREDIT_STEPS`.
+ */
 const CREDIT_STEPS = 8;
 
-/** Controls what the broker reads for a member: credit, seeks, pauses, and the recovery of unavailable partitions. */
+/**
+ * Controls what the broker reads for a member: flow-control credit, seeks, pauses, and retries of unavailable
+ * partitions.
+ */
 export class Fetcher {
   encoding: Encoding = Encoding.BATCHES;
   readonly #connection: Connection;
@@ -35,7 +44,7 @@ export class Fetcher {
     this.#partitions = partitions;
   }
 
-  /** Forgets the previous stream. The next one starts with full credit, at each partition's position. */
+  /** Drops the state of the previous stream. A new stream starts with full credit, at each partition's position. */
   reset(): void {
     for (const partition of this.#partitions.values()) {
       partition.dropPrefetched();
@@ -53,13 +62,17 @@ export class Fetcher {
     this.#unreturnedBytes = 0;
   }
 
-  /** Returns the partition's next record. Throws its error once the records before that are delivered. */
+  /**
+   * Returns the partition's next prefetched record, if it has one. If a batch cannot be decoded, it reopens the stream,
+   * and asks the broker for decoded records.
+   */
   take(partition: Partition): ConsumerRecord | undefined {
     try {
       const record = partition.next();
       if (record) return record;
     } catch (error) {
-      // The broker knows every codec, and reports a damaged batch with its remedy.
+      // Let the broker decode the batch. It supports every codec, and if the batch is damaged, its error says what to
+      // do.
       this.#warn(partition, `has a batch that the broker must decode (${messageOf(error)}); reading plain records`);
       partition.dropPrefetched();
       this.encoding = Encoding.RECORDS;
@@ -111,9 +124,10 @@ export class Fetcher {
     partition.seekCount = Math.max(0, partition.seekCount - 1);
     if (partition.seekCount > 0 || partition.ownership !== "owned") return;
     if (error) this.#onError(partition, fromEntry(error), partition.position);
-    // The seek was sent before the partition was revoked and assigned again.
+    // If the confirmed offset is not `fetchOffset`, the seek is outdated: it was sent before the partition was revoked
+    // and assigned again.
     else if (nextOffset !== partition.fetchOffset) this.refetch(partition);
-    // A seek in a partition that had failed ends its pause.
+    // If a paused partition has had a read error, a seek ends its pause on the broker. So send the pause again.
     else if (partition.isPaused) this.sendPauses();
   }
 
@@ -165,7 +179,10 @@ export class Fetcher {
     }
   }
 
-  /** Restarts the partitions whose leader responds. A request on the stream could delay commits and the other reads. */
+  /**
+   * Asks for the offsets of the stopped partitions, and restarts each partition whose leader responds. It uses unary
+   * calls, because a request on the stream could delay commits and the reads of other partitions.
+   */
   async #probe(stopped: Partition[]): Promise<void> {
     for (const topic of new Set(stopped.map((it) => it.topic))) {
       const probed = stopped.filter((it) => it.topic === topic);

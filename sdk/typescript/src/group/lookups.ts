@@ -1,5 +1,5 @@
-// A member's unary calls. A login may be allowed to read a topic, and denied `describe`. Lookups then use `Fetch`,
-// which needs only `read`.
+// The unary calls of a group member. An ACL may let a user read a topic but deny `describe`. If the broker denies a
+// lookup, these functions use `Fetch` instead, which needs only `read`.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CallOptions, Connection } from "../connection.js";
 import { fromEntry, hasReason } from "../errors.js";
@@ -8,7 +8,10 @@ import { ConsumerServiceService, FetchRequest, type FetchResponse } from "../gen
 import { ListOffsetsRequest, type PartitionOffset, TopicServiceService } from "../gen/headwater/v1/topic_service.js";
 import { Bound, type Isolation, type Position } from "../gen/headwater/v1/types.js";
 
-/** A broker can learn of a new topic a moment after the one that has created it. */
+/**
+ * A broker may not know a topic that was just created through another broker. So a missing topic is looked up again
+ * after each of these delays.
+ */
 const TOPIC_LOOKUP_DELAYS_MS = [50, 150, 400];
 
 interface Query {
@@ -35,7 +38,7 @@ export async function checkTopics(connection: Connection, topics: string[], sign
     for (const delayMs of [...TOPIC_LOOKUP_DELAYS_MS, undefined]) {
       const partitions = [{ partition: 0, position: { bound: Bound.LATEST } }];
       const error = (await fetchOffsets(connection, { topic, partitions }, { signal })).offsets[0]?.error;
-      // The stream reports all other errors.
+      // Only a missing topic matters here. The `Consume` stream reports all other errors later.
       if (error?.reason !== "TOPIC_NOT_FOUND") break;
       if (delayMs === undefined) throw fromEntry(error);
       await sleep(delayMs, undefined, { signal });
@@ -43,7 +46,9 @@ export async function checkTopics(connection: Connection, topics: string[], sign
   }
 }
 
-/** Makes one attempt, and takes any other failure for no denial. */
+/**
+ * Whether the broker answers `GetMetadata` with `DENIED`. It makes one attempt, and returns false for any other error.
+ */
 export function isDescribeDenied(connection: Connection, topics: string[]): Promise<boolean> {
   return connection.call(ClusterServiceService.getMetadata, { topics, rack: "" }, { retries: false }).then(
     () => false,
@@ -61,7 +66,7 @@ export async function listOffsets(connection: Connection, query: Query, options:
   }
 }
 
-/** Reads at most one record, without waiting. */
+/** Resolves positions to offsets with a `Fetch` that does not wait and reads at most one record. */
 async function fetchOffsets(connection: Connection, query: Query, options: CallOptions<Found>): Promise<Found> {
   const partitions = query.partitions.map((it) => ({ ...it, topic: query.topic }));
   const request = FetchRequest.create({ partitions, isolation: query.isolation, maxBytes: 1 });

@@ -16,17 +16,20 @@ import { Session } from "./session.js";
 export class Member {
   readonly session: Session;
   readonly fetcher: Fetcher;
-  /** Starting with the partition whose turn it is. */
+  /** The map's order is the order in which the partitions are served. The first partition is next. */
   readonly partitions = new Map<string, Partition>();
-  /** The partitions that are gone for good, of which the application has not been told. */
+  /** Partitions that the member has lost and will not regain. The application has not been told of the loss yet. */
   readonly lost: Partition[] = [];
-  /** The application must look at the partitions before it takes another record. */
+  /** True if the assignment has changed. `Rebalancer.apply` must run before the application gets another record. */
   hasChanged = false;
-  /** The time of the application's last progress. Absent while it waits for records. */
+  /**
+   * When the application last made progress. The processing timeout counts from here. Undefined while the application
+   * waits for records.
+   */
   busySince: number | undefined;
-  /** The processing timeout does not run while the application waits for a commit. */
+  /** The number of `commit` calls that the application awaits. The processing timeout does not run during them. */
   awaitedCommitCount = 0;
-  /** The member has left the group, because the application made no progress. */
+  /** True if the member has left the group because the application exceeded `processingTimeoutMs`. */
   hasTimedOut = false;
   readonly #connection: Connection;
   readonly #settings: GroupSettings;
@@ -51,7 +54,10 @@ export class Member {
     return checkTopics(this.#connection, this.#settings.open.topics, signal);
   }
 
-  /** Joins the group if the member is not in it. Throws, once, the error that has stopped the session. */
+  /**
+   * Joins the group if the member is not in it. If an error has stopped the session, this call throws it instead, and
+   * the next call joins again.
+   */
   join(): void {
     const { failure } = this.session;
     this.session.failure = undefined;
@@ -60,7 +66,7 @@ export class Member {
     this.session.start();
   }
 
-  /** Resolves at the next event, or after the timeout. Its timer keeps the process alive. */
+  /** Resolves at the next `notify`, or after the timeout. Its timer keeps the process alive. */
   changed(timeoutMs = Infinity): Promise<void> {
     return new Promise((resolve) => {
       const wake = () => {
@@ -81,7 +87,7 @@ export class Member {
     return this.partitions.get(`${topic} ${partition}`);
   }
 
-  /** Gives the other partitions their turn first. */
+  /** Moves the partition to the end of `partitions`, so that all other partitions are served before it. */
   moveToBack(partition: Partition): void {
     if (this.#remove(partition)) this.#insert(partition);
   }
@@ -105,7 +111,8 @@ export class Member {
     this.fetcher.reset();
     const known = [...this.partitions.values()].filter(({ position }) => position !== UNKNOWN_OFFSET);
     for (const partition of known) partition.sentPosition = partition.position;
-    // Without a position, the broker starts at the group's offset, which is 0 too if that was the real start.
+    // A position of 0 may only mean that the broker could not resolve the start, so it is not sent. The broker then
+    // starts at the group's offset, which is also correct if the real start was 0.
     const positions = known.filter((it) => !it.mayBeUnresolved).map((partition) => partition.at(partition.position));
     return { ...this.#settings.open, encoding: this.fetcher.encoding, positions };
   }
@@ -134,7 +141,10 @@ export class Member {
     void this.#checkUnassigned(partitions);
   }
 
-  /** Brokers before 0.3.0 omit the partitions that the login may not describe, and give no reason. */
+  /**
+   * Warns if a topic has no assigned partition and the user is denied `describe`. Brokers before 0.3.0 assign no
+   * partition to such a user, and give no reason.
+   */
   async #checkUnassigned(partitions: AssignedPartition[]): Promise<void> {
     const isAssigned = (name: string) => partitions.some(({ topic }) => topic === name || topic.endsWith(`/${name}`));
     const topics = this.#settings.open.topics.filter((name) => !isAssigned(name));
@@ -161,15 +171,19 @@ export class Member {
     return partition;
   }
 
-  /** Keeps a partition's state when the broker starts to read it at `offset`, unless that could skip records. */
+  /**
+   * The broker has assigned a known partition again, and reads it from `offset`. Keeps the partition's state and
+   * returns true, unless continuing from that state could skip records.
+   */
   #resume(partition: Partition, offset: bigint, isLeaderless: boolean): boolean {
-    // Nothing was delivered, so the application need not learn of the change.
+    // The partition has delivered no record yet, so it can start at `offset` without telling the application.
     if (partition.position === UNKNOWN_OFFSET || partition.mayBeUnresolved) partition.startAt(offset);
     const isRetained = partition.ownership === "owned" && offset === partition.sentPosition;
     if (!isRetained && !partition.mayContinueFrom(offset)) return false;
     if (!isRetained) {
-      // The broker has started at the group's offset. The records from there to the position were delivered here, so
-      // the member can still commit them. Without that, a batch that outlasts the timeout would repeat forever.
+      // The broker has started at the group's offset. This member has already delivered the records from there to
+      // `position`, so it may still commit them. If it could not, a batch that takes longer than the processing timeout
+      // would never be committed, and would repeat forever.
       partition.wasInterrupted = partition.isAnnounced;
       if (offset !== partition.committed && offset > partition.processed) partition.processed = offset;
       partition.committed = offset;
@@ -188,7 +202,7 @@ export class Member {
     if (partition.isAnnounced) this.lost.push(partition);
   }
 
-  /** The partitions stay known until the next assignment, which may return them. */
+  /** Marks all partitions as lost. They stay in `partitions`, because the next assignment may give them back. */
   #loseAll(problem: string): void {
     this.#warn(
       "lost",

@@ -1,9 +1,9 @@
 import type { GroupSettings } from "./options.js";
 
-/** A batch should take this share of the timeout. */
+/** Batches are sized so that the application needs this fraction of the timeout to process one. */
 const TIMEOUT_SHARE = 0.25;
 
-/** Sizes batches by the time that the application took for the previous one. */
+/** Chooses the number of records for the next batch from the time that the application took for the previous batch. */
 export class Pace {
   recordsMax: number;
   readonly #settings: GroupSettings;
@@ -22,7 +22,8 @@ export class Pace {
     if (!this.#batch) return;
     const { count, startedAt } = this.#batch;
     const { processingTimeoutMs, maxRecords, open } = this.#settings;
-    // An application that blocks the event loop also blocks heartbeats, so the session limits its batches.
+    // If the session's timer did not tick during the batch, the application blocked the event loop. That also stops
+    // heartbeats, so a batch must then fit into the session timeout too.
     const isBlocking = tickCount === this.#batch.tickCount;
     const timeoutMs = isBlocking ? Math.min(open.sessionTimeoutMs, processingTimeoutMs) : processingTimeoutMs;
     const fitting = Math.floor((count * TIMEOUT_SHARE * timeoutMs) / (performance.now() - startedAt));

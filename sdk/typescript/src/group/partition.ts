@@ -4,7 +4,7 @@ import type { AssignedPartition, PartitionData } from "../gen/headwater/v1/consu
 import type { GroupOffset } from "../gen/headwater/v1/group_service.js";
 import { type ConsumerRecord, recordFromWire, type TopicPartition } from "../records.js";
 
-/** The position before the broker has resolved it. */
+/** The value of `position` until the broker has resolved the start offset. */
 export const UNKNOWN_OFFSET = -1n;
 
 /** The records of one message, which are decoded on demand. */
@@ -21,26 +21,26 @@ export class Partition implements TopicPartition {
   readonly topicName: string;
   readonly partition: number;
   readonly topicId: string;
-  /** A revoked partition still takes commits. A lost one does so only if the member regains it. */
+  /** The member can still commit a "revoked" partition. It can commit a "lost" partition only after regaining it. */
   ownership: "owned" | "revoked" | "lost" = "owned";
-  /** The application has been told of the partition, and not yet of its end. */
+  /** True from `onAssign` until `onRevoke`: the application regards the partition as its own. */
   isAnnounced = false;
-  /** The application has been told of the partition at some time, so a hook or a commit may still need it. */
+  /** True if `isAnnounced` has ever been true. Giving up the partition may then need `onRevoke` or a last commit. */
   wasAnnounced = false;
   /** The partition was lost and regained, and the application has not been told yet. */
   wasInterrupted = false;
   isPaused = false;
-  /** The application's seeks whose offset is being looked up. */
+  /** The number of `seek` calls that are still looking up their offset. */
   lookupCount = 0;
-  /** The seeks that the stream has not confirmed. Records that arrive meanwhile are from the old position. */
+  /** The number of seeks that the broker has not confirmed. Records that arrive meanwhile are from the old position. */
   seekCount = 0;
-  /** The request that makes the broker read the partition again, after it has stopped. */
+  /** Set if the broker has stopped reading the partition. It says what restarts the read: a seek, or a new stream. */
   needs: "seek" | "stream" | undefined;
-  /** Reported after the prefetched records, until the application seeks. */
+  /** The application gets this error after the prefetched records, and at every later request until it seeks. */
   error: HeadwaterError | undefined;
   /** The offset of the next record for the application. */
   position: bigint;
-  /** The position in the first message of the current stream. */
+  /** The position that the member sent for this partition when it opened the current stream. */
   sentPosition: bigint | undefined;
   /** The offset after the prefetched records. */
   fetchOffset: bigint;
@@ -75,7 +75,10 @@ export class Partition implements TopicPartition {
     return this.processed !== this.committed && this.processed !== UNKNOWN_OFFSET;
   }
 
-  /** If the broker cannot resolve a partition's start, it assigns the offset 0 and then sends the error. */
+  /**
+   * Whether the offset 0 may be a placeholder. If the broker cannot resolve a partition's start, it assigns the offset
+   * 0, and only then sends the error.
+   */
   get mayBeUnresolved(): boolean {
     return this.fetchOffset === 0n && !this.#hasMoved;
   }
@@ -88,7 +91,10 @@ export class Partition implements TopicPartition {
     return { topic: this.topic, partition: this.partition, offset, metadata: "" };
   }
 
-  /** Whether continuing from this member's state skips nothing, if the group's offset is the given one. */
+  /**
+   * Whether the member can continue from its own `position` without skipping records, if the group's committed offset
+   * is `offset`.
+   */
   mayContinueFrom(offset: bigint): boolean {
     return offset === this.committed || (this.committed < offset && offset <= this.position);
   }
@@ -97,7 +103,10 @@ export class Partition implements TopicPartition {
     return offset < this.position || offset < this.#furthestPosition;
   }
 
-  /** Only the first mark after a seek may move the offset back, so concurrent commits can arrive in any order. */
+  /**
+   * Raises `processed` to `nextOffset`. A lower value is ignored, so the application may commit records in any order.
+   * The exception is the first call after a seek, which may lower `processed`.
+   */
   markProcessed(nextOffset: bigint): void {
     if (this.#hasSought || nextOffset > this.processed) this.processed = nextOffset;
     this.#hasSought = false;
@@ -136,12 +145,12 @@ export class Partition implements TopicPartition {
   next(): ConsumerRecord | undefined {
     for (let chunk; (chunk = this.#chunks[0]);) {
       for (let record; (record = chunk.next());) {
-        // The first batch of a read can start before the position, and before the log's start.
+        // The broker sends whole batches, so the first batch can hold records before the position or the log's start.
         if (record.offset < this.position || record.offset < chunk.logStartOffset) continue;
         this.position = record.offset + 1n;
         return record;
       }
-      // The last offsets can hold markers, or aborted or compacted records.
+      // The message may cover more offsets after its last record: transaction markers, or aborted or compacted records.
       if (chunk.nextOffset > this.position) this.position = chunk.nextOffset;
       this.#chunks.shift();
       this.#onCredit(chunk.creditBytes);

@@ -27,7 +27,10 @@ export class Rebalancer {
     this.#hooks = hooks;
   }
 
-  /** The member must have joined. If a hook throws, the next call continues, and repeats a failed `onAssign`. */
+  /**
+   * Runs the hooks for the changes of the assignment. The member must have joined. If a hook throws, the next call does
+   * the remaining work, and runs a failed `onAssign` again.
+   */
   async apply(signal: AbortSignal): Promise<void> {
     const member = this.#member;
     member.hasChanged = false;
@@ -42,7 +45,7 @@ export class Rebalancer {
     }
   }
 
-  /** Tells the application that all its partitions end. */
+  /** Runs `onRevoke` for all partitions, because the consumer is closing. */
   async revokeAll(): Promise<void> {
     const lost = this.#select((it) => it.wasInterrupted || it.ownership === "lost");
     await this.#revoke([...this.#member.lost.splice(0), ...lost], true);
@@ -60,7 +63,8 @@ export class Rebalancer {
     try {
       if (onRevoke && announced.length > 0) await this.#hooks.call(() => onRevoke(describe(announced), { lost }));
     } finally {
-      // The application has dropped what it had not finished, so a partition that returns repeats that.
+      // After `onRevoke`, the application has dropped its unfinished records. Rewind each partition to `processed`, so
+      // that these records are delivered again if the member regains the partition.
       for (const partition of announced) this.#rewind(partition);
     }
   }
@@ -94,13 +98,16 @@ export class Rebalancer {
     try {
       if (onAssign && added.length > 0) await this.#hooks.call(() => onAssign(describe(added)));
     } catch (error) {
-      // The hook may have been about to seek, so no record is delivered until it has succeeded.
+      // `onAssign` may have failed before a seek. So the partitions deliver no record until the hook has succeeded.
       for (const partition of added) partition.isAnnounced = false;
       throw error;
     }
   }
 
-  /** The broker silently moves a committed offset that is outside the log. */
+  /**
+   * If a committed offset is outside the log, the broker silently starts at another offset. This method compares the
+   * assigned offsets with the committed offsets, and warns of a difference.
+   */
   async #checkStart(partitions: Partition[], signal: AbortSignal): Promise<void> {
     const { namespace, group } = this.#settings.open;
     const unread = partitions.filter((it) => it.position !== UNKNOWN_OFFSET && it.position === it.committed);
@@ -115,11 +122,12 @@ export class Rebalancer {
         if (!partition || !unread.includes(partition) || partition.needs) continue;
         if (stored.offset === partition.position) continue;
         this.#member.fetcher.warnOfMove(partition, stored.offset, partition.position);
-        // Left beyond the log, the offset would skip new records. The position 0 can also stand for a failed lookup.
+        // A committed offset beyond the log's end would skip new records later. Setting `committed` makes the next
+        // commit overwrite it. Position 0 is excluded, because it may only mean that the broker's lookup failed.
         if (partition.position > 0n) partition.committed = stored.offset;
       }
     } catch (error) {
-      // A login that is denied `describe` can never read the offsets.
+      // A user who is denied `describe` can never read the committed offsets, so a warning would not help.
       if (signal.aborted || hasReason(error, "DENIED")) return;
       this.#warn(`cannot check that the committed offsets are in the log: ${messageOf(error)}`);
     }

@@ -23,13 +23,13 @@ interface Listener {
 
 /** Keeps a `Consume` stream open: it sends heartbeats, detects a frozen broker, and reconnects. */
 export class Session {
-  /** The stream has delivered an assignment. */
+  /** True once the current stream has delivered an assignment. */
   isJoined = false;
   /** The error that has stopped the session. */
   failure: HeadwaterError | undefined;
   /** The epoch of the last assignment that the member has applied. */
   epoch = 0n;
-  /** Stands still while the event loop is blocked. */
+  /** Counts the ticks of the session's timer. The count does not advance while the event loop is blocked. */
   tickCount = 0;
   readonly #connection: Connection;
   readonly #timeoutMs: number;
@@ -55,12 +55,12 @@ export class Session {
     this.#listener = listener;
   }
 
-  /** It has a stream, or will open one. */
+  /** True if the session has a stream, or will open a stream after a backoff. */
   get isRunning(): boolean {
     return this.#ticker !== undefined;
   }
 
-  /** Joins the group, unless the session runs or has a failure that nobody has taken. */
+  /** Joins the group. It does nothing if the session is running, or if `failure` has not been reported and cleared. */
   start(): void {
     if (this.isRunning || this.failure) return;
     this.#ticker = setInterval(() => this.#tick(), TICK_MS).unref();
@@ -95,7 +95,9 @@ export class Session {
     this.#connect();
   }
 
-  /** Drops the message unless the member has joined. A new stream starts from the member's state anyway. */
+  /**
+   * Drops the message if the member has not joined. That is safe, because a new stream starts from the member's state.
+   */
   send(message: ConsumeRequest): void {
     if (this.isJoined) this.#stream?.write(message);
   }
@@ -114,7 +116,10 @@ export class Session {
     return new Promise((resolve) => this.#commits.set(requestSeq, resolve));
   }
 
-  /** After a blocked event loop, the broker's notice of the expiry would wait behind the prefetched records. */
+  /**
+   * Expires the member if it has sent no heartbeat for the session timeout, as after a blocked event loop. The broker
+   * reports the expiry too, but its message would arrive only after the prefetched records.
+   */
   checkExpiry(now: number): void {
     if (!this.isJoined || now - (this.#heartbeatAt ?? now) <= this.#timeoutMs) return;
     this.#expire(
@@ -167,7 +172,7 @@ export class Session {
     this.isJoined = true;
     this.#heartbeatAt = performance.now();
     this.#failingSince = undefined;
-    // A group that was deleted and created again counts its epochs anew.
+    // If the group was deleted and created again, its epochs have restarted, and the old epoch is meaningless.
     if (epoch < this.epoch) this.epoch = 0n;
   }
 
@@ -177,11 +182,13 @@ export class Session {
       return;
     }
     const error = cause ?? unavailable("the broker has ended the stream");
-    // A request that names a deleted topic ends the stream. The next one has an assignment without that topic.
+    // The broker ends the stream if a request names a deleted topic. A retry helps, because the next stream gets an
+    // assignment without that topic.
     const mayRetry =
       isTransient(error) || (this.isJoined && hasReason(error, "TOPIC_NOT_FOUND", "PARTITION_NOT_FOUND"));
     const now = performance.now();
-    // A stream that has lasted was healthy, but one that fails at once must not reconnect in a tight loop.
+    // Reset the backoff only if the stream lasted for a while. Resetting it after an immediate failure would make the
+    // session reconnect in a tight loop.
     if (now - this.#retryAt > BROKER_HEARTBEAT_MS) this.#backoff.reset();
     this.#retryAt = now + this.#backoff.next(error);
     this.#failingSince ??= now;

@@ -1,4 +1,5 @@
-// Node's streams read ahead of their sink, so for them a request for records does not mean that the last are processed.
+// Support for Node's streams. When a loop asks for more records, it has processed the previous records. A Node stream
+// asks earlier, because it buffers records ahead of its sink.
 import { Socket } from "node:net";
 import type { Writable } from "node:stream";
 import { finished } from "node:stream/promises";
@@ -7,12 +8,18 @@ import type { ConsumerRecord } from "../records.js";
 
 const STACK_FRAMES = 16;
 const READER_FRAME = /node:internal\/(streams\/(from|pipeline|duplexify|operators)|webstreams\/)/;
-/** The frames below an event's listener, or below an `await`, are not the listener's readers. */
+/** Stack frames below an event emitter or an `await` did not make the current call, so the search stops at them. */
 const BOUNDARY_FRAME = /node:events|\bat async /;
-/** These frames await the next item of a generator, and so read through it. */
+/**
+ * The exception to `BOUNDARY_FRAME`: these `async` frames show that a Node stream awaits a generator, which in turn
+ * reads the consumer.
+ */
 const AWAITING_READER_FRAME = /\bat async (\S+ \(node:internal\/streams\/from|pumpTo\w+ \(node:internal\/streams\/)/;
 
-/** Whether one of Node's streams is iterating. They use the same protocol as a loop, so only the stack shows it. */
+/**
+ * Whether a Node stream is iterating over the consumer. A stream calls the same iterator methods as a `for await` loop,
+ * so only the call stack tells them apart.
+ */
 export function isCalledByStream(): boolean {
   const limit = Error.stackTraceLimit;
   Reflect.set(Error, "stackTraceLimit", STACK_FRAMES);
@@ -40,7 +47,7 @@ export async function pipe(
   }
   let failWrite: ((error: unknown) => void) | undefined;
   const ended = finished(sink, { readable: false });
-  // A destroyed sink may never call back.
+  // A destroyed sink may never call the callback of a pending write, so `stop` fails that write itself.
   const stop = (error: unknown) => {
     failWrite?.(error);
     source.close().catch(() => {});

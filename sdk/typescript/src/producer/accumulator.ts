@@ -10,8 +10,9 @@ import { PartitionSender } from "./partition-sender.js";
 import type { RecordQueue } from "./queue.js";
 
 /**
- * One of several partitions takes no more records while it holds more than this multiple of the queue's free space.
- * So `n` stalled partitions leave about `1 / (4n + 1)` of the queue to the others.
+ * If a topic has several partitions, a partition is "full" while its queued bytes exceed this multiple of the queue's
+ * free bytes. A full partition takes no more records. So `n` stalled partitions leave about `1 / (4n + 1)` of the queue
+ * to the other partitions.
  */
 const SHARE_RATIO = 4;
 
@@ -23,9 +24,12 @@ interface Settings {
 
 /** Chooses each record's partition, and appends it to that partition's open batch. */
 export class Accumulator {
-  /** The partitions with batches, starting with the one whose turn it is. */
+  /** The partitions that have batches, in the order in which they are served. */
   readonly active = new Set<PartitionSender>();
-  /** Holds the records while the layout is unknown. Only a `CursorSender` sends them from here. */
+  /**
+   * Holds the records that have no partition yet, because the topic's layout (partitions and limits) is unknown.
+   * `update` moves them to their partitions. If the lookup is denied, a `CursorSender` sends them from here.
+   */
   readonly unrouted: PartitionSender;
   readonly #settings: Settings;
   readonly #queue: RecordQueue;
@@ -34,7 +38,7 @@ export class Accumulator {
   #isLayoutValid = false;
   #batchBytesMax: number;
   #keylessTurn = randomInt(1 << 20);
-  /** Records without a key stay with one partition until this batch closes. */
+  /** Records without a key go to the partition of `sender` until `batch` closes. */
   #keyless: { sender: PartitionSender; batch: Batch } | undefined;
 
   constructor(settings: Settings, queue: RecordQueue) {
@@ -57,13 +61,13 @@ export class Accumulator {
     return this.#batchBytesMax;
   }
 
-  /** The bytes beyond which a partition takes no more records. */
+  /** A partition's share of the queue. A partition that holds more bytes takes no more records. */
   get shareBytes(): number {
     const isAlone = this.#settings.partition !== undefined || this.#layout?.partitionCount === 1;
     return isAlone ? Infinity : SHARE_RATIO * this.#queue.freeBytes;
   }
 
-  /** Returns nothing if there is a choice, or if no layout is known. */
+  /** Returns the record's partition. Returns undefined if any partition will do, or if the layout is unknown. */
   partitionOf(key: RecordContent["key"]): number | undefined {
     const layout = this.#layout;
     return this.#settings.partition ?? (key && layout ? partitionOfKey(key, layout.partitionCount) : undefined);
@@ -73,7 +77,10 @@ export class Accumulator {
     return this.#heldBytes(partition) > this.shareBytes;
   }
 
-  /** The unrouted records count too, because all of them may belong to this partition. */
+  /**
+   * Whether the partition is within its share of the queue. The records in `unrouted` count too, because they may all
+   * belong to this partition.
+   */
   hasShare(partition: number | undefined): boolean {
     return (partition === undefined ? 0 : this.#heldBytes(partition)) + this.unrouted.heldBytes <= this.shareBytes;
   }
@@ -96,19 +103,21 @@ export class Accumulator {
     if (partition === undefined && !isSticky) this.#keyless = { sender, batch };
   }
 
-  /** Holds new records back until the next `update`. */
+  /** Marks the layout as outdated. New records wait in `unrouted` until the next `update`. */
   invalidate(): void {
     this.#isLayoutValid = false;
   }
 
-  /** If the topic is another one, no batch may be outstanding. */
+  /** Applies a new layout. If its `topicId` differs from the previous layout's, no batch may be in flight. */
   update(layout: Layout, creditBytes: number): void {
     const previous = this.#layout;
-    // A broker that is behind can miss added partitions, and keys must not move back.
+    // A broker with stale metadata can report too few partitions. Using that count would move keys back to their former
+    // partitions, so the previous layout stays.
     const isOutdated = previous?.topicId === layout.topicId && layout.partitionCount < previous.partitionCount;
     this.#layout = isOutdated ? previous : layout;
     this.#isLayoutValid = true;
-    // Two batches fit the credit, so that one partition cannot hold all of it.
+    // `creditBytes` is the most that the stream may have in flight. A batch may take at most half of it, so that one
+    // batch cannot block all other partitions.
     this.#batchBytesMax = Math.min(this.#settings.batchBytes, layout.batchBytesMax, creditBytes / 2);
     if (previous && previous.topicId !== layout.topicId) {
       const error = replacedError();
@@ -121,7 +130,10 @@ export class Accumulator {
     this.#route(this.unrouted.takeAll());
   }
 
-  /** Applies the topic's limit without a layout. No unrouted batch may be outstanding or stored. */
+  /**
+   * Applies the topic's batch size limit when there is no layout, and rebuilds the batches in `unrouted` to fit it.
+   * None of these batches may be in flight or possibly stored.
+   */
   limitUnrouted(batchBytesMax: number): void {
     if (batchBytesMax >= this.#batchBytesMax) return;
     this.#batchBytesMax = batchBytesMax;
@@ -132,7 +144,7 @@ export class Accumulator {
     for (const sender of [...this.active, this.unrouted]) sender.expire(error, retryAt);
   }
 
-  /** No batch may be outstanding. */
+  /** Fails all queued records. Call it only when no batch is in flight. */
   failAll(error: unknown): void {
     for (const sender of [...this.active, this.unrouted]) sender.failAll(error);
   }
@@ -153,7 +165,10 @@ export class Accumulator {
     return this.#senders[partition]?.heldBytes ?? 0;
   }
 
-  /** Skips the full partitions. If all are full, it takes the one that holds the least. */
+  /**
+   * Chooses the partition for a record without a key, and skips partitions that have used their share of the queue. If
+   * all have, it chooses the partition with the fewest queued bytes.
+   */
   #keylessSender({ keylessPartitions: choices }: Layout): PartitionSender {
     if (this.#keyless?.batch.isOpen && !this.isFull(this.#keyless.sender.partition)) return this.#keyless.sender;
     for (let count = 0; count < choices.length; count++) {

@@ -6,7 +6,10 @@ import { type Entry, queuedBytes } from "./batch.js";
 import type { Ticket } from "./ledger.js";
 import type { RecordQueue } from "./queue.js";
 
-/** During an outage, the calls of `enqueue` that wait may hold this much, or `queueBytes` if that is more. */
+/**
+ * During an outage, `enqueue` refuses more records once the waiting records have this many bytes, or `queueBytes` if
+ * that is more.
+ */
 const WAITING_BYTES_MIN = 32 << 20;
 
 type Key = RecordContent["key"];
@@ -17,7 +20,7 @@ interface Waiter extends Entry {
   next: Waiter | undefined;
 }
 
-/** Waiters in the order of their calls. */
+/** A FIFO list of the records whose `enqueue` calls are waiting. */
 class Line {
   first: Waiter | undefined;
   bytes = 0;
@@ -41,15 +44,21 @@ class Line {
   }
 }
 
-/** Decides whether the queue takes a record, and holds those that wait. None overtakes another of its partition. */
+/**
+ * Decides whether the send queue takes a record now, and holds the records that must wait. A record never overtakes an
+ * earlier record of its partition.
+ */
 export class Admission {
-  /** The records that wait. */
+  /** The number of records that wait. */
   count = 0;
   readonly #bytesMax: number;
   readonly #queue: RecordQueue;
   readonly #accumulator: Accumulator;
   readonly #forCapacity = new Line();
-  /** By partition. These wait apart, so that they do not hold back the records of other partitions. */
+  /**
+   * The records that wait because their partition has used its share of the queue. Each partition has its own line, so
+   * that these records do not hold back other partitions.
+   */
   readonly #forShare = new Map<number, Line>();
   #bytes = 0;
 
@@ -59,7 +68,7 @@ export class Admission {
     this.#accumulator = accumulator;
   }
 
-  /** The queue is full, or a record waits for its share. */
+  /** True if the queue is full, or if any record waits to enter it. */
   get isUnderPressure(): boolean {
     return this.#isQueueFull() || this.count > 0;
   }
@@ -72,8 +81,9 @@ export class Admission {
   }
 
   /**
-   * Returns the error for a record that cannot wait. A burst for a healthy partition may fill the whole queue, because
-   * its share would fail records that fit `queueBytes`.
+   * Returns the error if the queue refuses a record of `send`, which cannot wait. The limit per partition applies only
+   * to a partition that is stalled or has waiting records. A healthy partition may fill the whole queue, so that a
+   * burst that fits `queueBytes` does not fail.
    */
   refusalWithoutWaiting(key: Key): HeadwaterError | undefined {
     const remedy = "await enqueue for capacity";
@@ -84,12 +94,15 @@ export class Admission {
     return isStalled || this.#forShare.has(partition) ? this.#shareUsed(partition, remedy) : undefined;
   }
 
-  /** Returns the error for a record that must wait, if too many wait for a broker or a partition that is down. */
+  /**
+   * Returns the error if a record of `enqueue` may not wait. That is the case if the waiting records have reached their
+   * size limit, and the broker or the record's partition is down.
+   */
   refusalToWait(key: Key, isFailing: boolean): HeadwaterError | undefined {
     const limit = Math.max(this.#bytesMax, WAITING_BYTES_MIN);
     if (this.#bytes < limit) return undefined;
     const remedy = "too many calls of enqueue wait for the broker; await each before the next";
-    // A failure that concerns all partitions invalidates the layout.
+    // The pipeline invalidates the layout after a failure of all partitions, so an invalid layout indicates an outage.
     if (isFailing && (!this.#accumulator.isLayoutValid || this.#forCapacity.bytes >= limit)) {
       return this.#queueFull(remedy);
     }
@@ -98,7 +111,7 @@ export class Admission {
     return isStalled ? this.#shareUsed(partition, remedy) : undefined;
   }
 
-  /** Resolves when `admit` has passed the record on, or when it has failed. */
+  /** Makes a record wait. Resolves when `admit` has moved the record into the queue, or when the record has failed. */
   wait(content: RecordContent, recordBytes: number, ticket: Ticket): Promise<void> {
     return new Promise((onQueued) => {
       const bytes = queuedBytes(recordBytes);
@@ -109,7 +122,7 @@ export class Admission {
     });
   }
 
-  /** Passes on waiting records while there is capacity. */
+  /** Passes waiting records to `accept` while the queue has room for them. */
   admit(accept: (entry: Entry) => void): void {
     const hasCapacity = (partition?: number) => this.#queue.freeBytes > 0 && this.#accumulator.hasShare(partition);
     for (const [partition, line] of this.#forShare) {
@@ -138,7 +151,10 @@ export class Admission {
     return this.#queue.freeBytes === 0 || this.#forCapacity.first !== undefined;
   }
 
-  /** Saves hashing each key twice while the queue has much space. */
+  /**
+   * False if the queue is so empty that no partition can have exceeded its share. Callers then skip the check of the
+   * share, which would hash the record's key a second time.
+   */
   #mayLimitPartitions(): boolean {
     return this.#forShare.size > 0 || this.#bytesMax - this.#queue.freeBytes > this.#accumulator.shareBytes;
   }
@@ -147,7 +163,10 @@ export class Admission {
     return partition !== undefined && (this.#forShare.has(partition) || this.#accumulator.isFull(partition));
   }
 
-  /** Moves the first waiters to the lines of their blocked partitions, and returns the next waiter. */
+  /**
+   * While the first record in `#forCapacity` belongs to a blocked partition, moves it to that partition's line in
+   * `#forShare`. Returns the record that is first afterwards.
+   */
   #setBlockedAside(): Waiter | undefined {
     for (let first; (first = this.#forCapacity.first);) {
       const partition = this.#accumulator.partitionOf(first.content.key);

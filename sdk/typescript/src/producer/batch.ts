@@ -5,9 +5,9 @@ import type { ProduceStreamBatch } from "../gen/headwater/v1/producer_service.js
 import { Compression, type Producer, Record as WireRecord } from "../gen/headwater/v1/types.js";
 import type { Ticket } from "./ledger.js";
 
-/** The broker's limit for the plain records and headers of one batch. */
+/** If a batch is sent as protobuf records, the broker accepts at most this many records and headers together. */
 const ENTRIES_MAX = 100_000;
-/** An estimate of the objects and the promise of a queued record. */
+/** An estimate of the memory that a queued record takes for its JavaScript objects and its promise. */
 const QUEUED_OVERHEAD_BYTES = 512;
 const NO_SOURCE = { topic: "", topicName: "", partition: 0 };
 const NO_BYTES = Buffer.alloc(0);
@@ -17,26 +17,29 @@ export interface Entry {
   ticket: Ticket;
 }
 
-/** The content of a request, and the stream credit that it takes. */
+/** The content of a request, and the bytes of flow-control credit that it uses on the stream. */
 export interface Payload {
   fields: Pick<ProduceStreamBatch, "producer" | "baseSequence" | "records" | "batch">;
   creditBytes: number;
 }
 
-/** Returns a record's share of `queueBytes`. */
+/** Returns the bytes that a record counts towards `queueBytes`. */
 export function queuedBytes(recordBytes: number): number {
   return recordBytes + QUEUED_OVERHEAD_BYTES;
 }
 
-/** Encoded records with their tickets, from the first append to their outcome. */
+/**
+ * A batch of encoded records, from the first append until it is stored or fails. Each record has a `Ticket`, which
+ * receives the record's result.
+ */
 export class Batch {
   readonly tickets: Ticket[] = [];
   readonly createdAt: number;
-  /** The batch's share of `queueBytes`. */
+  /** The bytes that the batch counts towards `queueBytes`. */
   queuedBytes = 0;
-  /** False once it is full, has been sent, or has waited through a failure. */
+  /** Whether the batch takes more records. False once it is full, has been sent, or was queued during a failure. */
   isOpen = true;
-  /** An attempt has had no definite result. The batch is then resent unchanged, or not at all. */
+  /** True if an attempt ended without a definite result. The batch must then be resent unchanged, or not at all. */
   mayBeStored = false;
   sequence: number | undefined;
   readonly #builder: BatchBuilder;
@@ -48,7 +51,7 @@ export class Batch {
     this.createdAt = createdAt;
   }
 
-  /** Returns a closed batch that takes the place of a part of `original`. */
+  /** Builds a closed batch from `entries`, which are some records of `original`. It keeps the creation time. */
   static from(entries: readonly Entry[], original: Batch): Batch {
     const batch = new Batch(0, original.createdAt);
     for (const { content, ticket } of entries) batch.append(content, recordBytesMax(content), ticket);
@@ -83,7 +86,7 @@ export class Batch {
     return this.entries().map(({ content }) => toWire(content));
   }
 
-  /** Encodes the batch for its `sequence`. Later calls return the same bytes, until `unnumber`. */
+  /** Encodes the batch with its `sequence`. Later calls return the same bytes, until `unnumber` is called. */
   payload(producer: Producer, compression: Compression): Payload {
     this.isOpen = false;
     return (this.#payload ??= this.#encode(producer, this.sequence ?? 0, compression));
@@ -107,7 +110,7 @@ export class Batch {
   }
 }
 
-/** The fields of a decoded record are buffers or null. */
+/** Converts a record of `Batch.entries` to protobuf. Such a record was decoded, so it holds buffers, never strings. */
 function toWire({ key, value, headers, timestamp }: RecordContent): WireRecord {
   const optional = (data: unknown) => (data ?? undefined) as Buffer | undefined;
   return {

@@ -5,7 +5,7 @@ import type { RecordContent } from "../batch/builder.js";
 import { HeadwaterError, invalidOption, messageOf } from "../errors.js";
 import { type Data, type Header, toMilliseconds } from "../records.js";
 
-/** The broker's limit. */
+/** The broker accepts at most this many headers in a record. */
 const HEADERS_MAX = 1000;
 const NO_HEADERS: readonly Header<Data>[] = [];
 
@@ -31,7 +31,10 @@ export function toContent(value: unknown, options: unknown = {}): RecordContent 
   };
 }
 
-/** Rejects what `JSON.stringify` would silently omit, or turn into `null` or `{}`. */
+/**
+ * Serializes a value as JSON. Throws for anything that `JSON.stringify` would silently omit, or turn into `null` or
+ * `{}`.
+ */
 export function toJson(value: unknown): string {
   function check(this: Record<string, unknown>, name: string, item: unknown): unknown {
     // `item` is the result of `toJSON`, which is null for an invalid date.
@@ -68,7 +71,8 @@ function checkTimestamp(timestamp: unknown): number {
 function listHeaders(headers: unknown): Header<Data>[] {
   let listed: readonly (Partial<Header<unknown>> | null | undefined)[];
   if (Array.isArray(headers)) listed = Array.from(headers as Header<unknown>[]);
-  // A Map or a fetch `Headers` has no own entries, so it would pass as empty.
+  // Only a plain object is accepted. `Object.entries` finds nothing in a `Map` or in fetch's `Headers`, so their
+  // headers would be lost silently.
   else if (typeOf(headers) === "Object") {
     listed = Object.entries(headers as Record<string, unknown>).map(([name, value]) => ({ name, value }));
   } else throw invalidOption(`headers has the type ${typeOf(headers)}; pass an object or an array of { name, value }`);
@@ -81,7 +85,7 @@ function listHeaders(headers: unknown): Header<Data>[] {
   });
 }
 
-/** The broker has the same limits for plain records, and gives this reason. */
+/** Returns the `INVALID_FIELD` error that the broker would give if it received the record as a protobuf record. */
 function invalidField(message: string): HeadwaterError {
   return new HeadwaterError(message, { code: status.INVALID_ARGUMENT, reason: "INVALID_FIELD" });
 }

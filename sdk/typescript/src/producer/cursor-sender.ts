@@ -1,4 +1,5 @@
-// Sends the records of a login that is denied `describe`, and so cannot learn the partitions. The broker chooses them.
+// Sends records for a user who is denied `describe`. Such a client cannot look up the topic's partitions, so the broker
+// chooses the partition of each record.
 import type { Connection } from "../connection.js";
 import { hasReason, HeadwaterError, isTransient } from "../errors.js";
 import {
@@ -12,14 +13,17 @@ import type { Batch } from "./batch.js";
 import type { Target } from "./layout.js";
 import type { Listener } from "./link.js";
 
-/** Has one `ProduceRecords` call in flight. A request that is repeated with its cursor stores each record once. */
+/**
+ * Sends one `ProduceRecords` call at a time. Each response has a cursor, an opaque token for the next request. If a
+ * request is repeated with the same cursor, the broker stores its records only once.
+ */
 export class CursorSender {
   readonly #connection: Connection;
   readonly #target: Target;
   readonly #accumulator: Accumulator;
   readonly #listener: Omit<Listener, "onRejection">;
   #cursor: Buffer | undefined;
-  /** The batch that was sent with the cursor. No other may use it. */
+  /** The batch that was sent with `#cursor`. No other batch may be sent with the same cursor. */
   #cursorBatch: Batch | undefined;
   #call: AbortController | undefined;
 
@@ -35,7 +39,7 @@ export class CursorSender {
     this.#listener = listener;
   }
 
-  /** Returns the time at which more can be sent without another event. */
+  /** Sends the next batch if possible. Returns the time at which to call again, or `Infinity` to wait for an event. */
   send(now: number): number {
     const sender = this.#accumulator.unrouted;
     const batch = sender.peek();
@@ -49,7 +53,7 @@ export class CursorSender {
     return Infinity;
   }
 
-  /** Returns an unanswered batch to the accumulator. */
+  /** Cancels the call in flight. Its batch stays in the accumulator, marked as possibly stored. */
   close(): void {
     if (!this.#call) return;
     this.#call.abort();
@@ -106,7 +110,8 @@ export class CursorSender {
       return;
     }
     batch.mayBeStored ||= "stored_partitions" in error.metadata || hasReason(error, "INTERNAL");
-    // The next cursor is for the new topic.
+    // The topic was deleted and created again, and the batch is not stored. Keep the batch: `send` gets a cursor for
+    // the new topic, and sends the batch again.
     if (hasReason(error, "TOPIC_REPLACED") && !batch.mayBeStored) sender.onDisconnect([]);
     else sender.onRejected(batch, error);
   }

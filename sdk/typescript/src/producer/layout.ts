@@ -1,5 +1,5 @@
-// Looks up a topic's partitions and limits. A login that may write the topic may make these calls, unless it is denied
-// `describe`.
+// Looks up a topic's layout: its partitions and limits. A user who may write to the topic may also make these calls,
+// unless an ACL denies `describe`.
 import type { Connection } from "../connection.js";
 import { unavailable } from "../errors.js";
 import { ClusterServiceService, type Metadata } from "../gen/headwater/v1/cluster_service.js";
@@ -19,17 +19,23 @@ export interface Layout {
   revision: bigint;
   partitionCount: number;
   batchBytesMax: number;
-  /** Unspecified if the login may not see the topic's settings. The broker then applies them to plain records. */
+  /**
+   * `UNSPECIFIED` if the user may not see the topic's settings. The client then sends protobuf records, and the broker
+   * compresses them with the topic's codec.
+   */
   compression: Compression;
   /** The partitions for records without a key. */
   keylessPartitions: number[];
 }
 
-/** Each lookup makes one attempt. */
+/** Looks up the layout of one topic. A lookup makes one attempt; the caller retries. */
 export class LayoutSource {
   readonly #connection: Connection;
   readonly #target: Target;
-  /** Shows whether the address of a broker in the client's rack leads to the same cluster. */
+  /**
+   * The cursor of the last `ProduceRecords` response. Before the client switches to a broker in its rack, it sends this
+   * cursor there, to check that the broker belongs to the same cluster.
+   */
   #cursor: Buffer | undefined;
 
   constructor(connection: Connection, target: Target) {
@@ -72,8 +78,9 @@ export class LayoutSource {
   }
 
   /**
-   * Makes the broker check the target. It asks the quorum before it calls a topic missing, suggests similar names, and
-   * names a broker in the client's rack.
+   * Sends `ProduceRecords` without records, so that the broker checks the topic and the partition. Before the broker
+   * reports a missing topic, it asks the metadata quorum, and its error suggests similar names. The response may also
+   * name a broker in the client's rack.
    */
   async #produceNothing(signal: AbortSignal): Promise<void> {
     const request = ProduceRecordsRequest.create({ ...this.#target, cursor: this.#cursor });
@@ -85,7 +92,7 @@ export class LayoutSource {
   }
 }
 
-/** Prefers the partitions with a leader in the rack, then those with any leader. */
+/** Returns the partitions with a leader in `rack`. If there are none, it returns those with any leader, or else all. */
 function keylessPartitions({ brokers, topics }: Metadata, rack: string | undefined): number[] {
   const racks = new Map(brokers.map((broker) => [broker.brokerId, broker.rack]));
   const all = topics[0]?.partitions ?? [];

@@ -1,4 +1,5 @@
-// Tracks the outcome of every record, for its own promise and for the flushes that cover it.
+// Tracks whether each record was stored or has failed. The result goes to the record's own promise, and to every
+// `flush` that waits for the record.
 import { status } from "@grpc/grpc-js";
 import { type Details, HeadwaterError } from "../errors.js";
 import type { RecordMetadata } from "../gen/headwater/v1/producer_service.js";
@@ -11,17 +12,20 @@ export interface FailedRecord {
   topicName: string;
   /** The number of records that were sent through the same producer before this one. */
   index: number;
-  /** At most its first 1,024 bytes. Null if the record has no key, or if the arguments were invalid. */
+  /** The first 1,024 bytes of the key. Null if the record has no key, or if the arguments of `send` were invalid. */
   key: Buffer | null;
   error: HeadwaterError;
 }
 
-/** The code and the reason are those of the first failure. The reason is `FLUSH_TIMEOUT` if no record has failed. */
+/**
+ * The error of a `flush`. `code` and `reason` come from the first failed record. If the flush has timed out and no
+ * record has failed, `reason` is `FLUSH_TIMEOUT`.
+ */
 export class FlushError extends HeadwaterError {
   readonly failedCount: number;
   /** At most 100 of the failed records. */
   readonly failures: readonly FailedRecord[];
-  /** The records without an outcome at the deadline. They may still be stored. */
+  /** The number of records that were neither confirmed nor failed at the deadline. They may still be stored. */
   readonly pendingCount: number;
 
   constructor({ count, listed }: Failures, pendingCount: number) {
@@ -39,7 +43,7 @@ export class FlushError extends HeadwaterError {
   }
 }
 
-/** An exact count, with a bounded list. */
+/** Counts all failed records, and lists the first `LISTED_FAILURES_MAX` of them. */
 export class Failures {
   count = 0;
   readonly listed: FailedRecord[] = [];
@@ -55,7 +59,10 @@ export class Failures {
   }
 }
 
-/** The failures that no flush has reported, of all producers of a client. It retains no producer. */
+/**
+ * Collects the failed records that no `flush` has reported, for `Client.close`. It covers all producers of a client,
+ * but holds no reference to them, so they can be garbage-collected.
+ */
 export class UnreportedFailures {
   #count = 0;
   readonly #listed = new Set<FailedRecord>();
@@ -82,22 +89,25 @@ export class UnreportedFailures {
 }
 
 interface Flush {
-  /** It covers the records with a lower index. */
+  /** The flush waits for the records whose index is below `end`. */
   end: number;
   pendingCount: number;
   failures: Failures;
-  /** The failures that no earlier flush in progress covers. They count as reported when this flush ends. */
+  /**
+   * Several running flushes can report the same failure, and the oldest of them owns it. When this flush ends, the
+   * failures that it owns count as reported, so `Client.close` does not report them again.
+   */
   owned: Failures;
   wake: () => void;
 }
 
-/** The records of one producer. */
+/** Counts the pending and the failed records of one producer, so that `flush` can wait for them and report them. */
 export class Ledger {
   readonly #topicName: string;
   readonly #clientFailures: UnreportedFailures;
   /** The flushes in progress, oldest first. */
   #flushes: Flush[] = [];
-  /** The failures that no flush has covered. */
+  /** The failures that no running flush waits for. The next flush reports them. */
   #uncovered: Failures | undefined;
   #sentCount = 0;
   #pendingCount = 0;
@@ -119,7 +129,8 @@ export class Ledger {
       await new Promise<void>((resolve) => (flush.wake = resolve));
       clearTimeout(timer);
     }
-    // Callers that have sent in this turn of the event loop may be about to flush, and must see the failure too.
+    // Another caller may have sent a record in this turn of the event loop, and be about to flush. That flush must
+    // report the failure too, so this flush stays in `#flushes` for one more turn.
     if (flush.failures.count > 0) await new Promise(setImmediate);
     this.#flushes = this.#flushes.filter((other) => other !== flush);
     this.#clientFailures.remove(flush.owned);
@@ -163,7 +174,7 @@ export class Ticket {
   readonly #index: number;
   #promise: Promise<RecordMetadata> | undefined;
   #resolve: ((result: RecordMetadata | Promise<RecordMetadata>) => void) | undefined;
-  /** The location of the batch's first record, or the failure. */
+  /** The error, or the location of the batch's first record. This record's offset is `#offsetDelta` higher. */
   #outcome: RecordMetadata | HeadwaterError | undefined;
   #offsetDelta = 0;
 
@@ -197,7 +208,7 @@ export class Ticket {
     const outcome = this.#outcome;
     if (!outcome || !this.#resolve) return;
     if (outcome instanceof HeadwaterError) {
-      // Node would otherwise end a process that ignores the promise.
+      // The application may ignore the promise. Without a handler, Node would end the process at the rejection.
       this.#promise?.catch(() => {});
       this.#resolve(Promise.reject(outcome));
     } else {

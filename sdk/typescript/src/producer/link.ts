@@ -13,13 +13,19 @@ import type { Batch, Payload } from "./batch.js";
 import type { Target } from "./layout.js";
 import type { PartitionSender } from "./partition-sender.js";
 
-/** Silence is counted in ticks of a timer, so that a blocked event loop does not pass for a frozen broker. */
+/**
+ * The link measures the broker's silence in timer ticks, not by the clock. No ticks run while the event loop is
+ * blocked, so a blocked client does not conclude that the broker has frozen.
+ */
 export const TICKS_PER_TIMEOUT = 4;
-/** A partition may always have one batch in flight, and more within this share of the credit. */
+/**
+ * A partition may always have one batch in flight. It may send more while its batches use at most this fraction of the
+ * stream's credit.
+ */
 const PARTITION_CREDIT_SHARE = 0.25;
 
 export interface Listener {
-  /** The link may have capacity. */
+  /** Called when the link may be able to send more batches. */
   onProgress(): void;
   onStored(): void;
   onRejection(error: HeadwaterError): void;
@@ -33,7 +39,7 @@ interface Outstanding {
   sentAt: number;
 }
 
-/** One `ProduceStream` call, with its credit and its unanswered batches. */
+/** One `ProduceStream` call. It tracks the unanswered batches and the credit: the bytes that may be in flight. */
 export class Link {
   /** Zero until the broker has accepted the stream. */
   creditBytes = 0;
@@ -64,7 +70,9 @@ export class Link {
     return this.#outstanding.size === 0;
   }
 
-  /** The broker is shutting down, or the client has moved on. The link takes no more batches. */
+  /**
+   * True if the broker is shutting down, or the client has switched to another broker. The link takes no more batches.
+   */
   get isRetiring(): boolean {
     return this.#isDraining || !this.#stream.isCurrent;
   }
@@ -98,7 +106,7 @@ export class Link {
     }
   }
 
-  /** Returns the unanswered batches to their partitions. */
+  /** Cancels the stream, and hands each unanswered batch back to its `PartitionSender`. */
   close(): void {
     this.#stream.cancel();
     const unanswered = new Map<PartitionSender, Batch[]>();

@@ -1,7 +1,8 @@
-// The batches of one partition: their order, sequence numbers and retries. It does no I/O.
+// The batches of one partition: their order, sequence numbers and retries. This file does no I/O.
 //
-// After a rejection, the broker rejects all later batches with the same window number, so that none can overtake.
-// The sender waits for their responses, repairs its queue, and continues in a higher window.
+// Each batch is sent with a window number. When the broker rejects a batch, it also rejects all later batches with the
+// same window number, so that none can overtake the rejected batch. The sender waits for their responses, decides which
+// batches to resend, and continues with a higher window number.
 import { Backoff } from "../backoff.js";
 import type { RecordContent } from "../batch/builder.js";
 import { fromEntry, hasReason, type HeadwaterError, isTransient } from "../errors.js";
@@ -11,13 +12,19 @@ import { Batch, queuedBytes } from "./batch.js";
 import type { Ticket } from "./ledger.js";
 import { MAY_BE_STORED, NOT_SENT, NOT_STORED, type RecordQueue } from "./queue.js";
 
-/** The broker detects duplicates among a producer's last 16 batches. */
+/** This must not exceed 16, because the broker detects duplicates only among a producer's last 16 batches. */
 const BATCHES_IN_FLIGHT_MAX = 5;
-/** A batch that has no response at the second tick has waited for at least a whole one. */
+/**
+ * A partition counts as stalled after this many timer ticks without a stored batch. The first tick can come right after
+ * the send, so only the second tick proves that a whole interval has passed.
+ */
 const STALLED_TICKS = 2;
 const CAPACITY_MARGIN = 1.25;
 const SEQUENCE_LIMIT = 2 ** 31;
-/** One record can cause these, so the others of its batch are resent. */
+/**
+ * A single record can make the broker reject a batch with these reasons. The sender then splits the batch, and resends
+ * the parts, so that only the bad records fail.
+ */
 const CONTENT_REASONS = [
   "KEY_REQUIRED",
   "RECORD_TOO_LARGE",
@@ -27,33 +34,39 @@ const CONTENT_REASONS = [
   "INVALID_BATCH",
 ];
 const SEQUENCE_REASONS = ["UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "SEQUENCE_REUSED", "FENCED"];
-/** After these, the broker may or may not have the batch. */
+/** After an error with one of these reasons, the batch may or may not be stored. */
 const UNKNOWN_REASONS = ["OUTCOME_UNKNOWN", "STORAGE_FAILED"];
-/** The broker may not know a new topic yet. The pipeline looks it up, and fails the records if it is gone. */
+/**
+ * A broker also gives these reasons for a topic that it has not learned of yet. So the batch is retried. The pipeline
+ * looks the topic up, and fails the records if the topic does not exist.
+ */
 export const MISSING_REASONS = ["TOPIC_NOT_FOUND", "PARTITION_NOT_FOUND"];
 
 export class PartitionSender {
   readonly partition: number;
   window = 0;
-  /** The stream credit that its batches hold. */
+  /** The bytes that this partition has in flight. They count against the stream's flow-control credit. */
   creditBytes = 0;
-  /** Its part of `queueBytes`. */
+  /** The bytes that this partition's batches count towards `queueBytes`. */
   heldBytes = 0;
   /** Nothing is sent before this time. */
   retryAt = 0;
   identity: Producer | undefined;
-  /** An identity whose sequence state in this partition is uncertain. */
+  /** The producer id that this partition has stopped using, because its next sequence number is uncertain. */
   retiredIdentity: Producer | undefined;
   readonly #queue: RecordQueue;
   readonly #retryTimeoutMs: number;
   readonly #backoff = new Backoff();
-  /** In order. The numbered batches come first, and those that may be stored are among them. */
+  /** In the order of sending. The batches that have sequence numbers come first, and only they can be `mayBeStored`. */
   #batches: Batch[] = [];
   #outstandingCount = 0;
   #nextSequence = 0;
   /** The first rejection of the current window. */
   #rejection: { batch: Batch; error: HeadwaterError } | undefined;
-  /** One batch at a time is sent until one is stored, so that a failing partition takes little credit. */
+  /**
+   * True after a rejection, until a batch is stored. Meanwhile only one batch is in flight, so that a failing partition
+   * uses little of the stream's credit.
+   */
   #isProbing = false;
   #storedAt = 0;
   #silentTicks = 0;
@@ -69,7 +82,7 @@ export class PartitionSender {
     return this.#batches.length === 0;
   }
 
-  /** Its first batch awaits a retry, or has been unanswered for seconds. */
+  /** True if the partition's first batch waits for a retry, or has been unanswered for `STALLED_TICKS`. */
   get isStalled(): boolean {
     return !this.isEmpty && (this.retryAt > this.#storedAt || this.#silentTicks >= STALLED_TICKS);
   }
@@ -89,7 +102,7 @@ export class PartitionSender {
     let batch = this.#batches.at(-1);
     if (!batch?.fits(content, recordBytes, batchBytesMax)) {
       if (batch) batch.isOpen = false;
-      // A batch is usually about as large as the one before, and a buffer that must grow is copied.
+      // Growing a buffer copies it. So allocate a little more than the previous batch needed, which is usually enough.
       const expectedBytes = Math.min(batchBytesMax, CAPACITY_MARGIN * (batch?.bytes ?? this.#lastBatchBytes));
       batch = new Batch(Math.ceil(Math.max(recordBytes, expectedBytes)), createdAt);
       this.#batches.push(batch);
@@ -99,13 +112,13 @@ export class PartitionSender {
     return batch;
   }
 
-  /** Returns the next batch to send, if the window has capacity. */
+  /** Returns the next batch to send. Returns undefined if too many are in flight, or a rejection is being handled. */
   peek(): Batch | undefined {
     if (this.#rejection || this.#outstandingCount >= (this.#isProbing ? 1 : BATCHES_IN_FLIGHT_MAX)) return undefined;
     return this.#batches[this.#outstandingCount];
   }
 
-  /** Gives the result of `peek` its sequence numbers, unless it has them. */
+  /** Gives sequence numbers to the batch that `peek` has returned, unless it has them from an earlier attempt. */
   number(batch: Batch): void {
     if (batch.sequence !== undefined) return;
     batch.sequence = this.#nextSequence;
@@ -137,14 +150,14 @@ export class PartitionSender {
     return firstError;
   }
 
-  /** Handles the success of the only outstanding batch, whose records the broker has partitioned. */
+  /** For `CursorSender`: the only batch in flight is stored. `locations` has each record's partition and offset. */
   onLocated(batch: Batch, locations: readonly RecordMetadata[]): void {
     this.#outstandingCount = 0;
     this.#onStored(batch);
     this.#queue.succeedEach(batch, locations);
   }
 
-  /** Handles the failure of the only outstanding batch. */
+  /** For `CursorSender`: the broker has rejected the only batch in flight. */
   onRejected(batch: Batch, error: HeadwaterError): void {
     this.#outstandingCount = 0;
     batch.mayBeStored ||= hasReason(error, ...UNKNOWN_REASONS);
@@ -164,20 +177,21 @@ export class PartitionSender {
   /** Fails the batches whose retry timeout ends before the next attempt. */
   expire(error: HeadwaterError, retryAt: number): void {
     if (this.#outstandingCount > 0) return;
-    // A batch has not been failing while it waited behind batches that were stored.
+    // A batch should not time out while the batches before it are being stored. So its timeout counts from the last
+    // success, if that is later than the batch's creation.
     const isExpired = (batch: Batch) => retryAt - Math.max(batch.createdAt, this.#storedAt) >= this.#retryTimeoutMs;
     while (this.#batches[0] && isExpired(this.#batches[0])) this.#failFirst(error);
-    // Later records get a batch, and so a timeout, of their own.
+    // The timeout counts from a batch's creation. Close the last batch, so that new records get the full timeout.
     const last = this.#batches.at(-1);
     if (last) last.isOpen = false;
   }
 
-  /** No batch may be outstanding. */
+  /** Fails all batches. Call it only when no batch is in flight. */
   failAll(error: unknown): void {
     while (!this.isEmpty) this.#failFirst(error);
   }
 
-  /** Fails the batches that may be stored, and returns the others. No batch may be outstanding. */
+  /** Fails the batches that may already be stored, and returns the rest. Call it only when no batch is in flight. */
   evacuate(error: HeadwaterError): Batch[] {
     this.#retire(error);
     return this.takeAll();
@@ -197,7 +211,7 @@ export class PartitionSender {
     this.#backoff.reset();
   }
 
-  /** Acts on the window's rejection, whose batch is now the first. */
+  /** Retries, splits or fails the rejected batch. All responses have arrived, so that batch is first in `#batches`. */
   #recover(): void {
     if (!this.#rejection) return;
     const { batch, error } = this.#rejection;
@@ -247,7 +261,10 @@ export class PartitionSender {
     return first;
   }
 
-  /** Removes the first batch, which is not stored. A leader stores in sequence, so the later ones are not either. */
+  /**
+   * Removes the first batch, which is known not to be stored. A leader stores batches only in sequence, so no later
+   * batch is stored either, and all their sequence numbers can be used again.
+   */
   #takeUnstored(): Batch {
     const first = this.#takeFirst();
     if (first.sequence !== undefined) {
@@ -257,7 +274,10 @@ export class PartitionSender {
     return first;
   }
 
-  /** Fails the batches that may be stored. Their sequence numbers cannot be reused, so the rest needs a new identity. */
+  /**
+   * Fails the batches that may be stored. Their sequence numbers cannot be reused, so the remaining batches need a new
+   * producer id (`identity`).
+   */
   #retire(error: unknown): void {
     while (this.#batches[0]?.mayBeStored) this.#queue.fail(this.#takeFirst(), error, MAY_BE_STORED);
     this.retiredIdentity = this.identity ?? this.retiredIdentity;

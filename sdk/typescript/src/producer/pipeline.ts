@@ -15,9 +15,12 @@ import { Link, TICKS_PER_TIMEOUT } from "./link.js";
 import { MISSING_REASONS, type PartitionSender } from "./partition-sender.js";
 import { RecordQueue } from "./queue.js";
 
-/** No topic takes a larger record, and the broker would end the stream with `REQUEST_TOO_LARGE`. */
+/**
+ * No topic accepts a larger record. The client refuses it, because the broker would end the whole stream with
+ * `REQUEST_TOO_LARGE`.
+ */
 const RECORD_BYTES_MAX = 16 << 20;
-/** The age at which the layout is looked up again, to find added partitions and new leaders. */
+/** After this time, the topic's metadata is looked up again, to find added partitions and new leaders. */
 const LAYOUT_AGE_MAX_MS = 1000;
 /** An unused pipeline is dropped after this time, with its stream and its producer id. */
 const IDLE_MS = 60_000;
@@ -28,7 +31,10 @@ export interface Settings extends Target {
   queueBytes: number;
 }
 
-/** Stores the records of all producers with the same topic and options, once each and in order per partition. */
+/**
+ * Batches and sends the records of all producers that have the same topic and options. Each record is stored once, and
+ * in order within its partition.
+ */
 export class Pipeline {
   isRetired = false;
   readonly queue: RecordQueue;
@@ -41,21 +47,24 @@ export class Pipeline {
   readonly #layouts: LayoutSource;
   readonly #backoff = new Backoff();
   #link: Link | undefined;
-  /** Takes the place of the link once the broker has denied a lookup. */
+  /** Sends the records instead of `#link` after the broker has denied the lookup of the topic's partitions. */
   #cursorSender: CursorSender | undefined;
   #identity: Identity | undefined;
   #lookedUpAt = -Infinity;
-  /** The calls in progress. They end with the last record, so that they do not keep the process alive. */
+  /**
+   * These two abort the lookup and the `InitProducer` call in progress. The calls are aborted when no record is left,
+   * so that they do not keep the process alive.
+   */
   #lookup: AbortController | undefined;
   #identityRequest: AbortController | undefined;
   /** No broker is called before this time. */
   #retryAt = 0;
-  /** An attempt has failed, and no record has ended since. */
+  /** True after a failed attempt, until a batch is stored or no record is left. */
   #isFailing = false;
   #flushCount = 0;
   #isScheduled = false;
   #wakeTimer: NodeJS.Timeout | undefined;
-  /** Runs while records are queued, and so keeps the process alive. */
+  /** The timer that detects a silent broker. It runs while records are queued, and so also keeps the process alive. */
   #watchdog: NodeJS.Timeout | undefined;
   #idleTimer: NodeJS.Timeout | undefined;
   #onEmpty: (() => void) | undefined;
@@ -96,12 +105,12 @@ export class Pipeline {
       this.queue.refuse(ticket, content.key, refusal);
       return;
     }
-    // A waiter ends the linger.
+    // Batches do not wait for `lingerMs` while a record waits for room in the queue. So send them now.
     if (this.admission.count === 0) this.#schedule();
     await this.admission.wait(content, recordBytesMax(content), ticket);
   }
 
-  /** Ends the linger while a flush waits. */
+  /** Sends batches without waiting for `lingerMs`, until `flush` settles. */
   async hurry(flush: Promise<void>): Promise<void> {
     this.#flushCount++;
     this.#schedule();
@@ -127,7 +136,7 @@ export class Pipeline {
     this.#connection.log(`the process exits with ${lost}; await client.close() or producer.flush() first`);
   }
 
-  /** Records that are sent in one turn of the event loop share a batch. */
+  /** Runs `#advance` after the current turn of the event loop, so that the records of one turn share a batch. */
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -137,7 +146,9 @@ export class Pipeline {
     });
   }
 
-  /** Does whatever the current state allows. Every event leads here. */
+  /**
+   * Admits waiting records, connects and sends batches, as far as the current state allows. It runs after every event.
+   */
   #advance(): void {
     if (!this.#watchdog) return;
     clearTimeout(this.#wakeTimer);
@@ -155,12 +166,13 @@ export class Pipeline {
     }
   }
 
-  /** Returns the time at which more can be sent without another event. */
+  /** Sends the batches that are ready. Returns the time at which to call again, or `Infinity` to wait for an event. */
   #connectAndSend(now: number): number {
     if (this.#cursorSender) return this.#cursorSender.send(now);
     if (this.#link?.isRetiring && this.#link.isIdle) this.#closeLink();
     const link = (this.#link ??= this.#openLink());
-    // Requests wait for the stream's acceptance. Until then, a failure means that nothing was stored.
+    // Send no batch until the broker has accepted the stream. If opening fails, it is then certain that nothing was
+    // stored.
     if (link.creditBytes === 0 || link.isRetiring) return Infinity;
     const { layout, isLayoutValid, active } = this.#accumulator;
     if (!isLayoutValid || now - this.#lookedUpAt > LAYOUT_AGE_MAX_MS) void this.#lookUp(link.creditBytes);
@@ -179,7 +191,7 @@ export class Pipeline {
       if (!identity) continue;
       sender.number(batch);
       const payload = batch.payload(identity, layout.compression);
-      // Smaller batches of other partitions must not starve this one.
+      // Stop here until there is credit. If the loop went on, smaller batches could keep using up the credit.
       if (!link.hasCredit(payload)) break;
       link.send(sender, batch, payload);
       active.delete(sender);
@@ -221,7 +233,7 @@ export class Pipeline {
       this.#applyLayout(await this.#layouts.lookUp(this.#accumulator.layout, signal), creditBytes);
       this.#lookedUpAt = performance.now();
     } catch (error) {
-      // With a valid layout, the stream reports whatever concerns the records.
+      // A failed refresh of a valid layout is ignored. If the problem affects the records, the stream reports it.
       if (!signal.aborted && !this.#accumulator.isLayoutValid) this.#onLookupFailure(error);
       else if (!signal.aborted) this.#lookedUpAt = performance.now();
     }
@@ -230,7 +242,8 @@ export class Pipeline {
   }
 
   #onLookupFailure(error: unknown): void {
-    // Records that have a partition cannot be sent without a layout, and must not be overtaken.
+    // After `DENIED`, a `CursorSender` takes over, unless records are already assigned to partitions. It cannot send
+    // those records, and newer records must not overtake them.
     if (!hasReason(error, "DENIED") || [...this.#accumulator.active].some(({ isEmpty }) => !isEmpty)) {
       this.#onFailure(error);
       return;
@@ -246,7 +259,8 @@ export class Pipeline {
   #applyLayout(layout: Layout, creditBytes: number): void {
     const previous = this.#accumulator.layout;
     if (previous && previous.topicId !== layout.topicId) {
-      // The responses in flight show which records are stored. The layout stays invalid until they have arrived.
+      // The topic was deleted and created again. Only the responses to the batches in flight show which records the old
+      // topic has stored, so the new layout is not applied until they have arrived.
       if (this.#link && !this.#link.isIdle) {
         this.#accumulator.invalidate();
         return;
@@ -289,7 +303,7 @@ export class Pipeline {
       return;
     }
     this.#retryAt = performance.now() + this.#backoff.next(error);
-    // The topic may be replaced during the outage, and a stream cannot tell.
+    // The topic may be deleted and created again during the outage. A stream does not report that, so look it up again.
     this.#accumulator.invalidate();
     this.#accumulator.expire(error, this.#retryAt);
     if (this.#recordCount > 0) this.#onRetry(error);
@@ -313,7 +327,7 @@ export class Pipeline {
   #wake(): void {
     clearTimeout(this.#idleTimer);
     this.#watchdog = setInterval(() => this.#tick(), this.#connection.requestTimeoutMs / TICKS_PER_TIMEOUT);
-    // The topic may have changed during the pause.
+    // The topic may have changed while the pipeline was idle.
     if (performance.now() - this.#lookedUpAt > LAYOUT_AGE_MAX_MS) this.#accumulator.invalidate();
   }
 

@@ -3,7 +3,10 @@ import { INT32_MAX } from "../errors.js";
 import { UnreportedFailures } from "./ledger.js";
 import { Pipeline, type Settings } from "./pipeline.js";
 
-/** The pipelines of all clients. They share one listener, because Node warns of more than ten. */
+/**
+ * The pipelines of all clients. They share one listener for the process's `exit` event, because Node prints a warning
+ * if an event has more than ten listeners.
+ */
 const livePipelines = new Set<Pipeline>();
 
 function onProcessExit(): void {
@@ -21,7 +24,10 @@ export class Pipelines {
     this.connection = connection;
   }
 
-  /** Leaves time for the attempt that is running when a record's retry timeout ends, so that its error is reported. */
+  /**
+   * The default timeout of `flush` and `close`. An attempt may still be running when a record's retry timeout ends.
+   * This timeout is longer, so the flush reports that attempt's error instead of `FLUSH_TIMEOUT`.
+   */
   get flushTimeoutMs(): number {
     return Math.min(INT32_MAX, this.connection.retryTimeoutMs + 2 * this.connection.requestTimeoutMs);
   }

@@ -11,7 +11,7 @@ import type { Pipelines } from "./pipelines.js";
 export interface ProducerOptions {
   /** The partition for all records. Default: chosen by key, as in Kafka's Java client. */
   partition?: number;
-  /** Sends records without a key only to leaders in the client's `rack`, if it has any. Default: false. */
+  /** Sends records without a key only to leaders in the client's `rack`, if the rack has a leader. Default: false. */
   rackAware?: boolean;
   /** The codec with which the records are stored. Default: the topic's. */
   compression?: Compression;
@@ -29,8 +29,8 @@ export interface FlushOptions {
 }
 
 /**
- * Stores records in one topic, once each and in order per partition.
- * It is a cheap handle: the producers of a client with the same topic and options share one queue.
+ * Stores records in one topic, once each and in order per partition. A producer is cheap to create, because all
+ * producers of a client with the same topic and options share one send queue.
  */
 export class Producer implements AsyncDisposable {
   readonly #pipelines: Pipelines;
@@ -56,14 +56,19 @@ export class Producer implements AsyncDisposable {
 
   /**
    * Queues a record, and resolves once it is stored. The promise may be ignored, because failures are also logged, and
-   * reported by `flush` and `close`. If the queue is full, or a stalled partition has used its share of it, this
-   * rejects with `QUEUE_FULL`; `enqueue` waits instead.
+   * reported by `flush` and `close`.
+   *
+   * Rejects with `QUEUE_FULL` if the queue is full, or if the record's partition is stalled and has used its share of
+   * the queue. `enqueue` waits instead.
    */
   send(value: Data, options?: SendOptions): Promise<RecordMetadata> {
     return this.#send(value, options, false);
   }
 
-  /** Sends a value as JSON. `null` is the text `null`, not a tombstone. `undefined` and `NaN` are errors at any depth. */
+  /**
+   * Sends a value as JSON. `null` is sent as the text `null`, not as a tombstone. The call fails if the value contains
+   * `undefined` or `NaN` at any depth.
+   */
   sendJson(value: unknown, options?: SendOptions): Promise<RecordMetadata> {
     return this.#send(value, options, true);
   }
@@ -81,8 +86,9 @@ export class Producer implements AsyncDisposable {
   }
 
   /**
-   * Waits for the records that were sent through this producer before the call. Rejects with a `FlushError` at the
-   * deadline, or if one of them has failed, unless a flush that ended before this call has reported that.
+   * Waits for the records that were sent through this producer before the call. Rejects with a `FlushError` if the
+   * timeout passes, or if one of the records has failed. A failure is not reported again once a flush has ended with
+   * it.
    */
   async flush({ timeoutMs = this.#pipelines.flushTimeoutMs }: FlushOptions = {}): Promise<void> {
     const flush = this.#ledger.flush(integer("timeoutMs", timeoutMs, 0));
@@ -119,7 +125,7 @@ export class Producer implements AsyncDisposable {
     return ticket.stored;
   }
 
-  /** Fails the ticket, and returns nothing, if the arguments are invalid. */
+  /** Builds the record from the arguments of `send`. If they are invalid, it fails `ticket` and returns undefined. */
   #validate(ticket: Ticket, value: unknown, options: unknown, isJson: boolean): RecordContent | undefined {
     try {
       const content = toContent(isJson ? toJson(value) : value, options);

@@ -8,7 +8,7 @@ export const NOT_SENT = "the record was not sent";
 export const NOT_STORED = "the record was not stored";
 export const MAY_BE_STORED = "the record may be stored";
 
-/** Counts the records without an outcome, and gives them their outcome. */
+/** Counts the pending records and their bytes, and completes each record's `Ticket` when it is stored or fails. */
 export class RecordQueue {
   readonly #bytesMax: number;
   readonly #log: FailureLog;

@@ -1,11 +1,11 @@
-// Commits while and after a consumer closes.
+// Tests of `commit` during and after the `close` of a consumer.
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client, ConsumerRecord, GroupConsumer } from "@headwater/client";
 import { start } from "./site.js";
 
-// Each finishes two records, and is closed with the third unfinished.
+// In each case, the consumer finishes two records, and is closed while the third is unfinished.
 for (const [name, consume] of [
   [
     "a loop",

@@ -4,7 +4,7 @@ import { test, type TestContext } from "node:test";
 import type { TopicOptions } from "@headwater/client";
 import { broker, connect, headwater, numbers, range, start, until } from "./site.js";
 
-/** Returns the login before its denial. */
+/** Creates a user who may read and write the topic. `limited` is its client, and `deny` adds a denial for it. */
 async function startAllowed(t: TestContext, options: TopicOptions = {}) {
   const site = await start(t, options);
   const { topic } = site;

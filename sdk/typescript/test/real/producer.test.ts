@@ -196,7 +196,7 @@ test("a fixed partition must exist, and rackAware needs a rack", async (t) => {
 
 for (const name of ["GZIP", "SNAPPY", "LZ4", "ZSTD"] as const) {
   test(`the topic's codec ${name} applies, and a group decodes it`, async (t) => {
-    // Only a compressed record fits this limit.
+    // The test's record fits `messageBytesMax` only if it is compressed.
     const { client, topic, warnings } = await start(t, {
       config: { compression: Compression[name], messageBytesMax: 50_000 },
     });

@@ -18,14 +18,14 @@ after(() => broker.close());
 
 let topicCount = 0;
 
-/** Returns a client, and a new topic whose name also serves as a group's. */
+/** Returns a client, and a new topic whose name the test can also use as a group name. */
 export async function start(t: TestContext, topicOptions: TopicOptions = {}, options: ClientOptions = {}) {
   const warnings: string[] = [];
   const client = connect(t, { logger: { warn: (message) => warnings.push(message) }, ...options });
   const topic = `topic-${++topicCount}`;
   await client.topics.create(topic, { partitions: 1, ...topicOptions });
 
-  /** Stores the numbers below `count`, in one partition or by key. */
+  /** Stores the numbers from 0 to `count - 1`, in `partition` if it is given, or else partitioned by key. */
   const fill = async (count: number, partition?: number) => {
     const producer = client.producer(topic, { partition });
     for (const number of range(count)) await producer.enqueue(String(number), { key: `k${number}` });

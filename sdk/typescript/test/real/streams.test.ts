@@ -82,7 +82,8 @@ for (const [name, pipe] of [
     await fill(5000);
     const consumer = client.group(topic, topic);
     const sink = failingSink();
-    // Node 24's `pipeline` does not end a bare iterator that waits, and reports the sink's error only after it.
+    // Unless `Readable.from` wraps the iterator, Node 24's `pipeline` does not end it while it waits for records, and
+    // reports the sink's error only once it has ended. So close the consumer when the sink fails.
     if (name !== "Readable.from") sink.once("error", () => void consumer.close());
     await assert.rejects(pipe(consumer, sink), /the disk is full/);
     await consumer.close();

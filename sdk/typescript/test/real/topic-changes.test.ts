@@ -9,7 +9,7 @@ test("records that are deleted from the middle of a batch are not delivered", as
   const producer = client.producer(topic);
   const consumer = client.group(topic, topic);
   await consumer.poll(0);
-  // The member can prefetch only five of the eight batches.
+  // The member can prefetch only five of these eight batches, so it fetches the rest after the deletion.
   for (let count = 0; count < 8; count++) await Promise.all(range(10).map(() => producer.send(Buffer.alloc(90_000))));
   await headwater("topic", "delete-records", topic, "--before", "75", "--yes");
   const offsets: number[] = [];
