@@ -30,7 +30,7 @@ def test_a_preloaded_producer_stores_the_records_of_gunicorn(
     broker, client, topic, listener, monkeypatch, tmp_path, sends_on_import
 ):
     monkeypatch.setenv("SENDS_ON_IMPORT", "yes" if sends_on_import else "")
-    # For its control socket.
+    # gunicorn creates its control socket in the home directory.
     monkeypatch.setenv("HOME", str(tmp_path))
     arguments = ["-m", "gunicorn", "--preload", "--workers=2", f"--bind=fd://{listener.fileno()}", "wsgi"]
     with python(broker.endpoint, topic, *arguments, pass_fds=[listener.fileno()]) as server:

@@ -99,7 +99,7 @@ def has_failed() -> bool:
 
 def on_end_of_input(callback: Callable[[], object]) -> None:
     def watch() -> None:
-        # A daemon thread that holds the lock of `sys.stdin` would abort the interpreter's exit.
+        # This avoids `sys.stdin`, because Python aborts at exit if a daemon thread holds that object's lock.
         while os.read(0, 4096):
             pass
         callback()

@@ -48,7 +48,7 @@ def connect(broker):
 
     yield connect
     for client in clients:
-        # No test is left to answer the calls of an orderly close.
+        # An orderly close would wait for the fake broker, which only a running test answers. So abort.
         _loop.call_soon(client._inner._abort)
         with suppress(headwater.Error):
             client.close()

@@ -22,7 +22,7 @@ from headwater.v1 import (
 
 # Only a failing test waits this long.
 TIMEOUT = 10
-# Below the ephemeral range, so that no other socket takes the port of a stopped server.
+# These ports are below the ephemeral range, so that no other socket takes the port of a stopped server.
 PORTS = range(21500, 22000)
 MODULES = (
     cluster_service_pb2,

@@ -31,7 +31,7 @@ def test_fields_round_trip_at_the_limits_of_each_varint_length(codec):
 
 
 def test_a_compacted_batch_keeps_its_offsets():
-    # A length, the attributes, the deltas of time and offset, no key, no value and no headers.
+    # The bytes of each record: length, attributes, timestamp delta, offset delta, null key, null value, header count.
     body = b"".join(bytes([12, 0, 0, 2 * delta, 1, 1, 0]) for delta in (3, 9))
     assert [it.offset for it in decode(EncodedRecords(body, 0, 2, 0, 0).to_batch(1, 0, 0))] == [3, 9]
 

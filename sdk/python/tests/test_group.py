@@ -89,7 +89,7 @@ def test_an_unavailable_partition_only_warns_and_is_tried_again(
     assert offsets(result) == [0]
     assert "PARTITION_OFFLINE" in caplog.text
     stream = accept(broker, {"next_offset": 1}, {"partition": 1, "next_offset": 40})
-    # The start that the broker has announced for the unavailable partition was arbitrary.
+    # Partition 1 was unavailable, so its assigned offset was arbitrary. The member must not send it as a position.
     assert [it.partition for it in stream.request.open.positions] == [0]
     send_records(stream, 39, 2, partition=1)
     assert offsets(background(consumer.poll, TIMEOUT)) == [40]

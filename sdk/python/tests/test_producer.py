@@ -12,7 +12,7 @@ import headwater
 from fake import TIMEOUT, acknowledge
 from headwater import aio
 
-# A record of one byte exceeds such a batch.
+# With this `batch_bytes`, even a record of one byte fills a batch, so each record is sent in its own batch.
 ONE_RECORD = 93
 
 
@@ -165,7 +165,8 @@ def test_a_stalled_partition_leaves_a_part_of_the_queue_to_the_others(broker, ba
 
         try:
             await asyncio.wait_for(send_others(), TIMEOUT)
-            # A record takes 1,333 bytes, so the 61st is the first beyond four fifths of the queue.
+            # A stalled partition takes records until it exceeds four fifths of the queue, 80,000 bytes. A record counts
+            # 1,333 bytes, so the 61st is the last.
             assert sum(task.done() for task in stalled) == 61
         finally:
             has_recovered.set()
@@ -202,7 +203,7 @@ def test_a_locked_future_does_not_block_the_loop(client, broker, background):
     producer, (result,), stream, (batch,) = send_in_flight(client, broker, "a")
     called = threading.Event()
     result.add_done_callback(lambda _: called.set())
-    # As when a signal handler has interrupted a method of the future.
+    # Hold the future's lock, as a thread does if a signal handler has interrupted it inside a method of the future.
     with result._condition:
         acknowledge(stream, batch)
         producer.flush(TIMEOUT)

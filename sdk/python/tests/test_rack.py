@@ -22,7 +22,7 @@ def test_the_client_moves_only_to_a_broker_that_accepts_its_cursor(connect, brok
     probe = other_broker.expect("ProduceRecords")
     other_broker.answers["ProduceRecords"] = broker.answers["ProduceRecords"]
     assert (probe.request.cursor, list(probe.request.records)) == (b"c0", [])
-    # The probe delays no record.
+    # The probe is still unanswered, but the record goes to the first broker without waiting for it.
     stream = broker.accept_producer()
     acknowledge(stream, stream.expect("batch"))
     stored.result(TIMEOUT)

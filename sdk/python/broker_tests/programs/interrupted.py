@@ -17,7 +17,7 @@ def send_until_closed(delay):
         while True:
             results.append(producer.send("tea"))
             results[-1].add_done_callback(id)
-    # Only the interrupted `send` may be too late.
+    # The signal may have closed the client in the middle of the last `send`. All earlier records must be stored.
     assert all(it.result(0) for it in results[:-1])
     return sum(it.exception() is None for it in results)
 

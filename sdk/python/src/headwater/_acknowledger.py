@@ -1,4 +1,4 @@
-"""Batches of acknowledgements."""
+"""Sends a queue worker's acknowledgements to the broker in batches."""
 
 import asyncio
 
@@ -6,12 +6,12 @@ from headwater._errors import from_entry
 from headwater._transport import Transport
 from headwater.v1.queue_service_pb2 import Acknowledgement, AcknowledgeRequest, AcknowledgeResponse
 
-# Keeps a request with the longest reasons near 1 MiB.
+# The most acknowledgements in one request. The request then has about 1 MiB even if every `reason` is long.
 _BATCH_MAX = 1000
 
 
 class Acknowledger:
-    """Has one request in flight. The acknowledgements that arrive meanwhile share the next."""
+    """Sends one request at a time. Acknowledgements that arrive during a request go together in the next request."""
 
     def __init__(self, transport: Transport, namespace: str, queue: str) -> None:
         self._transport = transport
@@ -20,7 +20,7 @@ class Acknowledger:
         self._sending: asyncio.Task[None] | None = None
 
     def send(self, acknowledgement: Acknowledgement) -> asyncio.Future[float]:
-        """Returns the future of the broker's confirmation, with the seconds that a renewed lock lasts."""
+        """Returns a future for the broker's confirmation. A renewal's result is the lock's new duration in seconds."""
         future: asyncio.Future[float] = asyncio.get_running_loop().create_future()
         self._pending.append((acknowledgement, future))
         if self._sending is None or self._sending.done():
@@ -33,7 +33,7 @@ class Acknowledger:
             self._sending.cancel()
 
     def _cancel_pending(self, sending: asyncio.Task[None]) -> None:
-        """Ends all waits after `close`, or when a loop's shutdown has cancelled the task."""
+        """Cancels the pending futures if the sending task was cancelled, by `close` or by the event loop's shutdown."""
         while sending is self._sending and self._pending:
             self._pending.pop()[1].cancel()
 

@@ -14,9 +14,10 @@ HeaderPairs: TypeAlias = tuple[tuple[str, bytes | None], ...]
 HEADER_BYTES = 61
 NO_HEADERS = b"\0"
 
-# Base offset, length of the rest, leader epoch, magic, and the CRC of the rest.
+# The first fields of a batch: base offset, length of the bytes after this field, leader epoch, magic byte and CRC.
 _PREFIX = struct.Struct(">qiibI")
-# Attributes, last offset delta, base and maximum timestamp, producer id and epoch, base sequence, record count.
+# The remaining header fields, which the CRC covers: attributes, last offset delta, base and maximum timestamp, producer
+# id and epoch, base sequence, and record count.
 _CHECKED = struct.Struct(">hiqqqhii")
 _LENGTH_END = 12
 _MAGIC = 2
@@ -26,7 +27,8 @@ _CONTROL = 0x20
 _VARINT_BITS_MAX = 70
 _CACHED_VARINT_MAX = 1 << 15
 _CHUNK_RECORDS = 250
-# The values of varints of one and two bytes, by the second byte or 0, and by the first byte.
+# A table that decodes zigzag varints of one or two bytes: `_SHORT_VARINTS[second_byte][first_byte]` is the value. For a
+# varint of one byte, use 0 as `second_byte`.
 _SHORT_VARINTS = [[(n >> 1) ^ -(n & 1) for n in range(high << 7, (high + 1) << 7)] * 2 for high in range(0x80)]
 
 
@@ -49,7 +51,10 @@ _varints = _Varints()
 
 
 class EncodedRecords(NamedTuple):
-    """A batch without its producer's identity, which can change between attempts."""
+    """An encoded batch without its producer id, epoch and sequence.
+
+    These fields can change between attempts, so `to_batch` adds them.
+    """
 
     body: bytes
     codec: int
@@ -75,7 +80,7 @@ class EncodedRecords(NamedTuple):
 
 
 class StoredBatch(NamedTuple):
-    """A batch whose CRC is checked and whose records are decompressed. A control batch has none."""
+    """A fetched batch, after its CRC check and decompression. A control batch has a `record_count` of 0."""
 
     body: bytes
     record_count: int
@@ -83,7 +88,7 @@ class StoredBatch(NamedTuple):
     # The offset after the batch, which may lie beyond its last record.
     end_offset: int
     base_timestamp_ms: int
-    # Replaces the timestamps of all records, if the topic stamps them.
+    # Set if the topic uses the broker's append time. It then replaces the timestamp of every record.
     append_time_ms: int | None
     size: int
 
@@ -175,7 +180,11 @@ def decode_headers(data: bytes, position: int = 0) -> tuple[HeaderPairs, int]:
 def _decode_records(
     batch: StoredBatch, at: int, count: int, record_type: type[Record], topic: str, partition: int
 ) -> tuple[list[Record], int]:
-    """Varints of one and two bytes are looked up in tables. A length of -1, which is the byte 1, means null."""
+    """Decodes `count` records from the byte position `at`, and returns them with the position after them.
+
+    For speed, varints of one and two bytes are looked up in a table. A null key or value has the length -1, whose
+    zigzag encoding is the byte 1.
+    """
     data, _, base_offset, _, base_timestamp_ms, *_ = batch
     records: list[Record] = []
     new = tuple.__new__

@@ -24,7 +24,7 @@ U = TypeVar("U")
 
 
 def _blocking(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate[Any, P], T]:
-    """Derives a blocking method, with the signature and docstring of a coroutine method of `self._inner`."""
+    """Turns a coroutine method of `self._inner` into a blocking method with the same signature and docstring."""
 
     @functools.wraps(method)
     def wrapper(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> T:
@@ -34,7 +34,7 @@ def _blocking(method: Callable[Concatenate[Any, P], Coroutine[Any, Any, T]]) -> 
 
 
 def _wrapping(method: Callable[Concatenate[Any, P], T], wrap: Callable[[T], U]) -> Callable[Concatenate[Any, P], U]:
-    """Like `_blocking`, for a plain method that returns an asyncio object."""
+    """Like `_blocking`, for a method that returns an object of the asyncio API. `wrap` makes that object blocking."""
 
     @functools.wraps(method)
     def wrapper(self: Any, /, *args: P.args, **kwargs: P.kwargs) -> U:
@@ -44,10 +44,13 @@ def _wrapping(method: Callable[Concatenate[Any, P], T], wrap: Callable[[T], U]) 
 
 
 class Delivery:
-    """A locked record. It takes one outcome, which returns once it is replicated, or raises `LockLostError`.
+    """A queue record that is locked for this worker.
+
+    Give it one outcome: `accept`, `release` or `reject`. The call returns once the outcome is replicated, or raises
+    `LockLostError` if the lock has ended.
 
     Attributes:
-        record: The job.
+        record: The record to process.
         delivery_count: 1 for the first delivery.
     """
 
@@ -58,7 +61,7 @@ class Delivery:
 
     @property
     def is_lock_lost(self) -> bool:
-        """Turns true when the lock ends before an outcome. A long handler should then give up."""
+        """True if the lock has ended before the delivery had an outcome. A long-running handler should then give up."""
         return self._inner.is_lock_lost
 
     accept = _blocking(aio.Delivery.accept)
@@ -67,7 +70,7 @@ class Delivery:
 
 
 class Worker:
-    """Runs a handler for a queue's records on a thread pool, and locks only as many as it can start.
+    """Runs a handler for a queue's records on a thread pool. It locks only as many records as it can start at once.
 
     Any thread or signal handler may call `stop`.
     """
@@ -84,7 +87,7 @@ class Worker:
         require_handler(handler, is_blocking=True)
 
         def submit(delivery: aio.Delivery) -> asyncio.Future[None]:
-            # The context carries the record's trace to the pool's thread.
+            # OpenTelemetry keeps the record's trace in context variables, so copy them to the pool's thread.
             return asyncio.wrap_future(pool.submit(contextvars.copy_context().run, _handle, handler, delivery))
 
         with ThreadPoolExecutor(self._inner._concurrency, "headwater-worker") as pool, self:
@@ -109,7 +112,8 @@ def _handle(handler: Callable[[Delivery], object], delivery: aio.Delivery) -> No
     except BaseException as error:
         if isinstance(error, Exception) and not isinstance(error, StopIteration):
             raise
-        # `SystemExit` would end the SDK's thread, and an asyncio future cannot hold `StopIteration`.
+        # Wrap the exceptions that asyncio cannot pass on: `SystemExit` would end the SDK's thread, and an asyncio
+        # future cannot hold `StopIteration`.
         raise RuntimeError(f"the handler raised {error!r}") from error
     require_finished(result)
 

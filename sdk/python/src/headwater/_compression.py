@@ -1,4 +1,4 @@
-"""The codecs of record batches, by Kafka's ids."""
+"""Compresses and decompresses record batches. A codec is identified by Kafka's number for it."""
 
 import mmap
 import struct
@@ -8,10 +8,12 @@ import cramjam
 
 NONE, GZIP, SNAPPY, LZ4, ZSTD = range(5)
 
-# Twice the size up to which the broker decodes a batch.
+# The largest decompressed batch that the client accepts. It is twice the limit that the broker applies when it
+# decompresses a batch.
 _DECOMPRESSED_BYTES_MAX = 32 << 20
 _GZIP_WINDOW_BITS = 31
-# Kafka's Java client frames Snappy blocks with this magic, two versions, and the length of each block.
+# Kafka's Java client starts Snappy data with these magic bytes and two version numbers. Then each block has a
+# length prefix.
 _SNAPPY_MAGIC = b"\x82SNAPPY\0"
 _SNAPPY_HEADER = _SNAPPY_MAGIC + struct.pack(">ii", 1, 1)
 _SNAPPY_LENGTH = struct.Struct(">I")
@@ -25,7 +27,7 @@ def compress(codec: int, data: bytes) -> bytes:
         block = bytes(cramjam.snappy.compress_raw(data))
         return _SNAPPY_HEADER + _SNAPPY_LENGTH.pack(len(block)) + block
     if codec == LZ4:
-        # Kafka's consumers need independent blocks.
+        # Kafka's consumers cannot read LZ4 blocks that refer to earlier blocks, so `block_linked` is off.
         lz4 = cramjam.lz4.Compressor(level=0, content_checksum=False, block_linked=False)
         lz4.compress(data)
         return bytes(lz4.finish())
@@ -40,7 +42,7 @@ def decompress(codec: int, data: bytes) -> bytes:
         return data
     if codec > ZSTD:
         raise ValueError(f"its codec {codec} is unknown; upgrade the SDK")
-    # An anonymous mapping costs only the pages that are written.
+    # The output's size is unknown, so reserve the maximum. An anonymous mapping uses memory only for written pages.
     with mmap.mmap(-1, _DECOMPRESSED_BYTES_MAX) as output:
         try:
             return output[: _decompress_into(codec, data, output)]

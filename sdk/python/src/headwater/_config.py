@@ -1,4 +1,4 @@
-"""Client settings, from arguments, the environment and a context."""
+"""Client settings. They come from the arguments, the environment, and a context (an entry of the contexts file)."""
 
 import os
 import re
@@ -24,13 +24,13 @@ class ClientOptions(TypedDict, total=False):
     """The keyword arguments of `Client`. They override the environment, which overrides the context."""
 
     context: str | None
-    """The name of a context in the contexts file. An endpoint replaces it, with its CA and login."""
+    """The name of a context in the contexts file. With an `endpoint`, the context is ignored, even its CA and login."""
     namespace: str | None
     """The namespace of topics and groups without `/` in their name."""
     rack: str | None
-    """The client's rack or zone. A client that produces moves to a broker there. Default: `HEADWATER_CLIENT_RACK`."""
+    """The client's rack or zone. A producing client switches to a broker there. Default: `HEADWATER_CLIENT_RACK`."""
     ca_file: str | os.PathLike[str] | None
-    """Turns TLS on. An `https://` endpoint without it trusts the system's CAs."""
+    """A PEM file with the CAs to trust. It turns TLS on. Without it, an `https://` endpoint uses the system's CAs."""
     client_cert: str | os.PathLike[str] | None
     client_key: str | os.PathLike[str] | None
     """Defaults to the file of `client_cert`."""
@@ -38,12 +38,12 @@ class ClientOptions(TypedDict, total=False):
     password: str | Callable[[], str] | None
     password_file: str | os.PathLike[str] | None
     token: str | Callable[[], str] | None
-    """A function here or in `password` runs before every attempt, and must not block."""
+    """If `token` or `password` is a function, the client calls it before every attempt. It must not block."""
     token_file: str | os.PathLike[str] | None
     tls_terminated_elsewhere: bool
-    """Sends credentials in plain text to other machines, because a mesh encrypts the traffic."""
+    """Allows sending credentials to other machines without TLS. Set it if a service mesh encrypts the traffic."""
     request_timeout: float
-    """The seconds that one attempt may take, beside the time that it waits for records. Default: 10."""
+    """The timeout of one attempt in seconds. Time that the broker may wait for records is added. Default: 10."""
     retry_timeout: float
     """The seconds after which a call is no longer retried. Default: 120."""
     opentelemetry: bool
@@ -63,7 +63,7 @@ class Config:
     tracing: Tracing | None
 
     def allows(self, address: str) -> bool:
-        """Whether the login may be sent to an advertised `host:port`."""
+        """Whether the client may connect to `address`. Credentials without encryption go only to loopback addresses."""
         return not self.is_loopback_only or _is_loopback(address.rpartition(":")[0])
 
     def qualify(self, topic: str) -> str:
@@ -109,7 +109,11 @@ def resolve(endpoint: str | None, options: ClientOptions) -> Config:
 
 
 def _override(lower: dict[str, Any], upper: dict[str, Any]) -> dict[str, Any]:
-    """A login replaces the lower one as a whole. Only a user and that user's password complete each other."""
+    """Merges two sets of settings, of which `upper` takes precedence.
+
+    If `upper` has any login setting, the login of `lower` is dropped. The exception: a user from `lower` is combined
+    with a password from `upper`, or the reverse, unless the two name different users.
+    """
     dropped = set(_LOGIN_KEYS) if upper.keys() & _LOGIN_KEYS else set()
     is_other_user = "user" in lower and "user" in upper and lower["user"] != upper["user"]
     if upper.keys() & {"user", "password", "password_file"} and not is_other_user:

@@ -1,7 +1,7 @@
 """A channel to one broker, and the calls on it.
 
-It uses gRPC's threaded API, whose calls end with a status when the channel is closed. Those of `grpc.aio` raise
-`CancelledError`, as if their callers had been cancelled.
+This module uses gRPC's threaded API, because its calls fail with a status when the channel is closed. Calls of
+`grpc.aio` raise `CancelledError` instead, which looks as if the calling task had been cancelled.
 """
 
 import asyncio
@@ -29,16 +29,19 @@ CHANNEL_OPTIONS = (
     ("grpc.max_receive_message_length", 256 << 20),
     ("grpc.initial_reconnect_backoff_ms", 100),
     ("grpc.max_reconnect_backoff_ms", 1000),
-    # In the global pool, a new channel would inherit the connection to a frozen broker.
+    # The client replaces a channel whose broker has frozen. With gRPC's global pool of connections, the new channel
+    # would get the same frozen connection.
     ("grpc.use_local_subchannel_pool", 1),
-    # Credentials for loopback would otherwise reach the proxy in `http_proxy` as plain text.
+    # The client may send credentials in plain text to a loopback address. The proxy in `http_proxy` would see them.
     ("grpc.enable_http_proxy", 0),
 )
 
-# With epoll, gRPC aborts in some children of a process that forks during a call, and an open stream is always in one.
-# gRPC reads most of its variables together, when the process first uses it. Making it read them here would ignore
-# those that the program sets after its imports. So the variable stays until the SDK's first channel, and `putenv` keeps
-# it out of `os.environ`.
+# With its default polling engine, epoll, gRPC sometimes aborts in the child of a process that forks during a call. An
+# open stream is always such a call, so the SDK selects the engine `poll`.
+#
+# gRPC reads most of its environment variables together, when the process first uses it. If the SDK made gRPC read them
+# at import, gRPC would miss the variables that the program sets later. So this variable stays set until the SDK creates
+# its first channel. `putenv` sets it without showing it in `os.environ`.
 _POLL_STRATEGY = "GRPC_POLL_STRATEGY"
 if _POLL_STRATEGY not in os.environ:
     os.putenv(_POLL_STRATEGY, "poll")
@@ -86,7 +89,7 @@ class Connection:
 
 
 class Stream(Generic[Response]):
-    """A call with messages in both directions. The credit of its protocol bounds both queues."""
+    """A bidirectional gRPC call. Its two message queues need no limit, because the protocol has flow control."""
 
     def __init__(
         self, connection: Connection, first: Message, response_type: type[Response], authorization: str | None
@@ -120,7 +123,7 @@ class Stream(Generic[Response]):
         raise self.error
 
     def end(self, error: Error | None = None) -> None:
-        """Cancels the call. Without an error, `receive` raises one that allows a new stream."""
+        """Cancels the call. `receive` then raises `error`, or by default a retriable `UNAVAILABLE`."""
         if not self.error:
             self.has_ended_without_status = error is None
             self.error = error or Error(grpc.StatusCode.UNAVAILABLE, "", "the stream has ended", retry_after=0)
@@ -146,7 +149,10 @@ class Stream(Generic[Response]):
 
 @functools.cache
 def _cooperate_with_gevent(_process_id: int) -> None:
-    """Once gevent has replaced threads, gRPC's wait for an open stream would block all greenlets."""
+    """Turns on gRPC's support for gevent, once per process, if gevent has patched `threading`.
+
+    gevent's threads are greenlets. Without this support, gRPC's wait on an open stream would block all of them.
+    """
     monkey = sys.modules.get("gevent.monkey")
     if monkey and monkey.is_module_patched("threading"):
         importlib.import_module("grpc.experimental.gevent").init_gevent()

@@ -1,4 +1,4 @@
-"""The contexts file, as the command line and the operator write it."""
+"""Reads the contexts file, which the `headwater` command and the Kubernetes operator write."""
 
 import os
 from pathlib import Path
@@ -14,7 +14,7 @@ _KEYS = {"endpoint", "namespace", "user", *_FILE_KEYS}
 
 
 class _TextLoader(yaml.SafeLoader):
-    """Keeps names such as `no` and `007` as text, which YAML 1.1 would convert."""
+    """Keeps names such as `no` and `007` as text. YAML 1.1 would convert them to a boolean and a number."""
 
 
 _TextLoader.yaml_implicit_resolvers = {
@@ -24,11 +24,11 @@ _TextLoader.yaml_implicit_resolvers = {
 
 
 def load_context(name: str | None) -> dict[str, Any]:
-    """Returns the named or the current context as client options. Empty if there is neither."""
+    """Returns the context `name`, or else the file's current context, as client options. Empty if there is none."""
     named_file = os.environ.get("HEADWATER_CONTEXTS")
     if not (named_file or name or MOUNTED_FILE.exists()):
         return {}
-    # Symbolic links stay unresolved, because Kubernetes replaces their targets.
+    # Symbolic links stay unresolved, because Kubernetes replaces their targets when it updates a Secret.
     path = Path(named_file or MOUNTED_FILE).expanduser().absolute()
     try:
         document = yaml.load(path.read_bytes(), _TextLoader) or {}

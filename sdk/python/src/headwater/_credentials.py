@@ -16,7 +16,7 @@ _FILE_BYTES_MAX = 15 << 10
 
 
 class Login:
-    """A password if there is a user, or else a token."""
+    """The client's credentials. With a `user`, `source` provides a password. Without one, it provides a token."""
 
     def __init__(self, user: str | None, source: str | Path | Callable[[], str]) -> None:
         if user and ":" in user:
@@ -63,7 +63,8 @@ class Tls:
         return self._last_read
 
     def _read(self) -> grpc.ChannelCredentials:
-        # gRPC reports an invalid file only as a failed connection, which would be retried.
+        # gRPC reports an invalid file only as a failed connection, which the client would keep retrying. So check the
+        # files with `ssl` first.
         validator = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         roots = key = chain = None
         try:
@@ -88,7 +89,7 @@ def _read_secret(path: Path) -> str:
         raise invalid_setting(f"{path}: {error.strerror}") from None
     if len(data) > _FILE_BYTES_MAX:
         raise invalid_setting(f"{path}: is larger than 15 KiB")
-    # A UnicodeDecodeError would carry the secret.
+    # Strict decoding could raise a `UnicodeDecodeError`, which would contain the secret.
     text = data.decode(errors="replace")
     if text.encode() != data:
         raise invalid_setting(f"{path}: is not UTF-8; save it as that")

@@ -14,7 +14,7 @@ from headwater._transport import Transport
 from headwater.v1 import queue_service_pb2 as pb
 
 _DURATION_MAX = 24 * 60 * 60
-# The broker keeps this many bytes.
+# The broker keeps only this many bytes of the `reason` of a release or a rejection.
 _REASON_LENGTH_MAX = 256
 
 
@@ -24,18 +24,22 @@ class Holder:
 
     transport: Transport
     outcomes: Acknowledger
-    # Separate, so that a renewal is not queued behind outcomes.
+    # Renewals of locks have their own `Acknowledger`, so that they do not wait behind `outcomes`.
     renewals: Acknowledger
     max_processing_time: float
 
 
 class Delivery:
-    """A locked record. It takes one outcome, which returns once it is replicated, or raises `LockLostError`.
+    """A queue record that is locked for this worker.
+
+    Give it one outcome: `accept`, `release` or `reject`. The call returns once the outcome is replicated, or raises
+    `LockLostError` if the lock has ended.
 
     Attributes:
-        record: The job.
+        record: The record to process.
         delivery_count: 1 for the first delivery.
-        is_lock_lost: Turns true when the lock ends before an outcome. A long handler should then give up.
+        is_lock_lost: True if the lock has ended before the delivery had an outcome. A long-running handler should then
+            give up.
     """
 
     def __init__(self, holder: Holder, message: pb.Delivery, topic_name: str, lock_duration: float) -> None:
@@ -49,7 +53,7 @@ class Delivery:
         self._renewing = asyncio.create_task(self._renew(lock_duration))
 
     async def accept(self) -> None:
-        """Marks the record as done. A handler needs this only to wait for the confirmation."""
+        """Marks the record as done. A handler that returns does so too; call this to wait for the confirmation."""
         await self._acknowledge(pb.DELIVERY_OUTCOME_ACCEPT)
 
     async def release(self, reason: str = "", *, delay: float | None = None) -> None:
@@ -64,11 +68,11 @@ class Delivery:
         await self._acknowledge(pb.DELIVERY_OUTCOME_REJECT, reason)
 
     def _start(self) -> None:
-        """Starts the processing time."""
+        """Starts counting `max_processing_time`, after which the lock is no longer renewed."""
         self._renews_until = monotonic() + self._holder.max_processing_time
 
     def _postpone(self) -> None:
-        """Renews the lock without a limit, until the next `_start`."""
+        """For a delivery that waits for its turn: renews the lock without a time limit, until `_start` is called."""
         self._renews_until = math.inf
 
     async def _acknowledge(self, outcome: pb.DeliveryOutcome, reason: str = "", delay_ms: int | None = None) -> None:
@@ -77,9 +81,10 @@ class Delivery:
         await asyncio.shield(self._end(outcome, reason, delay_ms))
 
     def _end(self, outcome: pb.DeliveryOutcome, reason: str = "", delay_ms: int | None = None) -> asyncio.Future[float]:
-        """Sends the outcome if it is the first, and returns the confirmation of the first."""
+        """Sends `outcome`, unless the delivery has one already. Returns the confirmation of the first outcome."""
         if self._confirmation is None:
-            # Protobuf rejects the surrogates that stand for undecodable bytes in file names.
+            # An exception's text can have lone surrogates, for example from an undecodable file name. Protobuf rejects
+            # them, so they are replaced.
             reason = reason[:_REASON_LENGTH_MAX].encode(errors="replace").decode()
             entry = pb.Acknowledgement(receipt=self._receipt, outcome=outcome, delay_ms=delay_ms, reason=reason)
             self._renewing.cancel()
@@ -89,10 +94,11 @@ class Delivery:
     async def _renew(self, lock_duration: float) -> None:
         entry = pb.Acknowledgement(receipt=self._receipt, outcome=pb.DELIVERY_OUTCOME_RENEW)
         expires_at = monotonic() + lock_duration
-        # Before Python 3.12, `wait_for` can swallow the cancellation.
+        # `_end` cancels this task, but `wait_for` can swallow a cancellation before Python 3.12. So the loop also
+        # checks `_confirmation`.
         while self._confirmation is None and monotonic() + lock_duration / 3 < min(self._renews_until, expires_at):
             await asyncio.sleep(lock_duration / 3)
-            # A postponed job may have started meanwhile.
+            # If the handler of a postponed delivery has started during the sleep, `_renews_until` has changed.
             if monotonic() >= self._renews_until:
                 break
             try:

@@ -11,7 +11,7 @@ from headwater.v1 import types_pb2
 
 _CODES = {code.value[0]: code for code in StatusCode}
 _ALWAYS_RETRIABLE = (StatusCode.UNAVAILABLE, StatusCode.DEADLINE_EXCEEDED)
-# Without a Headwater reason, these come from a broken connection or from a proxy.
+# If an error has one of these codes and no reason from the broker, it comes from a broken connection or from a proxy.
 _TRANSPORT_FAILURES = (StatusCode.CANCELLED, StatusCode.INTERNAL, StatusCode.UNKNOWN)
 
 
@@ -48,10 +48,10 @@ class Error(Exception):
 
 
 class LockLostError(Error):
-    """The delivery had ended before its outcome arrived, so the record may be delivered again.
+    """The lock of a delivery had ended before the broker received its outcome, so the record may be delivered again.
 
-    Its lock has expired, the queue's coordinator has changed, or an earlier attempt of the call has taken effect.
-    The reason is `RECORD_NOT_LOCKED`.
+    There are three causes: the lock has expired, the queue's coordinator has changed, or an earlier attempt of the same
+    call has already taken effect. `reason` is `RECORD_NOT_LOCKED`.
     """
 
 
@@ -67,12 +67,12 @@ class FailedRecord(NamedTuple):
 class FlushError(Error):
     """Records of a flush have failed, or are still pending at its deadline.
 
-    The code and the reason are those of the first failure, or else `DEADLINE_EXCEEDED`.
+    `code` and `reason` come from the first failed record. If no record has failed, both are `DEADLINE_EXCEEDED`.
 
     Attributes:
         failed_count: The number of failed records.
-        failed: At most 100 of them.
-        pending_count: The number of records without a result, which the producer keeps sending.
+        failed: At most 100 of the failed records.
+        pending_count: The number of records that are neither confirmed nor failed. The producer keeps sending them.
     """
 
     failed_count = 0

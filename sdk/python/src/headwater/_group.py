@@ -1,4 +1,7 @@
-"""The group consumers of the blocking and the asyncio API. They run handlers and hooks in the reader's thread."""
+"""The group consumers of the blocking and the asyncio API.
+
+They run handlers and hooks in the reader, which is the application's thread or task that consumes the records.
+"""
 
 import asyncio
 import math
@@ -21,7 +24,8 @@ from headwater._tracing import Tracing
 AssignHook: TypeAlias = Callable[[list[TopicPartition]], object]
 RevokeHook: TypeAlias = Callable[[list[TopicPartition], bool], object]
 
-# A closing client waits this long for a running `each`. The limit is short, because its handler may wait for the close.
+# `Client.close` waits this many seconds for a running `each`. The limit is short, because the handler of `each` may
+# itself be waiting for `close` to return.
 EACH_PATIENCE = 5.0
 
 _POLL_TIMEOUT = 5.0
@@ -29,7 +33,7 @@ _NO_CONTEXT = nullcontext()
 
 
 class _Reader:
-    """The steps that both APIs take in the reader's thread."""
+    """The logic that the blocking and the asyncio consumer share. It runs in the application's thread."""
 
     def __init__(
         self, member: Member, on_assign: AssignHook | None, on_revoke: RevokeHook | None, tracing: Tracing | None
@@ -56,7 +60,7 @@ class _Reader:
             batch.finished_count = batch.delivered_count
 
     def require_no_each(self) -> None:
-        """Another read would take back the batch whose records the handler is processing."""
+        """Raises if `each` is running. A second read would end the batch that the handler of `each` is processing."""
         if self.member.is_in_each:
             raise RuntimeError(SECOND_READER)
 
@@ -82,7 +86,7 @@ class _Reader:
         return batch.records.copy()
 
     def records(self, batch: Batch) -> Iterator[Record]:
-        """Counts a record as finished when the next is requested."""
+        """Yields the batch's records. A record counts as finished when the caller asks for the next record."""
         member = self.member
         for count, record in enumerate(batch.records, 1):
             if batch.is_interrupted or member.is_stopped:
@@ -96,7 +100,7 @@ class _Reader:
 
     @contextmanager
     def hook(self, change: Change) -> Iterator[object]:
-        """Calls a hook, and yields its result. One that fails is repeated for a gain, but not for a revocation."""
+        """Calls a hook, and yields its result. A failed `on_assign` is repeated later; a failed `on_revoke` is not."""
         names = sorted(it.name for it in change.partitions)
         change.is_running = True
         try:
@@ -148,7 +152,10 @@ class BlockingGroupConsumer:
                 run(reader.member.on_each_returned())
 
     def __iter__(self) -> Iterator[list[Record]]:
-        """Yields non-empty batches until `stop` or `close`. A new loop repeats a batch that the last one left."""
+        """Yields non-empty batches until `stop` or `close`.
+
+        If a loop ends by `break` or an exception, the next loop gets the unfinished batch again.
+        """
         self._reader.require_no_each()
         while batch := self._next(math.inf):
             yield self._reader.deliver(batch)
@@ -156,15 +163,16 @@ class BlockingGroupConsumer:
         self._call_hooks(run(self._reader.member.farewell()))
 
     def poll(self, timeout: float = _POLL_TIMEOUT) -> list[Record]:
-        """Finishes the previous batch and returns the next, which is empty after `timeout` seconds or an interruption.
+        """Marks the previous batch as processed, and returns the next batch.
 
+        The result is empty if no record arrives within `timeout` seconds, or if `stop` or `close` interrupts the wait.
         The first poll also waits until the member has joined.
         """
         self._reader.begin_poll()
         return self._reader.deliver(self._next(timeout))
 
     def commit(self, record: Record | None = None) -> None:
-        """Commits a record and the earlier ones of its partition, or else all delivered records.
+        """Commits `record` and all earlier records of its partition. Without `record`, commits all delivered records.
 
         Waits for the broker, and raises `NOT_ASSIGNED` if another member has taken a partition.
         """
@@ -179,7 +187,7 @@ class BlockingGroupConsumer:
         run(self._reader.member.set_paused(_names(partitions), is_paused=False))
 
     def seek(self, partition: tuple[str, int], to: Start | int) -> None:
-        """Continues an assigned partition at an offset, a time or a bound."""
+        """Moves the position in an assigned partition to an offset, a time, "earliest" or "latest"."""
         run(self._reader.member.seek(_name(partition), position(to)))
 
     @property
@@ -254,7 +262,7 @@ class GroupConsumer:
                         with reader.context_of(record):
                             await finish(handler(record))
                         batch.finished_count = batch.delivered_count
-                        # A handler that never suspends would delay a cancellation, and all other tasks.
+                        # If the handler never suspends, other tasks and a cancellation get to run only here.
                         await asyncio.sleep(0)
         finally:
             try:
@@ -264,7 +272,10 @@ class GroupConsumer:
                 await delegate(reader.member.on_each_returned())
 
     async def __aiter__(self) -> AsyncIterator[list[Record]]:
-        """Yields non-empty batches until `stop` or `close`. A new loop repeats a batch that the last one left."""
+        """Yields non-empty batches until `stop` or `close`.
+
+        If a loop ends by `break` or an exception, the next loop gets the unfinished batch again.
+        """
         self._reader.require_no_each()
         while batch := await self._next(math.inf):
             yield self._reader.deliver(batch)
@@ -272,15 +283,16 @@ class GroupConsumer:
         await self._call_hooks(await delegate(self._reader.member.farewell()))
 
     async def poll(self, timeout: float = _POLL_TIMEOUT) -> list[Record]:
-        """Finishes the previous batch and returns the next, which is empty after `timeout` seconds or an interruption.
+        """Marks the previous batch as processed, and returns the next batch.
 
+        The result is empty if no record arrives within `timeout` seconds, or if `stop` or `close` interrupts the wait.
         The first poll also waits until the member has joined.
         """
         self._reader.begin_poll()
         return self._reader.deliver(await self._next(timeout))
 
     async def commit(self, record: Record | None = None) -> None:
-        """Commits a record and the earlier ones of its partition, or else all delivered records.
+        """Commits `record` and all earlier records of its partition. Without `record`, commits all delivered records.
 
         Waits for the broker, and raises `NOT_ASSIGNED` if another member has taken a partition.
         """
@@ -295,7 +307,7 @@ class GroupConsumer:
         await delegate(self._reader.member.set_paused(_names(partitions), is_paused=False))
 
     async def seek(self, partition: tuple[str, int], to: Start | int) -> None:
-        """Continues an assigned partition at an offset, a time or a bound."""
+        """Moves the position in an assigned partition to an offset, a time, "earliest" or "latest"."""
         await delegate(self._reader.member.seek(_name(partition), position(to)))
 
     @property

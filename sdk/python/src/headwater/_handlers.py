@@ -1,4 +1,8 @@
-"""Calls of the application's handlers and hooks. A function whose body would never run is an error."""
+"""Checks the application's handlers and hooks.
+
+Calling a generator function, or a coroutine function without awaiting it, does not run its body. Records would then
+count as processed although nothing has handled them, so these functions raise an error.
+"""
 
 import inspect
 from collections.abc import Callable
@@ -19,7 +23,7 @@ def require_handler(handler: Callable[..., object], *, is_blocking: bool) -> Non
 
 
 def require_finished(result: object) -> None:
-    """Checks the result of a handler, which may only wrap a generator or a coroutine."""
+    """Raises if a handler has returned a generator or a coroutine, for example `lambda it: async_function(it)`."""
     if inspect.isgenerator(result) or inspect.isasyncgen(result):
         raise invalid_setting(_GENERATOR)
     if inspect.iscoroutine(result):
@@ -28,7 +32,7 @@ def require_finished(result: object) -> None:
 
 
 async def finish(result: object) -> None:
-    """Awaits the result of a handler, unless that is a plain function."""
+    """Awaits the result of a handler if it is awaitable. Raises if the result is a generator."""
     if inspect.isawaitable(result):
         await result
     else:

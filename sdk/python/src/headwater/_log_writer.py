@@ -1,7 +1,7 @@
-"""The thread that logs for the SDK's loop.
+"""A thread that writes the log lines of the SDK's event loop.
 
-`logging` takes locks that the application's threads take too. A signal handler can interrupt the holder of one, and
-then wait for the loop in `close`. So the loop must not call `logging` itself.
+`logging` takes locks. A signal handler can interrupt an application thread that holds such a lock, and then call
+`close`, which waits for the event loop. If the loop called `logging` itself, the two would deadlock.
 """
 
 import logging
@@ -29,13 +29,18 @@ class LogWriter(threading.Thread):
         self._lines: queue.SimpleQueue[_Line | None] = queue.SimpleQueue()
         self._latest_written = threading.Event()
         self._latest_written.set()
-        # Only the loop changes the first, and only this thread the second.
+        # Only the event loop changes `_dropped_count`, and only this thread changes `_reported_dropped_count`. So they
+        # need no lock.
         self._dropped_count = 0
         self._reported_dropped_count = 0
         self.start()
 
     def write(self, level: int, text: str, error: BaseException | None) -> None:
-        """Waits for the line, so that it precedes the result that it explains, unless an earlier line is stuck."""
+        """Queues a line, and waits briefly until it is written.
+
+        The application thus sees the line before the failure that the line explains. An earlier line that is still
+        unwritten shows that a log handler is blocked. This method then does not wait.
+        """
         if self._lines.qsize() >= _BACKLOG_MAX:
             self._dropped_count += 1
             return

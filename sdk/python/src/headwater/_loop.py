@@ -1,7 +1,7 @@
 """The SDK's event loop, which runs on one background thread and does the network I/O of all clients of a process.
 
-A signal handler can interrupt the main thread anywhere, and then wait for this loop. So the loop never waits for a
-lock that a caller holds.
+A signal handler can interrupt the main thread while that thread holds a lock, and then wait for this loop. To avoid a
+deadlock, the loop never waits indefinitely for a lock that an application thread can hold.
 """
 
 import asyncio
@@ -27,7 +27,7 @@ class ResetOnFork(Protocol):
 
 class DrainOnExit(Protocol):
     async def _drain_at_exit(self, *, is_final: bool) -> None:
-        """Other threads of the application may still be running, unless the call is final."""
+        """Finishes pending work at exit. If `is_final` is False, other application threads may still be running."""
 
 
 class _LoopThread(threading.Thread):
@@ -45,7 +45,11 @@ class _LoopThread(threading.Thread):
         self.log_writer.stop()
 
     def _run_until_stopped(self) -> bool:
-        """asyncio lets these exceptions end the loop, and all callers would then wait forever."""
+        """Runs the loop, and returns False if it must be run again.
+
+        A `SystemExit` or `KeyboardInterrupt` in a callback ends `run_forever`. If the loop stayed stopped, all its
+        callers would wait forever.
+        """
         try:
             self.loop.run_forever()
         except (SystemExit, KeyboardInterrupt) as error:
@@ -82,11 +86,13 @@ class Notifier:
         return True
 
 
-# By process id. `setdefault` picks one of the threads that concurrent first callers start, without a lock.
+# The loop thread of each process id. Concurrent first callers may each start a thread; `setdefault` then picks one
+# without a lock.
 _threads: dict[int, _LoopThread] = {}
 _reset_on_fork: weakref.WeakValueDictionary[int, ResetOnFork] = weakref.WeakValueDictionary()
 _drain_on_exit: weakref.WeakValueDictionary[int, DrainOnExit] = weakref.WeakValueDictionary()
-# The parent's state in a forked child. Its destructors would cancel calls on the parent's connections.
+# In a forked child, this keeps the parent's objects alive. Their destructors would cancel calls on connections that the
+# parent still uses.
 _inherited: list[object] = []
 
 
@@ -136,7 +142,7 @@ def log(level: int, text: str, error: BaseException | None = None) -> None:
 
 
 def reset_on_fork(subject: ResetOnFork) -> None:
-    """Initializes the subject's state of this process, now and in each forked child."""
+    """Calls `subject._reset` now, and again in each forked child, so that each process has its own state."""
     subject._reset()
     _reset_on_fork[id(subject)] = subject
 
@@ -187,8 +193,8 @@ def _at_exit(is_final: bool = True) -> None:
 
 
 atexit.register(_at_exit)
-# gRPC starts threads for its calls, which Python 3.12 forbids during `atexit`. This hook runs earlier, when the main
-# thread ends. Registering fails if it has already ended.
+# Draining makes gRPC calls, which start threads, and Python 3.12 forbids new threads during `atexit`. So `_at_exit`
+# also runs earlier, when the main thread ends. Registering that hook fails if the main thread has already ended.
 with suppress(AttributeError, RuntimeError):
     threading._register_atexit(_at_exit, False)  # type: ignore[attr-defined]
 if hasattr(os, "register_at_fork"):

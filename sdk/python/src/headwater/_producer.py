@@ -1,4 +1,4 @@
-"""The producer handles of the blocking and the asyncio API."""
+"""The public producer classes of the blocking and the asyncio API."""
 
 import asyncio
 import concurrent.futures
@@ -15,12 +15,13 @@ from headwater._producing.futures import SendFuture
 from headwater._producing.handle import Handle
 from headwater._records import Data, Headers, RecordMetadata
 
-# A task that never yields would keep its loop from completing the futures, which would then pile up.
+# `send` yields to the caller's event loop after this many records. The loop completes the futures, so they would pile
+# up if a task sent without ever yielding.
 _SENDS_PER_YIELD = 1024
 
 
 class _Thread:
-    """Identifies a thread. The system reuses the ids of ended threads."""
+    """A unique token for one thread. A thread id would not do, because the system reuses the ids of ended threads."""
 
 
 class _Local(threading.local):
@@ -41,7 +42,7 @@ class BlockingProducer:
     def send(
         self, value: Data, *, key: Data = None, headers: Headers = (), timestamp: datetime | None = None
     ) -> concurrent.futures.Future[RecordMetadata]:
-        """Queues a record, waiting while the queue is full, and returns the future of its location.
+        """Queues a record, waiting while the queue is full, and returns a future of its partition and offset.
 
         Text is encoded as UTF-8. The future cannot be cancelled. Its callbacks run on the SDK's thread, and must
         not block.
@@ -59,9 +60,10 @@ class BlockingProducer:
         return self.send(to_json(value), key=key, headers=headers, timestamp=timestamp)
 
     def flush(self, timeout: float | None = None) -> None:
-        """Waits for the records sent through this handle, and raises `FlushError` if any has failed or is pending.
+        """Waits for the records sent through this producer. Raises `FlushError` if any has failed or is pending.
 
-        A failure is raised by the first flush, by all that run at that time, and by its sending thread's next flush.
+        A failed record is reported by the next flush. If several flushes are waiting for the record, all report
+        it. If the thread that sent the record has not seen the failure yet, its next flush reports it too.
 
         Args:
             timeout: The seconds to wait. Defaults to the client's `retry_timeout` plus its `request_timeout`.
@@ -69,7 +71,7 @@ class BlockingProducer:
         run(self._handle.flush(_local.thread, timeout))
 
     def close(self, timeout: float | None = None) -> None:
-        """Rejects further records on this handle, and flushes it."""
+        """Rejects further records on this producer, and flushes it."""
         self._handle.ledger.is_closed = True
         self.flush(timeout)
 
@@ -89,7 +91,7 @@ class Producer:
     async def send(
         self, value: Data, *, key: Data = None, headers: Headers = (), timestamp: datetime | None = None
     ) -> asyncio.Future[RecordMetadata]:
-        """Queues a record, waiting while the queue is full, and returns the future of its location.
+        """Queues a record, waiting while the queue is full, and returns a future of its partition and offset.
 
         Text is encoded as UTF-8. Cancelling the future does not withdraw the record.
         """
@@ -110,18 +112,20 @@ class Producer:
         return await self.send(to_json(value), key=key, headers=headers, timestamp=timestamp)
 
     def flush(self, timeout: float | None = None) -> Coroutine[Any, Any, None]:
-        """Waits for the records sent through this handle, and raises `FlushError` if any has failed or is pending.
+        """Waits for the records sent through this producer. Raises `FlushError` if any has failed or is pending.
 
-        A failure is raised by the first flush, by all that run at that time, and by its sending task's next flush.
+        A failed record is reported by the next flush. If several flushes are waiting for the record, all report
+        it. If the task that sent the record has not seen the failure yet, its next flush reports it too.
 
         Args:
             timeout: The seconds to wait. Defaults to the client's `retry_timeout` plus its `request_timeout`.
         """
-        # Not `async def`, because `wait_for` and `gather` run a coroutine in another task than its caller's.
+        # This is not `async def`, because it must note which task calls it. `wait_for` and `gather` would run the body
+        # of a coroutine in a new task.
         return self._flush(_current_task(), timeout)
 
     async def close(self, timeout: float | None = None) -> None:
-        """Rejects further records on this handle, and flushes it."""
+        """Rejects further records on this producer, and flushes it."""
         self._handle.ledger.is_closed = True
         await self.flush(timeout)
 

@@ -44,7 +44,7 @@ class QueuePartition:
 
 @dataclass(frozen=True)
 class Queue:
-    """A queue. `name` is `namespace/name`, `members` counts only Kafka clients, and an unknown `backlog` is None."""
+    """A queue. `name` is `namespace/name`. `members` counts only Kafka clients. `backlog` is None if it is unknown."""
 
     name: str
     topics: tuple[str, ...]
@@ -55,7 +55,7 @@ class Queue:
 
 
 class RedriveResult(NamedTuple):
-    """Counts of dead letters. One is skipped if its record no longer exists."""
+    """The numbers of redriven and skipped dead letters. A dead letter is skipped if its original record is gone."""
 
     redriven: int
     skipped: int
@@ -93,8 +93,9 @@ class Queues:
             backoff: The delay in seconds after a first failed delivery. It doubles up to `max_backoff`.
             dead_letter_topic: Created if it is missing. The empty string discards failed records.
             copy_records: Whether a dead letter has the record's key, value and headers.
-            isolation: The records of transactions that are delivered.
-            start: The start in a new topic: "earliest", "latest", or a duration as in "by_duration:PT1H".
+            isolation: With "committed", records of open and aborted transactions are not delivered.
+            start: Where the queue starts in an added topic: "earliest", "latest", or a duration as in
+                "by_duration:PT1H".
         """
         namespace, queue = self._config.split_group(name)
         settings = pb.QueueSettings(
@@ -129,9 +130,10 @@ class Queues:
                 raise
 
     async def redrive(self, name: str, *, max_records: int | None = None, dry_run: bool = False) -> RedriveResult:
-        """Appends the dead letters since the last redrive to their topics again, where other groups see them too.
+        """Appends the records that became dead letters since the last redrive to their original topics again.
 
-        A retried request may append records twice or beyond `max_records`. A dry run only counts them.
+        Other groups of those topics see the records again too. A retried request may append records twice, or exceed
+        `max_records`. With `dry_run`, the records are only counted.
         """
         if max_records is not None:
             require_positive(max_records=max_records)
@@ -147,9 +149,9 @@ class Queues:
             request.page_token = page.next_page_token
         return RedriveResult(redriven, skipped)
 
-    # Last, because it hides the built-in `list` from the annotations after it.
+    # This method is last, because its name would hide the built-in `list` from the type annotations after it.
     async def list(self) -> list[Queue]:
-        """Returns the queues of the client's namespace, or of all if it has none, without their partitions."""
+        """Returns the queues of the client's namespace, or of all namespaces if it has none. `partitions` is empty."""
         request = pb.ListQueuesRequest(namespace=self._config.namespace)
         queues: list[Queue] = []
         while True:

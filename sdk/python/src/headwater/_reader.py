@@ -111,13 +111,16 @@ class Reader:
                 self._advance(data.partition, data.next_offset)
 
     def _advance(self, partition: int, offset: int) -> None:
-        """Also moves the partition last, because the broker fills a response in request order."""
+        """Sets the partition's next offset, or drops the partition if it has been read to its end.
+
+        The broker fills a response in request order, so the partition also becomes the last in the next request.
+        """
         self._offsets.pop(partition, None)
         if offset < self._ends[partition]:
             self._offsets[partition] = offset
 
     def _raise_fetch_error(self, response: FetchResponse) -> None:
-        """A retriable error delays the other partitions only if they have nothing to read."""
+        """Raises a partition's error. It ignores retriable errors while another partition makes progress."""
         if errors := [data.error for data in response.partitions if data.HasField("error")]:
             worst = min(errors, key=lambda error: error.retriable)
             if not (worst.retriable and any(map(self._has_progress, response.partitions))):

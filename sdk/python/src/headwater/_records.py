@@ -69,7 +69,10 @@ class RecordMetadata(NamedTuple):
 
 @functools.lru_cache(maxsize=1024)
 def record_type(topic_name: str, topic_id: str = "") -> type[Record]:
-    """Returns the type of the records with this `topic_name`. A field would break programs that unpack a record."""
+    """Returns a subclass of `Record` that has `topic_name` and the topic's id as class attributes.
+
+    `Record` is a tuple, so an additional field would break programs that unpack a record.
+    """
 
     def reduce(record: Record) -> tuple[object, ...]:
         return _restore_record, (topic_name, topic_id, tuple(record))
@@ -79,7 +82,7 @@ def record_type(topic_name: str, topic_id: str = "") -> type[Record]:
 
 
 def topic_id_of(record: Record) -> str:
-    """Empty unless a group has delivered the record."""
+    """Returns the id of the record's topic. It is empty unless a group consumer has delivered the record."""
     return getattr(record, "_topic_id", "")
 
 

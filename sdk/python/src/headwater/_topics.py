@@ -48,9 +48,10 @@ class Topics:
         cleanup_policy: Literal["delete", "compact", "compact_and_delete"] | None = None,
         **settings: Setting | None,
     ) -> Topic:
-        """Creates a topic. None selects the cluster's default.
+        """Creates a topic. A setting that is None gets the cluster's default.
 
-        After an attempt with an unknown outcome, an existing topic with the requested settings counts as created.
+        If an attempt got no response, that attempt may have created the topic. An existing topic with the requested
+        settings then counts as success.
         """
         settings.update(retention_ms=retention_ms, retention_bytes=retention_bytes, cleanup_policy=cleanup_policy)
         config, extended = _encode_settings(settings)
@@ -62,7 +63,8 @@ class Topics:
         )
         request = pb.CreateTopicRequest(topic=topic, extended_config=extended)
         if extended.ListFields():
-            # An older broker ignores the fields that it does not know.
+            # An older broker would silently ignore `extended_config`. So first validate the request, and check that the
+            # response has that field.
             dry_run = pb.CreateTopicRequest(topic=topic, extended_config=extended, validate_only=True)
             validated = await self._transport.call(dry_run, pb.CreateTopicResponse)
             if validated.topic.HasField("config") and not validated.HasField("extended_config"):
@@ -113,7 +115,7 @@ class Topics:
         request = pb.UpdateTopicRequest(topic=topic, update_mask={"paths": paths}, extended_config=extended)
         return _decode_response(await self._transport.call(request, pb.UpdateTopicResponse))
 
-    # Last, because it hides the built-in `list` from the annotations after it.
+    # This method is last, because its name would hide the built-in `list` from the type annotations after it.
     async def list(self) -> list[Topic]:
         """Returns the topics of the client's namespace, or of all namespaces if it has none."""
         request = pb.ListTopicsRequest(namespace=self._transport.config.namespace)

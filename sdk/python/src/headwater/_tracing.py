@@ -19,7 +19,7 @@ class Tracing:
         self._propagate = propagate
 
     def inject(self, headers: list[tuple[bytes, bytes | None]]) -> None:
-        """Appends the current context, except under names that the application has set."""
+        """Appends the current trace context to `headers`. Headers that the application has set take precedence."""
         carrier: dict[str, str] = {}
         self._propagate.inject(carrier)
         taken = {name for name, _ in headers}

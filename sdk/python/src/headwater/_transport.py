@@ -22,7 +22,7 @@ T = TypeVar("T")
 _BACKOFF_MIN, _BACKOFF_MAX = 0.05, 1.0
 _WARNING_INTERVAL = 5.0
 _PROBE_INTERVAL = 10.0
-# The start of gRPC's message for a request that it has not sent.
+# gRPC has no error code for a request that was never sent. Only this prefix of its message shows that case.
 _NOT_SENT = "failed to connect to all addresses"
 
 
@@ -64,8 +64,8 @@ class Transport:
         """Repeats the request until it succeeds, cannot succeed, or runs out of time.
 
         Args:
-            wait: The seconds for which the request lets the broker wait.
-            validate: Raises an `Error` of the response, which is then treated like a status.
+            wait: The seconds for which the request lets the broker wait for records. They are added to the timeout.
+            validate: Checks each response. If it raises an `Error`, the attempt counts as failed with that error.
         """
 
         async def attempt(connection: Connection, authorization: str | None) -> Response:
@@ -79,7 +79,10 @@ class Transport:
     async def open(
         self, request: Message, response_type: type[Response], response_count: int
     ) -> tuple[Stream[Response], list[Response]]:
-        """Opens a stream, and returns it with its first responses. Retries like `call`. Pass it to `release` later."""
+        """Opens a stream, with retries like `call`, and returns it with its first `response_count` responses.
+
+        The caller must pass the stream to `release` when it is done.
+        """
 
         async def attempt(connection: Connection, authorization: str | None) -> tuple[Stream[Response], list[Response]]:
             stream = Stream(connection, request, response_type, authorization)
@@ -92,7 +95,7 @@ class Transport:
         return await self._retry(method_name(request), attempt)
 
     async def recover(self, stream: Stream[Any], error: Error) -> None:
-        """Waits until a new stream may replace a failed one. Raises the error if that cannot help."""
+        """Waits before the caller replaces a failed stream. Raises `error` if a new stream cannot help."""
         if self._is_closed:
             raise closed("client")
         if not stream.has_ended_without_status:
@@ -111,11 +114,15 @@ class Transport:
             self._current = None
 
     def has_moved_from(self, stream: Stream[Any]) -> bool:
-        """Whether a client with a rack now uses another broker than the stream's."""
+        """Whether the client has a `rack`, and has switched from the stream's broker to another broker."""
         return bool(self.config.rack) and self._current not in (None, stream.connection)
 
     def prefer(self, address: str, probe: ProduceRecordsRequest) -> None:
-        """Moves to a broker in the client's rack, once it has accepted the probe's cursor in the background."""
+        """Switches to `address`, a broker in the client's rack, if that broker accepts `probe`. It does not wait.
+
+        The probe is a request without records. It carries a token from the current broker (`cursor`), which a broker of
+        another cluster refuses.
+        """
         is_idle = self._probe is None or self._probe.done()
         if is_idle and not self._is_closed and monotonic() >= self._next_probe_at and self.config.allows(address):
             self._next_probe_at = monotonic() + _PROBE_INTERVAL
@@ -185,16 +192,17 @@ class Transport:
         return self._current
 
     def _prepare_retry(self, error: Error, connection: Connection, authorization: str | None) -> bool:
-        """Leaves a failed connection, and returns whether a retry may succeed."""
+        """Returns whether a retry may succeed. Usually it also makes the next attempt use a new connection."""
         is_rejected = error.code == grpc.StatusCode.UNAUTHENTICATED
         if error.retry_after is None and not is_rejected:
             return False
         self.last_failure = error
-        # A throttled client would only add load by reconnecting. A rejected one may have a renewed certificate.
+        # After `RESOURCE_EXHAUSTED`, reconnecting would only add load. After `UNAUTHENTICATED`, it can help, because a
+        # new connection reads the client certificate again.
         if connection is self._current and error.code != grpc.StatusCode.RESOURCE_EXHAUSTED:
             self._current = None
         if error.code == grpc.StatusCode.DEADLINE_EXCEEDED:
-            # The broker may be frozen, so the other calls on this connection fail over too.
+            # The broker may be frozen. Closing the channel makes the other calls on it fail over too.
             connection.channel.close()
         login = self.config.login
         return error.retry_after is not None or (login is not None and login.header(reread=True) != authorization)

@@ -23,13 +23,17 @@ Handler: TypeAlias = Callable[[Delivery], Awaitable[object]]
 ErrorCallback: TypeAlias = Callable[[Record, BaseException], object]
 
 _CONCURRENCY_MAX = 10_000
-# A cancelled pull could leave records locked. So a stopping worker waits for its last pull, which must be short.
+# The seconds that a pull waits for records. Cancelling a pull could leave records locked, so a stopping worker waits
+# for its last pull. A short wait lets it stop quickly.
 _PULL_WAIT = 1
 _LAST_PULL_TIMEOUT = 3
 
 
 class Worker:
-    """Runs a handler for a queue's records, and locks only as many as it can start. Created by `Client.worker`."""
+    """Runs a handler for a queue's records. Created by `Client.worker`.
+
+    It locks only as many records as it can start handlers for.
+    """
 
     def __init__(
         self,
@@ -201,7 +205,7 @@ class Worker:
 
 
 async def _wait_until_unlocked(held: dict[asyncio.Task[None], Delivery]) -> None:
-    """Waits for the jobs' outcomes. A handler counts only until its lock ends, or its outcome is confirmed."""
+    """Waits until each delivery in `held` has a confirmed outcome or has lost its lock. Its handler may still run."""
     for task, delivery in list(held.items()):
         await asyncio.wait((task, delivery._renewing), return_when=asyncio.FIRST_COMPLETED)
         if not delivery.is_lock_lost:
@@ -209,5 +213,5 @@ async def _wait_until_unlocked(held: dict[asyncio.Task[None], Delivery]) -> None
 
 
 def _describe(error: BaseException) -> str:
-    """Includes the type, because the text of an exception such as `KeyError` says little."""
+    """Returns the exception's type and text. The text alone says little, for example that of a `KeyError`."""
     return f"{type(error).__name__}: {error}".removesuffix(": ")

@@ -32,7 +32,7 @@ __all__ = ["Client", "Delivery", "GroupConsumer", "Producer", "Queues", "Reader"
 _COMPRESSIONS = enum_choices(types_pb2.Compression.keys())
 _PREFETCH_BYTES = 4 << 20
 _MESSAGE_BYTES_MIN = 64 << 10
-# The broker's limit.
+# The broker's limit for the rebalance timeout, in seconds.
 _REBALANCE_TIMEOUT_MAX = 3600
 
 
@@ -65,14 +65,17 @@ class Client:
         batch_bytes: int = 1 << 20,
         queue_bytes: int = 32 << 20,
     ) -> Producer:
-        """Returns a cheap handle. Those with the same topic and options share one queue, and keep one order.
+        """Returns a producer, which is cheap to create.
+
+        Producers with the same topic and options share one send queue, so their records keep the order of the `send`
+        calls.
 
         Args:
             partition: The partition for all records. By default, the key selects it.
-            rack_aware: Sends records without a key only to leaders in the client's `rack`, if it has any.
+            rack_aware: Sends records without a key only to leaders in the client's `rack`, if the rack has a leader.
             compression: The codec for stored batches. Defaults to the topic's.
-            linger: The seconds to wait for more records before a batch that is not full.
-            batch_bytes: The limit for the records of one batch. The topic's limit applies too.
+            linger: The seconds to wait for more records before sending a batch that is not full.
+            batch_bytes: The size limit of one batch. The topic's limit applies too.
             queue_bytes: The memory for unacknowledged records, beyond which `send` waits.
         """
         self._require_open()
@@ -110,13 +113,15 @@ class Client:
             start: The position in partitions without a committed offset.
             max_records: The limit for the records of one batch.
             max_bytes: The approximate limit for the size of one batch.
-            processing_timeout: The seconds for one batch, or one record of `each`, after which other members take over.
-            isolation: The records of transactions that are read.
+            processing_timeout: The seconds that the application may take for one batch, or for one record of `each`.
+                After that, other members take over its partitions.
+            isolation: With "committed", records of open and aborted transactions are not read.
             member_id: An id that is unique among the running members. Random by default.
             session_timeout: The seconds after which other members take over from a process that has died.
-            auto_commit: Commits the finished records. Otherwise only `commit` and `close(commit=True)` do.
-            on_assign: Receives new partitions, before their first records. It may seek.
-            on_revoke: Receives partitions before their release, and whether they are already lost. It may commit.
+            auto_commit: Commits processed records automatically. If False, only `commit` and `close(commit=True)` do.
+            on_assign: Called with new partitions, before their first records are delivered. It may seek.
+            on_revoke: Called before partitions are released. It may commit. Its second argument is True if they are
+                lost, which means that another member may already read them.
         """
         self._require_open()
         require_positive(max_records=max_records, max_bytes=max_bytes, processing_timeout=processing_timeout)
@@ -133,7 +138,8 @@ class Client:
             client_id=CLIENT_ID,
             start=position(start),
             session_timeout_ms=math.ceil(session_timeout * 1000),
-            # A revocation waits for the current batch and then for the hook.
+            # Before the member releases a partition, it waits for the current batch and then for `on_revoke`. Each of
+            # the two may take `processing_timeout`.
             rebalance_timeout_ms=math.ceil(min(max(2 * processing_timeout, 1), _REBALANCE_TIMEOUT_MAX) * 1000),
             encoding=ENCODING_BATCHES,
             accepts_gaps=True,
@@ -160,9 +166,9 @@ class Client:
         Args:
             queue: A declared queue, as `name` or `namespace/name`.
             concurrency: The limit for running handlers, and so for locked records.
-            max_processing_time: The seconds for which a delivery's lock is renewed.
-            on_error: Receives a record with its handler's exception or its outcome's failure, such as
-                `LockLostError`. It must not block. By default, they are logged.
+            max_processing_time: The seconds after which the worker stops renewing a delivery's lock.
+            on_error: Called with the record and the error if a handler raises, or if accepting, releasing or rejecting
+                fails, for example with `LockLostError`. It must not block. By default, the error is logged.
         """
         self._require_open()
         worker = Worker(self._transport, queue, concurrency, max_processing_time, on_error, self._workers.discard)
@@ -178,13 +184,13 @@ class Client:
         follow: bool = False,
         isolation: Isolation = "committed",
     ) -> Reader:
-        """Returns an iterator over a topic's records. It resolves the start and the end at its first step.
+        """Returns an iterator over a topic's records. It looks up the start and end offsets when first advanced.
 
         Args:
-            start: A bound, a time, or an offset, which applies to each partition that is read.
+            start: "earliest", "latest", a time, or an offset. It applies to each partition that is read.
             partition: The only partition to read. By default, all are read.
             follow: Waits for new records and partitions, instead of stopping at the end.
-            isolation: The records of transactions that are read.
+            isolation: With "committed", records of open and aborted transactions are not read.
         """
         return Reader(self._transport, topic, start, partition, follow, isolation)
 
@@ -198,7 +204,7 @@ class Client:
         """
         timeout = flush_timeout(self._transport.config, timeout)
         with self._closing():
-            # Handlers and hooks may still produce.
+            # The handlers and hooks of workers and consumers may still send records, so the producers are closed later.
             await self._close_workers()
             try:
                 for consumer in self._own_consumers():

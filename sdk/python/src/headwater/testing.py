@@ -1,7 +1,9 @@
 """A real broker for an application's tests.
 
 With `pytest_plugins = ["headwater.testing"]` in `conftest.py`, pytest has the fixture `headwater_broker`.
-This word lets a program import the module before pytest does: PYTEST_DONT_REWRITE
+
+pytest warns if a plugin was imported before it could rewrite the assertions. This marker turns rewriting off for the
+module: PYTEST_DONT_REWRITE
 """
 
 import os
@@ -27,21 +29,22 @@ _STOP_TIMEOUT = 30.0
 _PROBE_INTERVAL = 0.05
 _LIST_TOPICS = "/headwater.v1.TopicService/ListTopics"
 _LOG_TAIL_LENGTH = 4000
-# Kills the broker when this process ends in any way, because that closes the shell's input.
+# A shell script that kills the broker when this process ends in any way. The script's input then closes, and `read`
+# fails.
 _WATCHDOG = 'read -r _ || kill -KILL "$1"'
 
 
 class Broker:
-    """A broker on free ports of this machine, with a temporary data directory. It serves when the constructor returns.
+    """A broker on free ports of this machine, with a temporary data directory. The constructor waits until it serves.
 
     Args:
         settings: Broker settings, as for `--set`.
-        program: The path of `headwater`. Defaults to `HEADWATER_PROGRAM`, or else to the one in `PATH`.
+        program: The path of `headwater`. Defaults to `HEADWATER_PROGRAM`, or else to `headwater` in `PATH`.
 
     Attributes:
         endpoint: The address for `headwater.Client`. It survives a restart.
         kafka_address: The address for Kafka clients.
-        program: The path of `headwater`, which is also the command line.
+        program: The path of `headwater`, which is also the command-line tool.
     """
 
     def __init__(self, settings: Mapping[str, str] | None = None, *, program: str | None = None) -> None:
@@ -63,7 +66,7 @@ class Broker:
             **(settings or {}),
         }
         try:
-            # The program's name selects its role.
+            # The program `headwater` runs as a broker if it is started under this name.
             (self._directory / "headwater-broker").symlink_to(self.program)
             self.start()
         except BaseException:
@@ -123,7 +126,7 @@ class Broker:
         self.close()
 
     def _is_serving(self) -> bool:
-        """Calls without the SDK's retries and their warnings. A broker that demands a login is serving too."""
+        """Calls gRPC directly, to avoid the SDK's retries and warnings. `UNAUTHENTICATED` counts as serving too."""
         with grpc.insecure_channel(self.endpoint, CHANNEL_OPTIONS) as channel:
             call: grpc.UnaryUnaryMultiCallable[bytes, bytes] = channel.unary_unary(_LIST_TOPICS)
             try:
@@ -138,7 +141,7 @@ with suppress(ImportError):
 
     @pytest.fixture
     def headwater_broker(monkeypatch: pytest.MonkeyPatch) -> Iterator[Broker]:
-        """A new broker, to which `HEADWATER_ENDPOINT` leads the clients that the test creates."""
+        """Starts a broker, and sets `HEADWATER_ENDPOINT` so that the test's clients connect to it."""
         with Broker() as broker:
             monkeypatch.setenv("HEADWATER_ENDPOINT", broker.endpoint)
             yield broker

@@ -1,1 +1,1 @@
-"""The member behind a group consumer. It runs on the SDK's event loop, unless a method says otherwise."""
+"""The group member behind a `GroupConsumer`. It runs on the SDK's event loop, unless a method says otherwise."""

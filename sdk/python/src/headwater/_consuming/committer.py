@@ -1,4 +1,4 @@
-"""Commits the finished offsets of the partitions that the application holds."""
+"""Commits the offsets up to which the application has processed its partitions."""
 
 import asyncio
 from collections.abc import Collection, Iterable
@@ -8,19 +8,19 @@ from headwater._consuming.session import Session
 from headwater._errors import Error, from_entry, timed_out
 from headwater.v1 import consumer_service_pb2 as pb
 
-# A message costs as much CPU time as a few hundred records, so commits that no caller waits for keep this distance.
+# The minimum interval between background commits. One commit costs as much CPU time as a few hundred records.
 _AUTOMATIC_INTERVAL = 0.05
 
 
 class Committer:
-    """Has one commit in flight. The progress that is made meanwhile shares the next."""
+    """Sends one commit at a time. Progress that is made during a commit goes into the next commit."""
 
     def __init__(self, session: Session, held: Collection[Partition]) -> None:
         self.waiter_count = 0
         self._session = session
         self._held = held
         self._pause: asyncio.TimerHandle | None = None
-        # Each partition with the offset and the version that were sent.
+        # For the commit in flight: each partition, with the `finished` and `finished_version` that were sent.
         self._in_flight: list[tuple[Partition, int, int]] = []
 
     def send_soon(self) -> None:
@@ -68,7 +68,10 @@ class Committer:
             self.send()
 
     async def wait(self, partitions: Iterable[Partition], deadline: float) -> Error | None:
-        """Returns the first rejection. Raises if the broker cannot be reached."""
+        """Waits until each partition's `finished` offset is committed or rejected, and returns the first rejection.
+
+        Raises if the broker cannot be reached before the deadline.
+        """
         wanted = {it: it.finished_version for it in partitions}
 
         def uncommitted() -> list[Partition]:

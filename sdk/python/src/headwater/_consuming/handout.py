@@ -1,4 +1,7 @@
-"""The objects that a member hands to the reading thread or task, which marks its progress in them without a lock."""
+"""The objects that a member hands to the reader, which is the application's thread or task that consumes.
+
+The reader records its progress in these objects without a lock.
+"""
 
 from dataclasses import dataclass, field
 from typing import NamedTuple
@@ -18,12 +21,14 @@ class Segment(NamedTuple):
 
 @dataclass
 class Batch:
-    """Only the reader advances the counts, so that a cancelled read can neither skip nor commit a record.
+    """Records for the application, with counts of its progress.
+
+    Only the reader advances the counts. So if a read is cancelled, its records are neither skipped nor committed.
 
     Attributes:
-        delivered_count: The records that the application has seen.
-        finished_count: The records that it has processed. The others are delivered again.
-        is_interrupted: Tells `each` to return to the member before the next record.
+        delivered_count: The number of records that the application has received.
+        finished_count: The number of records that it has processed. The remaining records are delivered again.
+        is_interrupted: Tells `each` to end this batch before the next record, for example after a seek.
     """
 
     records: list[Record] = field(default_factory=list)
@@ -38,7 +43,7 @@ class Batch:
         self.segments.append(Segment(partition, partition.generation, start, len(self.records)))
 
     def remainder(self, count: int) -> dict[Partition, list[Record]]:
-        """Returns the records after the first `count`, except those that a seek has overtaken."""
+        """Returns the records after the first `count`. It omits a partition's records if a seek has happened since."""
         rest: dict[Partition, list[Record]] = {}
         for partition, generation, start, end in self.segments:
             if count < end and generation == partition.generation:
@@ -48,7 +53,7 @@ class Batch:
 
 @dataclass
 class Change:
-    """Partitions for a hook. The member repeats it until the reader has set `is_done`."""
+    """Partitions for `on_assign` or `on_revoke`. `Member.next` returns the same change until `is_done` is set."""
 
     partitions: list[Partition]
     is_gain: bool

@@ -1,6 +1,7 @@
-"""A member's unary calls.
+"""The unary calls of a group member.
 
-A login may be allowed to read a topic, and denied `describe`. Lookups then use `Fetch`, which needs only `read`.
+An ACL may let a user read a topic but deny `describe`. If the broker denies a lookup, these functions use `Fetch`
+instead, which needs only `read`.
 """
 
 import asyncio
@@ -26,13 +27,13 @@ async def resolve_topic(transport: Transport, topic: str) -> str:
     except Error as error:
         if error.reason != "TOPIC_NOT_FOUND":
             raise
-    # Another broker may just have created it.
+    # The topic may just have been created through another broker, so give this broker time to learn of it.
     await asyncio.sleep(_METADATA_DELAY)
     return await _get_full_name(transport, name)
 
 
 async def is_describe_denied(transport: Transport, topic: str) -> bool:
-    """Takes any other failure for no denial."""
+    """Whether the broker answers `GetTopic` with `DENIED`. Returns False for any other error."""
     try:
         await transport.call(GetTopicRequest(name=topic), GetTopicResponse)
     except Error as error:
@@ -55,13 +56,13 @@ async def resolve_position(transport: Transport, opening: ConsumeOpen, key: Key,
 
 
 async def fetch_committed(transport: Transport, opening: ConsumeOpen, keys: list[Key]) -> dict[Key, int]:
-    """Returns nothing if the broker cannot tell in time, or if the login is denied `describe`."""
+    """Returns the group's committed offsets. The result is empty if the call fails or takes too long."""
     request = FetchOffsetsRequest(namespace=opening.namespace, group=opening.group)
     for topic, index in keys:
         request.partitions.add(topic=topic, partitions=[index])
     fetching = asyncio.create_task(transport.call(request, FetchOffsetsResponse))
     try:
-        # Before Python 3.12, `wait_for` can swallow a cancellation.
+        # This uses `wait`, because `wait_for` can swallow a cancellation before Python 3.12.
         await asyncio.wait([fetching], timeout=_FETCH_TIMEOUT)
         offsets = fetching.result().offsets if fetching.done() and not fetching.exception() else []
         return {(it.topic, it.partition): it.offset for it in offsets}
@@ -76,7 +77,7 @@ async def _get_full_name(transport: Transport, name: str) -> str:
         if error.reason != "DENIED":
             raise
     (data,) = (await transport.call(_fetch_request((name, 0), Position(bound=BOUND_LATEST)), FetchResponse)).partitions
-    # Other errors concern only that partition.
+    # The fetch reads partition 0. Errors other than these two concern only that partition, so the topic exists.
     if data.error.reason in ("TOPIC_NOT_FOUND", "DENIED"):
         raise from_entry(data.error)
     return data.topic

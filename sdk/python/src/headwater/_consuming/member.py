@@ -1,4 +1,7 @@
-"""The application's side of a membership: its batches, its progress, and the partitions that it holds."""
+"""A group member as the application sees it: its batches, its progress, and the partitions that it holds.
+
+"The reader" is the application's thread or task that consumes the records.
+"""
 
 import asyncio
 import logging
@@ -28,9 +31,9 @@ SECOND_READER = "another thread or task is reading from this consumer; give each
 _TICK_MAX = 0.5
 _COMMIT_TIMEOUT = 10.0
 _CANCELLATION_WAIT = 0.05
-# A poll with a shorter timeout still waits this long for records that are probably on their way.
+# If records are probably on their way, for example after a seek, a poll waits this long even with a shorter timeout.
 _ARRIVAL_WAIT = 0.5
-# A batch is sized to take this share of the processing timeout.
+# Batches are sized so that the application needs this fraction of `processing_timeout` to process one.
 _BATCH_SHARE = 0.25
 
 
@@ -45,11 +48,14 @@ class Settings:
 
 
 class Member:
-    """The session runs in the background. The held partitions change only in `next`, between batches.
+    """A member of a consumer group.
+
+    Its `Session` follows the broker's assignment in the background. The application sees `held`, which catches up with
+    that assignment only in `next`, between batches.
 
     Attributes:
         held: The partitions that the application knows of, including revoked and lost ones until their release.
-        batch: The latest batch, until the reader returns.
+        batch: The batch that the reader is processing. It is dropped when the reader asks for more records.
         is_in_each: Whether `each` is running.
     """
 
@@ -64,7 +70,8 @@ class Member:
         self._session = Session(transport, settings.opening, settings.topics, self)
         self._committer = Committer(self._session, self.held.values())
         self._turns: deque[Partition] = deque()
-        # The last released ownership of each partition, whose finished records a later one skips.
+        # The state of each partition that the member has given up. If the member regains the partition, it uses this
+        # state to skip the records that it has already processed.
         self._former: dict[Key, Partition] = {}
         self._change: Change | None = None
         self._records_max = settings.max_records
@@ -73,7 +80,7 @@ class Member:
         self._seen_finished_count = 0
         self._is_reading = False
         self._is_closing = False
-        # The offsets after the delivered records, when closing began.
+        # Each partition's offset after its delivered records, at the time when closing began.
         self._final_positions: dict[Partition, int] = {}
         self._has_said_farewell = False
         self._is_each_awaited = False
@@ -87,18 +94,21 @@ class Member:
 
     @property
     def is_inherited(self) -> bool:
-        """Whether it has joined in the parent of this process."""
+        """Whether this process is a forked child, and the member joined its group in the parent."""
         return self._process_id not in (None, os.getpid())
 
     def stop(self) -> None:
-        """Runs in any thread or signal handler."""
+        """Tells the reader to stop. Any thread or signal handler may call this."""
         self.is_stopped = True
         self._interrupt()
         if not self.is_inherited:
             call_soon(self._session.notify)
 
     async def next(self, deadline: float) -> Batch | Change | None:
-        """Finishes the previous batch as far as the reader has marked it. Returns None at the deadline or a stop."""
+        """Returns the next batch or change of partitions, or None at the deadline or after `stop`.
+
+        If the reader has not finished all records of the previous batch, the rest are delivered again.
+        """
         if self._is_reading:
             # A read that was cancelled needs a few turns of the loop to end.
             await asyncio.sleep(_CANCELLATION_WAIT)
@@ -132,7 +142,7 @@ class Member:
             self._progressed_at = monotonic()
 
     async def end_each(self) -> None:
-        """Commits the finished prefix. A failure is only logged, because it must not hide the handler's."""
+        """Commits the records that `each` has finished. A failure is logged, so it hides no handler's error."""
         if not self._is_closing:
             self._settle()
             await self._commit_or_warn(list(self.held.values()))
@@ -164,9 +174,10 @@ class Member:
         self._interrupt()
 
     async def begin_close(self, *, is_reader_elsewhere: bool, patience: float) -> list[Change]:
-        """Returns the changes for the last hooks, unless the reader is busy. It then gets them from `farewell`.
+        """Starts closing, and returns the changes for which the caller must run `on_revoke`.
 
-        Waits up to `patience` seconds for an `each` of another thread or task, including its hooks.
+        If the reader is busy, the result is empty, and the reader gets these changes from `farewell`. If `each` runs in
+        another thread or task, this waits up to `patience` seconds for it and its hooks.
         """
         if not self._is_closing:
             self._final_positions = self._delivered_offsets()
@@ -186,7 +197,7 @@ class Member:
         return self._farewell(is_late=False)
 
     async def farewell(self) -> list[Change]:
-        """Returns the partitions that a concurrent `close` has taken from the reader."""
+        """If `close` was called while the reader was busy, returns the changes for the reader's last `on_revoke`."""
         return self._farewell(is_late=not self._is_each_awaited) if self._is_closing else []
 
     async def close(self, *, commit: bool = False) -> None:
@@ -258,7 +269,7 @@ class Member:
             await self._session.leave()
 
     async def _rebalance(self) -> Change | None:
-        """Returns the next change for a hook. Partitions go before others come."""
+        """Returns the next change for a hook. Revoked and lost partitions are reported before new partitions."""
         if self._change and not self._change.is_done:
             return self._change
         if self._change and not self._change.is_gain:
@@ -278,7 +289,8 @@ class Member:
         added = [it for it in self._session.assigned.values() if not it.is_held]
         if not added:
             return []
-        # The broker moves an offset that is outside the log, and does not say so.
+        # If a committed offset is outside the log, the broker silently starts at another offset. Fetch the committed
+        # offsets in order to warn of that.
         committed = await fetch_committed(self._transport, self._settings.opening, [it.key for it in added])
         added = [it for it in added if self._is_active(it) and not self.is_stopped]
         for partition in added:
@@ -300,7 +312,7 @@ class Member:
         self._session.release(partitions)
 
     def _take(self) -> Batch | None:
-        """Partitions take turns at starting a batch."""
+        """Builds a batch from the prefetched records. The partitions take turns at being first in a batch."""
         if self.is_stopped or not self._session.is_joined:
             return None
         batch = Batch()
@@ -331,7 +343,7 @@ class Member:
         return bytes_left
 
     def _settle(self) -> None:
-        """Takes the batch back from the reader."""
+        """Ends the current batch: puts its unfinished records back, and sizes the next batch by the time it took."""
         if batch := self.batch:
             self.batch = None
             finished_count = batch.finished_count
@@ -359,7 +371,11 @@ class Member:
         return {it: rest[it][0].offset if it in rest else it.position for it in self.held.values()}
 
     async def _wait_for_commit(self, partitions: Iterable[Partition], timeout: float) -> Error | None:
-        """Rejoins if necessary, because the group's offset may have stayed where the member has left it."""
+        """Commits the partitions' finished offsets, and returns the first rejection.
+
+        A member that has left the group rejoins first. It can still commit if it regains a partition and no other
+        member has moved the group's offset.
+        """
         partitions = [it for it in partitions if it.committed_version < it.finished_version]
         if not partitions:
             return None
@@ -404,10 +420,11 @@ class Member:
         if self._has_said_farewell:
             return []
         self._has_said_farewell = True
-        # A hook's `commit()` must not cover the unfinished records.
+        # Put the unfinished records back first, so that a `commit()` in `on_revoke` does not cover them.
         self._settle()
         change = self._change
-        # The hook has already lost those of a finished revocation, and has never got those of an unfinished gain.
+        # Skip the partitions that the application does not regard as its own: `on_revoke` has already run for them, or
+        # `on_assign` has not completed.
         unknown = change.partitions if change and change.is_gain != change.is_done else []
         known = [it for it in self.held.values() if it not in unknown]
         lost = [it for it in known if it.is_lost or is_late]

@@ -1,4 +1,7 @@
-"""One ownership of a partition: its prefetched records, its position and its commits. It does no I/O."""
+"""A member's state in one partition: prefetched records, position and commits. This module does no I/O.
+
+Each assignment of a partition to the member creates a new `Partition` object.
+"""
 
 from collections import deque
 from collections.abc import Iterator
@@ -12,7 +15,7 @@ from headwater._errors import Error
 from headwater._records import Record, TopicPartition, record_type
 from headwater.v1.consumer_service_pb2 import AssignedPartition, PartitionData
 
-# The topic as `namespace/name`, and the index.
+# Identifies a partition: the topic as `namespace/name`, and the partition's number.
 Key: TypeAlias = tuple[str, int]
 
 
@@ -35,19 +38,21 @@ class _Message:
 
 
 class Partition:
-    """Offsets name the next record to read.
+    """A member's state in one partition. Each offset is that of the next record to read, as in a Kafka commit.
 
     Attributes:
-        start: The group's offset at the assignment.
+        start: The group's offset when the partition was assigned.
         next_offset: The offset after the decoded records.
-        finished: The offset to commit.
-        finished_version: Counts the changes of `finished`. `committed_version` is the last that the broker has stored.
-        floor: The records from here to `finished` are processed, and were not committed while they were owned.
-        has_position: Whether records or a seek have fixed the position. A broker that cannot read the partition
-            announces an arbitrary start.
-        generation: Changes with each seek, which makes the progress of an earlier batch irrelevant.
-        pending_seeks: Records that arrive before these are confirmed come from an old position.
-        error: Raised after the records that precede it.
+        finished: The offset after the records that the application has processed. This is the offset to commit.
+        finished_version: Counts the changes of `finished`. `committed_version` is the count at the last commit.
+        floor: The offset of the last commit or seek, or else `start`. The application has processed the records from
+            here to `finished`. A commit after the partition was lost does not move it.
+        has_position: Whether records or a seek have confirmed the position. Until then it is unreliable, because a
+            broker that cannot read the partition assigns an arbitrary start offset.
+        generation: Counts the seeks. Progress in a batch from an earlier generation is ignored.
+        pending_seeks: The number of seeks that the broker has not confirmed. Records that arrive meanwhile are from
+            the old position.
+        error: The application gets this error after the prefetched records.
     """
 
     def __init__(self, assigned: AssignedPartition, topic_name: str, source: Source) -> None:
@@ -71,7 +76,8 @@ class Partition:
         self._records: list[Record] = []
         self._taken_count = 0
         self._readable_end = 0
-        # The offsets after the records that were taken, and that were skipped, since the last seek.
+        # Since the last seek: `_taken_end` is the offset after the records that `take` has returned, and `_skipped_end`
+        # is the highest offset that `skip_to` has accepted.
         self._taken_end = 0
         self._skipped_end = 0
         self.restart(assigned.next_offset)
@@ -101,7 +107,7 @@ class Partition:
         self._messages.append(_Message(data.batches, data.log_start_offset, data.next_offset, charged_bytes))
 
     def decode(self) -> bool:
-        """Decodes until there are records to take, and returns whether there are."""
+        """Decodes prefetched batches until a record is ready for `take`. Returns False if there is none."""
         while self._taken_count == len(self._records):
             if not self._messages:
                 return False
@@ -127,7 +133,7 @@ class Partition:
         self._set_records([it for it in records if it.offset >= self._skipped_end])
 
     def skip_to(self, offset: int) -> None:
-        """Keeps the taken records before the offset from being delivered again."""
+        """Ensures that the records before `offset`, which `take` has already returned, are not delivered again."""
         if self._skipped_end < offset <= self._taken_end:
             self._skipped_end = offset
             self.next_offset = max(self.next_offset, offset)
@@ -152,7 +158,7 @@ class Partition:
         self._skipped_end = 0
 
     def finish(self, offset: int) -> None:
-        """Only the first call after a seek can lower the offset."""
+        """Advances `finished` to `offset`. A lower offset is ignored, except in the first change after a seek."""
         if offset > self.finished or (offset < self.finished and self._finished_generation != self.generation):
             self._finished_generation = self.generation
             self.finished = offset
@@ -160,7 +166,10 @@ class Partition:
             self.commit_error = None
 
     def may_continue(self, former: "Partition") -> bool:
-        """Whether the group's offset is still among the records that an earlier ownership has finished."""
+        """Whether the member may continue where `former`, its earlier assignment of this partition, has stopped.
+
+        That is safe if the group's offset lies within the records that `former` has processed.
+        """
         return former.topic_id == self.topic_id and former.floor <= self.start <= former.finished
 
     def continue_after(self, former: "Partition") -> None:

@@ -19,8 +19,8 @@ from headwater.v1.types_pb2 import Position
 
 # An idle broker sends a heartbeat at this interval.
 _BROKER_HEARTBEAT_INTERVAL = 5.0
-# A new stream retries the partitions that are unavailable. It drops the prefetched records, so a busy member waits
-# longer.
+# To retry unavailable partitions, the member opens a new stream after one of these delays. A new stream drops the
+# prefetched records, so a member that has such records uses the longer delay.
 _REOPEN_IDLE_DELAY = 1.0
 _REOPEN_BUSY_DELAY = 10.0
 _REJOIN_DELAY = 0.5
@@ -35,12 +35,14 @@ class Listener(Protocol):
 
 
 class Session:
-    """The broker's view of the assignment. The application's follows between its batches.
+    """Keeps the `Consume` stream open, and tracks the partitions that the broker has assigned.
+
+    The application's view of the assignment is `Member.held`, which changes only between batches.
 
     Attributes:
         names: Maps each `namespace/name` to the name that the application has given.
         failure: The error that has ended the attempts to connect.
-        positioned_at: The time of the latest new partition or seek.
+        positioned_at: The time at which a partition was last assigned, or a seek was last sent.
         version: Increases with each notification of `changed`.
     """
 
@@ -60,7 +62,8 @@ class Session:
         self._task: asyncio.Task[None] | None = None
         self._stream: Stream[pb.ConsumeResponse] | None = None
         self._check: asyncio.Task[None] | None = None
-        # The application still holds these, so the latest epoch cannot be acknowledged.
+        # The revoked partitions that the application has not released. The member acknowledges the latest assignment's
+        # epoch only when this set is empty.
         self._revoked: set[Partition] = set()
         self._epoch = 0
         self._acknowledged_epoch = 0
@@ -80,12 +83,12 @@ class Session:
 
     def start(self) -> None:
         if not self.is_running and not self.failure:
-            # Generated here, so that the children of a fork get different ones.
+            # A process may fork after it has created the consumer. Generating the id only now gives each child its own.
             self._template.member_id = self._template.member_id or str(uuid.uuid4())
             self._task = asyncio.create_task(self._run())
 
     async def leave(self) -> None:
-        """Frees the partitions. If the broker does not respond, the session timeout does."""
+        """Leaves the group. If the broker does not respond, the partitions become free when the session times out."""
         task = self._task
         try:
             deadline = monotonic() + _LEAVE_TIMEOUT
@@ -116,7 +119,7 @@ class Session:
             self._stream.send(request)
 
     def release(self, partitions: list[Partition]) -> None:
-        """Lets other members have revoked partitions."""
+        """Tells the broker that the application is done with revoked partitions, so other members may get them."""
         self._revoked.difference_update(partitions)
         self._heartbeat()
 
@@ -131,7 +134,7 @@ class Session:
         self.notify()
 
     def rewind(self, partition: Partition) -> None:
-        """Has the broker continue at the partition's next offset, after its prefetched records were dropped."""
+        """Asks the broker to continue at `partition.next_offset`. Call it after dropping the prefetched records."""
         if self._stream and partition.has_position:
             topic, index = partition.key
             seek = pb.ConsumeSeek(topic=topic, partition=index, position=Position(offset=partition.next_offset))
@@ -180,7 +183,8 @@ class Session:
         stream, (opened, first) = await self._transport.open(request, pb.ConsumeResponse, 2)
         try:
             if self.assigned and self._may_have_expired():
-                # The stream may have started at the positions, but the group's offsets count now.
+                # The group may have removed the member, but the request has sent the member's old positions. Drop the
+                # partitions and reconnect, so that reading starts at the committed offsets.
                 self._lose_all()
                 return
             if first.HasField("assignment"):
@@ -199,7 +203,8 @@ class Session:
             self._lose_all()
             await asyncio.sleep(_REJOIN_DELAY)
         elif failure.reason in ("TOPIC_NOT_FOUND", "PARTITION_NOT_FOUND"):
-            # A request that names a deleted topic ends the stream. The next one has an assignment without that topic.
+            # The broker ends the stream if a request names a deleted topic. A retry helps, because the next stream gets
+            # an assignment without that topic.
             self.warn(failure)
             await asyncio.sleep(_REJOIN_DELAY)
         else:
@@ -234,7 +239,8 @@ class Session:
             if not partition.has_position:
                 partition.restart(listed.next_offset)
             elif listed.next_offset != positions.get(partition.key, listed.next_offset):
-                # The broker keeps a position only if the member has owned the partition all the time.
+                # The broker accepts the position that the member sent only if the member has owned the partition
+                # without a gap. It has chosen another offset, so the partition was lost in between.
                 self._remove(partition, is_lost=True)
             elif listed.next_offset != partition.next_offset:
                 self.rewind(partition)
@@ -281,7 +287,10 @@ class Session:
         self._check = asyncio.create_task(self._check_unassigned(unassigned))
 
     async def _check_unassigned(self, topics: set[str]) -> None:
-        """Brokers before 0.3.0 omit the partitions that the login may not describe, and give no reason."""
+        """Warns if the user is denied `describe` on a topic of which the member has no partition.
+
+        Brokers before 0.3.0 assign no partition to such a user, and give no reason.
+        """
         for topic in topics:
             if await is_describe_denied(self._transport, topic):
                 message = (
@@ -313,7 +322,7 @@ class Session:
             self.warn(error)
             self.retry_later()
         else:
-            # Skipping damaged records, for example, is an operator's decision.
+            # The application gets all other errors. For example, only a person can decide to skip damaged records.
             partition.error = error
 
     def _on_sought(self, sought: pb.ConsumeSought) -> None:
@@ -321,7 +330,7 @@ class Session:
         if partition is None or not partition.pending_seeks:
             return
         if sought.HasField("error"):
-            # The seek stays pending, until the new stream starts at its position.
+            # The seek stays in `pending_seeks`. `retry_later` leads to a new stream, which starts at the seek's offset.
             self.warn(from_entry(sought.error))
             self.retry_later()
         else:

@@ -1,1 +1,1 @@
-"""The pipeline behind a producer. It runs on the SDK's event loop, unless a method says otherwise."""
+"""The internals of a producer. They run on the SDK's event loop, unless a method says otherwise."""

@@ -1,6 +1,7 @@
-"""Sends with `ProduceRecords`, for a login that may write to a topic but not describe it.
+"""Sends records with `ProduceRecords`, for a user who may write to a topic but is denied `describe`.
 
-Such a login cannot learn the partitions, so the broker chooses them. One request is in flight at a time.
+Such a client cannot look up the partitions, so the broker chooses them. One request is in flight at a time. Each
+response has a cursor, an opaque token for the next request, with which the broker detects a repeated request.
 """
 
 import math
@@ -28,7 +29,7 @@ class Results(Protocol):
 
 
 class CursorSender:
-    """Takes its records from the pipeline's queue, where each run of them has the time of its arrival."""
+    """Sends the records in `queue`, which the pipeline fills with pairs of an arrival time and a list of records."""
 
     def __init__(
         self, transport: Transport, options: Options, queue: deque[tuple[float, list[Entry]]], results: Results
@@ -40,7 +41,8 @@ class CursorSender:
         self._results = results
         self._cursor = b""
         self._bytes_max = options.batch_bytes
-        # Halved by a rejection, until the record that has caused it is alone.
+        # The most records in a request. It is halved when the broker rejects a request's content, until the bad record
+        # is alone in its request.
         self._records_max = PLAIN_ELEMENTS_MAX
         self._in_flight: list[Entry] = []
 

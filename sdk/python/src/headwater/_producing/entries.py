@@ -12,17 +12,17 @@ from headwater._tracing import Tracing
 if TYPE_CHECKING:
     from headwater._producing.ledger import Epoch
 
-# Key, value, encoded headers, timestamp in milliseconds, size, future, epoch, and the thread or task that has sent it.
-# A plain tuple, because a named one takes several times as long to create.
+# A queued record: key, value, encoded headers, timestamp in milliseconds, size, future, `Epoch`, and the thread or task
+# that has sent it. It is a plain tuple, because a named tuple takes several times as long to create.
 Entry: TypeAlias = tuple[bytes | None, bytes | None, bytes, int, int, Any, "Epoch", object]
 
 size_of = itemgetter(4)
 future_of = itemgetter(5)
 epoch_of = itemgetter(6)
 
-# The most that a record takes in a batch beside its key, value and headers.
+# The most bytes that a record takes in a batch in addition to its key, value and headers.
 FRAMING_BYTES = 32
-# The memory of an entry and its unused future, beside its contents.
+# The memory that an `Entry` and its future take in addition to the record's data, if the future is never used.
 OVERHEAD_BYTES = 400
 
 

@@ -1,4 +1,4 @@
-"""The failed records of all producers of a client: their log, and those that no flush has reported."""
+"""Logs the failed records of all producers of a client, and tracks the failures that no flush has reported."""
 
 import asyncio
 import logging
@@ -19,7 +19,7 @@ _REMEDY = "they are not sent again, so wait for the result of send or call flush
 
 @dataclass(eq=False)
 class FailureGroup:
-    """Failed records that the same flushes report."""
+    """Failed records that a flush reports together."""
 
     error: Exception
     count: int = 0
@@ -28,7 +28,8 @@ class FailureGroup:
 
 class Failures:
     def __init__(self) -> None:
-        # By topic and reason, while their log is rate-limited: the count since the last line, and the latest error.
+        # The log is rate-limited per topic and reason. For each such pair, this holds the number of failures since the
+        # last line, and the latest error.
         self._unlogged: dict[tuple[str, str], tuple[int, Exception]] = {}
         self._unreported_count = 0
         self._unreported: dict[FailureGroup, None] = {}
@@ -86,7 +87,7 @@ def flush_error(groups: Sequence[FailureGroup], failed_count: int, pending_count
         counts.append(f"{records_text(pending_count)} still pending")
     first = groups[0].error if groups else Error(StatusCode.DEADLINE_EXCEEDED, "", "the flush has timed out")
     if not isinstance(first, Error):
-        # The application's own, from a function that supplies a credential.
+        # Any other exception comes from the application, such as from its `password` or `token` function.
         return first
     message = f"{first.message} ({', '.join(counts)})"
     error = FlushError(first.code, first.reason, message, first.metadata, first.retry_after)

@@ -16,26 +16,32 @@ _LOCK_WAIT = 0.02
 
 
 class _ConditionOnDemand:
-    """Initializes a future at its first use, which each method of `Future`, `wait` and `as_completed` starts here."""
+    """A descriptor that initializes a `SendFuture` when its `_condition` is first read.
+
+    The methods of `Future`, and the functions `wait` and `as_completed`, all read `_condition` first.
+    """
 
     def __get__(self, future: "SendFuture | None", _: object) -> Any:
         if future is None:
             return self
         model: concurrent.futures.Future[RecordMetadata] = concurrent.futures.Future()
         model.set_running_or_notify_cancel()
-        # This sets the flag and then reads the outcome. The loop sets the outcome and then reads the flag. So at
-        # least one of them publishes it.
+        # This thread sets `_is_used` and then reads the outcome. The event loop sets the outcome and then reads
+        # `_is_used`. So at least one of the two sees both, and completes the future.
         future._is_used = True
         if future._offset >= 0 or future._error is not None:
             future._copy_outcome(model)
-        # The condition comes last, because another thread that finds it expects the other fields.
+        # `_condition` is set last, because another thread that finds it assumes that all other fields are set.
         for name in sorted(vars(model), key=lambda name: name == "_condition"):
             vars(future).setdefault(name, getattr(model, name))
         return future._condition
 
 
 class SendFuture(concurrent.futures.Future[RecordMetadata]):
-    """Starts as an empty object, because initializing a `Future` takes longer than the rest of `send`."""
+    """A `Future` that is initialized at its first use.
+
+    `Future.__init__` would take longer than all the rest of `send`.
+    """
 
     if not TYPE_CHECKING:
         __init__ = object.__init__
@@ -60,9 +66,10 @@ class SendFuture(concurrent.futures.Future[RecordMetadata]):
             target.set_exception(self._error)
 
     def _publish(self, wait: float) -> bool:
-        """Wakes the waiters and runs the callbacks. Returns False, and retries later, if the future stays locked.
+        """Wakes the waiters and runs the callbacks. If the future stays locked, it returns False and retries later.
 
-        That happens if a signal handler has interrupted the lock's holder, and the handler may wait for the loop.
+        A signal handler may have interrupted the lock's holder, and be waiting for the event loop. So the loop must not
+        wait for the lock without a limit.
         """
         if not self._condition.acquire(timeout=wait):
             asyncio.get_running_loop().call_later(_LOCK_WAIT, self._publish, 0)
@@ -73,7 +80,8 @@ class SendFuture(concurrent.futures.Future[RecordMetadata]):
             self._copy_outcome(self)
         finally:
             self._condition.release()
-        # `Future` would log a callback's exception on this thread.
+        # `Future` would pass a callback's exception to `logging`, which the event loop must not call. So the callbacks
+        # run here.
         for callback in self._done_callbacks:  # type: ignore[attr-defined]
             try:
                 callback(self)
@@ -82,7 +90,7 @@ class SendFuture(concurrent.futures.Future[RecordMetadata]):
         return True
 
     def _invoke_callbacks(self) -> None:
-        """Left to `_publish`, which runs them after it has released the lock."""
+        """Does nothing. `_publish` runs the callbacks, after it has released the lock."""
 
 
 def resolve(futures: list[Any], partition: int, base_offset: int) -> None:
@@ -130,5 +138,5 @@ def _set_exceptions(futures: list[asyncio.Future[RecordMetadata]], error: Except
     for future in futures:
         if not future.done():
             future.set_exception(error)
-            # Marks it as retrieved. The SDK logs failures with counts, whereas asyncio would log each record.
+            # Mark the exception as retrieved, or asyncio would log it for each record. The SDK logs a summary instead.
             future.exception()

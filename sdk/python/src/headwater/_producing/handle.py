@@ -1,4 +1,4 @@
-"""A client's producers, and the part of a handle that the blocking and the asyncio API share."""
+"""The producers of a client, and `Handle`, the part of a producer that the blocking and the asyncio API share."""
 
 import asyncio
 import threading
@@ -20,12 +20,12 @@ from headwater._producing.router import Options
 from headwater._records import Data, Headers, to_unix_ms
 from headwater._transport import Transport
 
-# For each of the two hooks at exit.
+# The seconds to wait for pending records at exit. The wait happens twice: when the main thread ends, and in `atexit`.
 _EXIT_TIMEOUT = 5.0
 
 
 class Producers:
-    """A pipeline lives while it has a handle, or a step that is scheduled."""
+    """A client's pipelines. A pipeline lives only while a producer uses it, or while its `_step` is scheduled."""
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
@@ -35,11 +35,11 @@ class Producers:
 
     def _reset(self) -> None:
         self._failures = Failures()
-        # Only callers take it.
+        # Only application threads take this lock, never the event loop.
         self._creating = threading.RLock()
 
     def handle(self, options: Options) -> "Handle":
-        """Runs in a caller's thread."""
+        """Returns the state for a new producer. An application thread calls this."""
         pipeline = self._pipelines.get(options)
         if pipeline is None:
             created = Pipeline(self._transport, options, lambda: self._failures)
@@ -72,7 +72,10 @@ class Producers:
 
 
 class Handle:
-    """Except for `flush`, its methods run in the callers' threads."""
+    """The state of one producer: its shared `Pipeline` and its own `Ledger`.
+
+    `flush` runs on the SDK's event loop. The other methods run in application threads.
+    """
 
     def __init__(self, transport: Transport, pipeline: Pipeline) -> None:
         self.pipeline = pipeline
@@ -83,7 +86,10 @@ class Handle:
     def offer(
         self, value: Data, key: Data, headers: Headers, timestamp: datetime | None, future: object, sender: object
     ) -> Entry | None:
-        """Stages a record. Returns its entry instead if the caller must wait for room."""
+        """Appends a record to `pipeline.staged` and returns None, if the queue has room.
+
+        Otherwise it returns the record's entry, which the caller must pass to `Pipeline.admit`.
+        """
         if type(value) is not bytes:
             value = to_bytes(value)
         if type(key) is not bytes:
@@ -109,7 +115,8 @@ class Handle:
         entry = (key, value, encoded_headers, timestamp_ms, size, future, ledger.epoch, sender)
         pipeline = self.pipeline
         room = pipeline.room - size - OVERHEAD_BYTES
-        # A waiter leaves `waiting` only after its partition has entered `blocked`, so these are read in this order.
+        # This record must not overtake a caller that waits for the same partition. The event loop adds the partition to
+        # `blocked` before it removes that caller from `waiting`. So read `waiting` first, and then `blocked`.
         if room < 0 or pipeline.waiting or (pipeline.blocked and pipeline.blocked_partition(key) is not None):
             return entry
         pipeline.room = room
@@ -120,7 +127,7 @@ class Handle:
 
     @contextmanager
     def waiting_turn(self) -> Iterator[object]:
-        """Yields the token for `Pipeline.admit`."""
+        """Marks the caller as waiting for room in the queue. Yields the token to pass to `Pipeline.admit`."""
         token = object()
         try:
             self.pipeline.waiting.add(token)
@@ -133,7 +140,11 @@ class Handle:
 
 
 def flush_timeout(config: Config, timeout: float | None) -> float:
-    """By default, records that cannot be sent fail with their cause before the flush gives up."""
+    """Validates `timeout`, or returns the default.
+
+    The default exceeds `retry_timeout`, so a record that cannot be sent fails with its own error before the flush times
+    out.
+    """
     if timeout is None:
         return config.retry_timeout + config.request_timeout
     if not timeout >= 0:

@@ -1,7 +1,8 @@
-"""The failures of one producer handle, and the rule for which flush reports them.
+"""Tracks the failed records of one producer, and decides which `flush` reports them.
 
-Each flush ends an epoch, and covers the records of that and all earlier epochs. It reports a covered failure if no
-flush had reported it when this one began, or if its caller has sent the record and has not been told yet.
+The records that are sent between two calls of `flush` form an epoch. A flush waits for the records of all epochs before
+its call. It reports a failure among these records in two cases: no flush had reported the failure when this flush
+began, or the calling thread or task has sent the record and has not been told of the failure yet.
 """
 
 import weakref
@@ -14,9 +15,10 @@ from headwater._errors import FailedRecord
 from headwater._producing.entries import Entry
 from headwater._producing.failures import LISTED_RECORDS_MAX, FailureGroup, Failures, flush_error
 
-# Beyond this many groups of one handle, a failure is reported only once.
+# Failures are grouped by epoch and by sending thread or task. Beyond this many groups, a producer stops tracking the
+# senders, and reports each failure only once.
 _GROUPS_MAX = 10_000
-# Later groups list only their first record.
+# Beyond this many groups, a group keeps only its first failed record for `FlushError.failed`.
 _DETAILED_GROUPS_MAX = 100
 _EXCERPT_BYTES = 256
 
@@ -32,7 +34,7 @@ class Epoch:
 @dataclass(eq=False)
 class _Group(FailureGroup):
     epoch: int = 0
-    # None once the sender has been told.
+    # The thread or task that has sent the records. None once a flush of that thread or task has reported them.
     sender: weakref.ref[Any] | None = None
     # The epoch that was current when a flush first reported the group.
     reported_in: int | None = None
@@ -92,7 +94,7 @@ class Ledger:
         return flush_error(groups, sum(group.count for group in groups), pending_count)
 
     def _forget_inherited(self, failures: Failures) -> None:
-        """A forked child gets new `failures`. The earlier groups are then its parent's to report."""
+        """Drops the groups in a forked child, which has a new `failures` object. The parent reports them."""
         if failures is not self._failures:
             self._failures = failures
             self._groups = {}
@@ -102,7 +104,7 @@ class Ledger:
         if (epoch, sender) not in self._unreported and len(self._groups) >= _GROUPS_MAX:
             oldest = next(iter(self._groups))
             if oldest.reported_in is None:
-                # The group for all further failures. Each flush covers epoch 0.
+                # All further failures share one group. It has epoch 0, so that every flush covers it.
                 epoch = 0
                 sender = None
             else:

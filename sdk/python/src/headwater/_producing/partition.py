@@ -1,10 +1,12 @@
-"""The batches of one partition: their order, sequence numbers and retries. It does no I/O.
+"""The batches of one partition: their order, sequence numbers and retries. This module does no I/O.
 
-The broker stores the batches of a window in order, and rejects all that follow a rejected one. So after a rejection
-the partition ignores their results, and starts again at its first batch in a new window.
+Each batch is sent with a window number. When the broker rejects a batch, it also rejects all later batches with the
+same window number. So after a rejection, the partition ignores the remaining responses, and resends from its first
+batch with a new window number.
 
-A batch is in doubt if it may be stored. Those are always the first ones. They are resent unchanged, so that the broker
-recognizes them, or they fail and retire the identity with its sequence numbers.
+A batch is "in doubt" if the broker may have stored it. Such batches are always first in the queue. They are resent
+unchanged, so that the broker can detect duplicates. If they fail instead, their sequence numbers cannot be reused, and
+the partition needs a new producer id (`identity`).
 """
 
 import itertools
@@ -20,12 +22,13 @@ from headwater._producing.entries import OVERHEAD_BYTES, Entry, size_of
 from headwater._transport import backoff
 from headwater.v1 import types_pb2
 
-# The broker recognizes a producer's last 16 batches.
+# This must not exceed 16, because the broker detects duplicates only among a producer's last 16 batches.
 _IN_FLIGHT_MAX = 5
 _SEQUENCE_MASK = 0x7FFFFFFF
 UNKNOWN_OUTCOMES = ("OUTCOME_UNKNOWN", "STORAGE_FAILED")
 _LOST_SEQUENCES = ("UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "SEQUENCE_REUSED", "FENCED")
-# The broker's metadata may be behind, or the topic replaced. The pipeline's lookup decides.
+# A broker gives these reasons if its metadata is stale, or if the topic was deleted or created again. The batch is
+# retried, and the pipeline looks the topic up to find the cause.
 _STALE_ROUTES = ("TOPIC_NOT_FOUND", "TOPIC_REPLACED", "PARTITION_NOT_FOUND")
 
 
@@ -47,7 +50,7 @@ class Partition:
     def __init__(self, index: int, results: Results) -> None:
         self.index = index
         self.batches: deque[Batch] = deque()
-        # Its part of `queue_bytes`.
+        # The bytes that this partition's batches count towards `queue_bytes`.
         self.held_bytes = 0
         self.window = 0
         self.in_flight_count = 0
@@ -82,7 +85,11 @@ class Partition:
         last.is_open = last.size < bytes_max
 
     def next_batch(self, now: float, linger: float) -> Batch | None:
-        """A batch that is not full grows while an earlier one is in flight. After a rejection, one goes at a time."""
+        """Returns the next batch to send, if one is ready.
+
+        A batch that is not full keeps growing while an earlier batch is in flight. After a rejection, only one batch is
+        in flight until a batch is stored.
+        """
         if self.in_flight_count >= min(len(self.batches), 1 if self._failure_count else _IN_FLIGHT_MAX):
             return None
         batch = self.batches[self.in_flight_count]
@@ -91,7 +98,7 @@ class Partition:
         return batch
 
     def on_sent(self) -> int:
-        """Takes the batch of `next_batch`, and returns its base sequence."""
+        """Marks the batch that `next_batch` has returned as in flight, and returns its base sequence."""
         earlier = itertools.islice(self.batches, self.in_flight_count)
         sequence = self._first_sequence + sum(len(batch.entries) for batch in earlier)
         self.in_flight_count += 1
@@ -130,7 +137,7 @@ class Partition:
         self._end_window(may_be_stored=True)
 
     def split_next(self) -> bool:
-        """Halves the batch of `next_batch`, unless it has one record or must stay unchanged."""
+        """Splits the next batch in half. Returns False if the batch has only one record, or may already be stored."""
         position = self.in_flight_count
         batch = self.batches[position]
         if len(batch.entries) == 1 or position < self._in_doubt_count:
@@ -141,17 +148,17 @@ class Partition:
         return True
 
     def fail_next(self, error: Error) -> None:
-        """Fails the batch of `next_batch`, which has never been sent."""
+        """Fails the batch that `next_batch` has returned. That batch must never have been sent."""
         batch = self.batches[self.in_flight_count]
         del self.batches[self.in_flight_count]
         self._fail_entries(batch.entries, error)
 
     def is_overdue(self, cutoff: float) -> bool:
-        """Whether the first batch has waited since `cutoff`, without any result in the partition."""
+        """Whether the first batch has waited since `cutoff`, and the partition has made no progress since then."""
         return bool(self.batches) and max(self.batches[0].created_at, self._progressed_at) <= cutoff
 
     def fail(self, error: Exception, cutoff: float = float("inf")) -> None:
-        """Fails the batches that are in flight, in doubt, or created by `cutoff`."""
+        """Fails each batch that is in flight, may already be stored, or was created at or before `cutoff`."""
         self.on_disconnected()
         self.fail_in_doubt(error)
         while self.batches and self.batches[0].created_at <= cutoff:
@@ -190,7 +197,7 @@ class Partition:
         self._first_sequence = 0
 
     def _isolate(self, error: Error) -> None:
-        """Narrows a rejection of the first batch's content to the records that have caused it."""
+        """Handles a rejection of the first batch's content. It splits the batch, so that only the bad records fail."""
         batch = self.batches[0]
         keyless = [it for it in batch.entries if it[0] is None] if error.reason == "KEY_REQUIRED" else []
         if keyless and len(keyless) < len(batch.entries):

@@ -1,7 +1,7 @@
-"""The queue of one topic and set of options, from the callers' threads to the results.
+"""The send queue of one topic and set of producer options.
 
-Callers only append to `staged`, which needs no lock. Each step of the loop takes those records, groups them into
-batches, and sends what the stream allows.
+Application threads ("callers") only append records to the deque `staged`, which needs no lock. On the SDK's event loop,
+`_step` takes these records, groups them into batches, and sends as many as the stream's flow control allows.
 """
 
 import asyncio
@@ -29,28 +29,31 @@ from headwater._transport import Transport
 from headwater.v1 import types_pb2
 from headwater.v1.producer_service_pb2 import InitProducerRequest, InitProducerResponse, RecordMetadata
 
-# While records keep arriving, the loop collects them at this interval, and callers need not wake it.
+# While records keep arriving, `_step` runs at this interval, so `send` does not have to wake the event loop.
 _COLLECT_INTERVAL = 0.001
 _SUPERVISE_INTERVAL = 0.25
 _IDLE_TIMEOUT = 10.0
-# A busy pipeline looks its topic up again at the first age. At the second, new records wait for that.
+# A busy pipeline looks up the topic's metadata again when it is `_LAYOUT_REFRESH_AGE` seconds old. If the metadata
+# reaches `_LAYOUT_AGE_MAX`, new records wait for the lookup.
 _LAYOUT_REFRESH_AGE = 1.0
 _LAYOUT_AGE_MAX = 5.0
-# Records without a key change their partition at least this often.
+# Records are assigned to partitions in chunks of at most this many. The keyless records of a chunk share a partition.
 _CHUNK_RECORDS = 4096
-# One of several partitions takes no more records while it holds more than this multiple of the queue's free space.
-# So `n` stalled partitions leave about `1 / (4n + 1)` of the queue to the others.
+# If a topic has several partitions, each has a "share" of the queue: this multiple of the queue's free bytes. A
+# partition that holds more takes no more records. So `n` stalled partitions leave about `1 / (4n + 1)` of the queue to
+# the other partitions.
 _SHARE_RATIO = 4
 
 
 class Pipeline:
-    """Shared by the handles with the same options.
+    """The send queue that all producers with the same topic and options share.
 
     Attributes:
-        room: The bytes that callers may still stage. They subtract without a lock, and each step corrects it.
+        room: The bytes that callers may still append to `staged`. They subtract from it without a lock, so it can be
+            inexact until `_step` recomputes it.
         waiting: A token for each caller that waits for room. Later callers queue behind them.
-        blocked: The partitions that have used their share of the queue, or for which a caller waits.
-        is_awake: Whether a step is about to run.
+        blocked: The partitions that have used their share of the queue. They stay here while a caller waits for them.
+        is_awake: Whether `_step` is about to run, so that callers need not wake the event loop.
     """
 
     def __init__(self, transport: Transport, options: Options, failures: Callable[[], Failures]) -> None:
@@ -67,11 +70,12 @@ class Pipeline:
         self.blocked: set[int] = set()
         self.is_awake = False
         self._held_bytes = 0
-        # The records without a result, by handle and epoch.
+        # The number of pending records, by producer (its `Ledger`) and by epoch number.
         self._pending: dict[Ledger, dict[int, int]] = {}
         self._progress = Notifier()
         self._admission = asyncio.Lock()
-        # The callers that wait for a partition's share do so apart from the others, and in their order.
+        # Callers whose partition has used its share of the queue wait in order on that partition's lock. They release
+        # `_admission` meanwhile, so that they do not hold back other partitions.
         self._share_turns: defaultdict[int, asyncio.Lock] = defaultdict(asyncio.Lock)
         self._share_waiters: Counter[int] = Counter()
         self._unrouted: deque[tuple[float, list[Entry]]] = deque()
@@ -81,11 +85,11 @@ class Pipeline:
         self._looked_up_at = -math.inf
         self._identity: types_pb2.Producer | None = None
         self._partitions: dict[int, Partition] = {}
-        # The partitions with batches, in the order in which they get credit.
+        # The partitions that have batches, in the order in which they may send.
         self._busy: dict[int, Partition] = {}
         self._sender = Sender(self._transport, self._options.topic, self._schedule)
         self._cursor_sender = CursorSender(self._transport, self._options, self._unrouted, self)
-        # False once the broker has denied a lookup, and has allowed writing.
+        # False once the broker has denied the topic's lookup but has allowed writing. `_cursor_sender` then sends.
         self._may_describe = True
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._timer: asyncio.Handle | None = None
@@ -95,7 +99,7 @@ class Pipeline:
         self._measure()
 
     def wake(self) -> None:
-        """Runs in a caller's thread."""
+        """Schedules `_step` on the event loop. An application thread calls this."""
         try:
             self.is_awake = True
             call_soon(self._step)
@@ -104,7 +108,11 @@ class Pipeline:
             raise
 
     async def admit(self, entry: Entry, token: object) -> None:
-        """Stages a record once its partition is within its share, and the record fits or the queue is empty."""
+        """Waits until a record may enter the queue, and appends it to `staged`.
+
+        The record's partition must be within its share of the queue. The record must also fit into the free space,
+        unless the queue is empty.
+        """
         key = entry[0]
         needed = size_of(entry) + OVERHEAD_BYTES
 
@@ -136,7 +144,7 @@ class Pipeline:
                 del self._share_waiters[index]
 
     def blocked_partition(self, key: bytes | None) -> int | None:
-        """Returns the key's partition if that is blocked. Runs in any thread."""
+        """Returns the key's partition if it is in `blocked`, or else None. Any thread may call this."""
         index = self._partition_of(key)
         return index if index in self.blocked else None
 
@@ -155,7 +163,7 @@ class Pipeline:
                 raise error
 
     async def drain(self, timeout: float, error: Error | None) -> None:
-        """Waits for the records of all handles, and fails those that remain after the timeout with the error."""
+        """Waits for the records of all producers. After the timeout, the rest fail with `error`, if it is given."""
         self._collect()
         if self._pending:
             self._schedule()
@@ -169,7 +177,7 @@ class Pipeline:
         self._progress.notify()
 
     def abort(self) -> None:
-        """Fails all records, also one that an interrupted `send` stages later."""
+        """Fails all records. If a signal has interrupted a `send`, the record that it adds afterwards fails too."""
         self.reject_new_records()
         self._abort_error = closed("producer")
         self._step()
@@ -209,25 +217,32 @@ class Pipeline:
         self._schedule()
 
     def _partition_of(self, key: bytes | None) -> int | None:
-        """Returns None if the router has a choice, or does not know the partitions yet."""
+        """Returns the key's partition, or None if any partition will do or the partitions are not known yet."""
         layout = self._layout
         if self._options.partition is None and key is not None and layout:
             return partition_of_key(key, layout.partition_count)
         return self._options.partition
 
     def _share_bytes(self) -> float:
-        """The bytes beyond which a partition takes no more records."""
+        """Returns a partition's share of the queue. A partition that holds more bytes takes no more records."""
         if self._options.partition is not None or (self._layout and self._layout.partition_count == 1):
             return math.inf
         return _SHARE_RATIO * max(self._options.queue_bytes - self._held_bytes, 0)
 
     def _has_share(self, index: int | None) -> bool:
-        """The unrouted records count too, because all of them may belong to this partition."""
+        """Whether a partition is within its share of the queue.
+
+        Records that have no partition yet count too, because they may all belong to this partition.
+        """
         held_bytes = self._busy[index].held_bytes if index in self._busy else 0
         return held_bytes + self._unrouted_bytes <= self._share_bytes()
 
     def _measure(self) -> None:
-        """Callers do not partition their records, so `room` lasts only until any partition could exceed its share."""
+        """Recomputes `blocked` and `room`.
+
+        `send` does not compute a record's partition. So `room` is small enough that no partition exceeds its share,
+        even if all new records go to the same partition.
+        """
         share_bytes = self._share_bytes()
         held = {index: it.held_bytes for index, it in self._busy.items()}
         self._unrouted_bytes = self._held_bytes - sum(held.values())
@@ -303,12 +318,12 @@ class Pipeline:
                 self._route(self._layout)
             self._assign_identities()
             self._send(self._layout, now)
-        # The records that are already routed go first, which keeps their order.
+        # Records that already have a partition are sent before `_cursor_sender` starts, so that none is overtaken.
         if not self._may_describe and not self._busy:
             if self._unrouted:
                 self._start(self._cursor_sender.send_queued)
             return
-        # A rejection can mean that the topic is deleted or replaced.
+        # A rejection can mean that the topic was deleted or created again, so look it up sooner.
         is_rejected = any(it.last_error for it in self._busy.values())
         refresh_age = _SUPERVISE_INTERVAL if is_rejected else _LAYOUT_REFRESH_AGE
         if self._may_describe and now - self._looked_up_at >= refresh_age:
@@ -331,7 +346,7 @@ class Pipeline:
                 partition = self._busy[index] = self._partitions[index]
                 partition.add(routed, layout.batch_bytes_max, created_at)
             self._unrouted.popleft()
-            # A caller may wait to learn which partitions these records belong to.
+            # A caller in `admit` may be waiting because these records counted against every partition's share.
             self._progress.notify()
 
     def _assign_identities(self) -> None:
@@ -376,7 +391,7 @@ class Pipeline:
             self.on_failed(self._unrouted.popleft()[1], error)
 
     def _move_to_replacement(self) -> None:
-        """Routes the remaining records again, because a new topic has taken the name."""
+        """Assigns the remaining records to partitions again, because the topic was deleted and created again."""
         message = f"{self._options.topic} was deleted and created again"
         for partition in self._busy.values():
             partition.fail_in_doubt(Error(StatusCode.NOT_FOUND, "TOPIC_REPLACED", message))
@@ -387,7 +402,7 @@ class Pipeline:
         self._identity = None
         self._layout = self._replacement
         self._replacement = None
-        # The stream remembers the windows of the old partitions.
+        # The new partitions start at window 0, but the broker remembers the old window numbers until the stream ends.
         self._sender.reopen()
 
     def _start(self, job: Callable[[], Coroutine[Any, Any, None]]) -> None:
@@ -404,11 +419,11 @@ class Pipeline:
             await job()
         except Exception as error:
             if isinstance(error, Error) and error.retry_after is not None:
-                # Each record has its own deadline.
+                # A retriable error fails no record here. `_expire` fails each record at its own deadline.
                 await asyncio.sleep(max(error.retry_after, _SUPERVISE_INTERVAL))
             else:
                 self._fail_all(error, spares_in_flight=True)
-                # The spared batches would start the job again at once.
+                # The batches in flight were not failed, and would make `_step` start the job again at once. So pause.
                 await self._progress.wait_until(lambda: not self._pending, monotonic() + _SUPERVISE_INTERVAL)
 
     async def _look_up(self) -> None:
@@ -423,7 +438,7 @@ class Pipeline:
         self._looked_up_at = monotonic()
         if self._layout and self._layout.topic_id != layout.topic_id:
             self._replacement = layout
-        # After a failover, the broker's metadata may be behind.
+        # After a failover, the new broker may have stale metadata. So a lower partition count is ignored.
         elif not self._layout or layout.partition_count >= self._layout.partition_count:
             self._layout = layout
 

@@ -24,7 +24,7 @@ _MASK_32 = 0xFFFFFFFF
 
 
 class Options(NamedTuple):
-    """Handles with equal options share a pipeline."""
+    """The options of a producer. Producers with equal options share a `Pipeline`."""
 
     topic: str
     partition: int | None
@@ -42,7 +42,7 @@ class Layout:
     partition_count: int
     keyless_partitions: list[int]
     batch_bytes_max: int
-    # None if only the broker knows it, because the login may not read the topic's settings.
+    # None if the user may not read the topic's settings. The broker then compresses the records with the topic's codec.
     codec: int | None
 
 
@@ -74,10 +74,10 @@ class Router:
         return Layout(topic.topic_id, topic.revision, len(topic.partitions), keyless, batch_bytes_max, codec)
 
     def route(self, entries: list[Entry], layout: Layout, avoided: Mapping[int, int]) -> dict[int, list[Entry]]:
-        """Groups entries by partition. Those without a key share one, which changes with each call.
+        """Groups entries by partition. All keyless entries go to one partition, which changes with each call.
 
         Args:
-            avoided: The bytes that each failing or full partition holds.
+            avoided: The failing or full partitions, each with its queued bytes. Keyless entries avoid them if possible.
         """
         if self._options.partition is not None:
             return {self._options.partition: entries}
@@ -126,9 +126,10 @@ class Router:
         return max(topic.effective_config.compression - 1, 0) if topic.HasField("effective_config") else None
 
     async def _probe(self) -> None:
-        """Sends a request without records, which has the broker validate the options and name a broker in the rack.
+        """Sends `ProduceRecords` without records. The broker validates the options, and names a broker in the rack.
 
-        The broker confirms its metadata before it reports a missing topic, which another may just have created.
+        The topic may just have been created through another broker. For this request, the broker checks that its
+        metadata is current before it reports a missing topic.
         """
         options = self._options
         request = ProduceRecordsRequest(

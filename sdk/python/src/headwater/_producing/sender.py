@@ -1,4 +1,4 @@
-"""The `ProduceStream` of a pipeline, with its credit."""
+"""The `ProduceStream` call of a pipeline. It keeps the bytes in flight within the credit that the broker grants."""
 
 from collections.abc import Callable
 from time import monotonic
@@ -15,7 +15,7 @@ from headwater._transport import Transport
 from headwater.v1 import producer_service_pb2 as pb
 from headwater.v1 import types_pb2
 
-# The broker's limit for the plain records and headers of one message.
+# If a batch is sent as protobuf records, the broker accepts at most this many records and headers together.
 PLAIN_ELEMENTS_MAX = 100_000
 
 
@@ -43,7 +43,7 @@ class Sender:
         return self._stream is not None and not self._stream.error and not self._is_draining
 
     async def run(self) -> None:
-        """Opens a stream, and handles its responses until it ends. Raises an error that a new stream would meet too."""
+        """Opens a stream, and handles its responses until it ends. Raises the stream's error if a retry cannot help."""
         opening = pb.ProduceStreamOpen(default_topic=self._topic, acks=types_pb2.ACKS_ALL)
         stream, (response,) = await self._transport.open(
             pb.ProduceStreamRequest(open=opening), pb.ProduceStreamResponse, 1
@@ -62,7 +62,11 @@ class Sender:
         await self._transport.recover(stream, failure)
 
     def supervise(self, now: float) -> None:
-        """Ends a stream whose broker is silent, and an idle one whose broker is stopping or outside the rack."""
+        """Ends the stream if the broker has stopped answering.
+
+        If the broker is shutting down, or the client has switched to a broker in its rack, it ends the stream once no
+        batch is in flight.
+        """
         stream = self._stream
         if stream is None:
             return
@@ -82,7 +86,8 @@ class Sender:
         assert self._stream
         assert partition.identity
         limits = self._limits
-        # A quota lowers the credit to one second's bytes. A larger batch would be throttled beyond the timeout.
+        # Under a quota, the broker lowers `credit_bytes` to the bytes allowed per second. It would throttle a larger
+        # batch for so long that the request times out, so such a batch is split too.
         is_too_large = batch.size > limits.batch_bytes_max or (codec is None and _count(batch) > PLAIN_ELEMENTS_MAX)
         if (is_too_large or batch.size > limits.credit_bytes) and partition.split_next():
             return True
@@ -93,12 +98,13 @@ class Sender:
             )
             partition.fail_next(Error(StatusCode.RESOURCE_EXHAUSTED, "REQUEST_TOO_LARGE", message))
             return True
-        # Half of the credit is reserved for first batches, so that a partition that hangs leaves some to the others.
+        # A partition that already has a batch in flight may send only while at most half of the credit is used. So a
+        # partition that hangs leaves credit for the other partitions.
         credit = limits.credit_bytes // 2 if partition.in_flight_count else limits.credit_bytes
         if self._in_flight and self._in_flight_bytes + batch.size > credit:
             return False
         request = self._request(partition, batch, codec)
-        # Compression can enlarge a batch slightly, and so can the framing of plain records.
+        # Check the credit again with the real size. Compression or protobuf framing can exceed `batch.size` slightly.
         charged_bytes = _charged_bytes(batch)
         if self._in_flight and self._in_flight_bytes + charged_bytes > limits.credit_bytes:
             return False
