@@ -71,17 +71,16 @@ impl OffsetBounds {
             let (_, recorded_end) = self.epochs.end_of(epoch, Offset::MAX)?;
             (found == epoch).then_some(own_end.min(recorded_end))
         };
-        recorded
+        let agreed = recorded.iter().rev().find_map(common_end);
+        // The replica has missed the losses that were recorded after its last epoch. Their gaps have
+        // replaced records that it may still regard as committed.
+        let is_missed = |gap: &&Gap| log_epochs.last() < Some(gap.leader_epoch);
+        let missed_start = self
+            .gaps
             .iter()
-            .rev()
-            .find_map(common_end)
-            .unwrap_or_else(|| {
-                // The replica has missed the losses that were recorded after its last epoch. Their gaps
-                // have replaced records that it still regards as committed.
-                let is_missed = |gap: &&Gap| log_epochs.last() < Some(gap.leader_epoch);
-                let missed = self.gaps.iter().find(is_missed);
-                committed.min(missed.map_or(end, |gap| gap.start.min(end)))
-            })
+            .find(is_missed)
+            .map_or(end, |gap| gap.start);
+        agreed.unwrap_or(committed).min(missed_start).min(end)
     }
 }
 

@@ -105,6 +105,7 @@ impl Leader {
         while may_fill && local.log.end() < gap_end && self.start_epoch(local, outputs) {
             let start = local.log.end();
             let end = gap_end.min(start.plus(FILLER_OFFSETS_MAX));
+            tracing::warn!(key = ?local.log.key(), %start, %end, "records may be lost; skipping these offsets");
             let filler = Batch::filler(start..end, self.epoch, None);
             if self.write(local, context, &filler, outputs).is_err() {
                 return;
