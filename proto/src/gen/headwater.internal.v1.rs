@@ -17,14 +17,16 @@ pub struct RestoreClusterRequest {
     /// Whether to take ownership of the old cluster's objects.
     #[prost(bool, tag = "5")]
     pub adopt: bool,
-    /// `namespace/name` of the Cluster. The newest cluster of this name is restored. Brokers before
-    /// feature level 13 ignore this field and the following ones.
+    /// The `namespace/name` of the Kubernetes resource `Cluster`. If the bucket holds several clusters
+    /// of this name, the newest is restored. Brokers before feature level 13 ignore this field and the
+    /// following ones.
     #[prost(string, tag = "6")]
     pub name: ::prost::alloc::string::String,
-    /// Whether a bucket without a cluster of this name gives `is_first_start` instead of an error.
+    /// If true, it is not an error that the bucket holds no cluster called `name`. The broker then
+    /// reports `RestoreState.is_first_start`.
     #[prost(bool, tag = "7")]
     pub is_optional: bool,
-    /// Whether later restores ignore the new cluster.
+    /// Whether this restore is only a rehearsal. If so, later restores ignore the new cluster.
     #[prost(bool, tag = "8")]
     pub drill: bool,
     /// The UUIDs of clusters that must not be restored.
@@ -46,7 +48,8 @@ pub struct RestoreState {
     /// Set once the restore has finished.
     #[prost(message, optional, tag = "3")]
     pub summary: ::core::option::Option<RestoreSummary>,
-    /// Set if an optional restore has found nothing. The broker waits for `FormCluster`.
+    /// Set if the request had `is_optional`, and the bucket holds no cluster to restore. The broker
+    /// then waits for `FormCluster`.
     #[prost(bool, tag = "4")]
     pub is_first_start: bool,
 }
@@ -78,17 +81,18 @@ pub struct RestoreSummary {
 /// Request for `NameCluster`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NameClusterRequest {
-    /// `namespace/name` of the Cluster.
+    /// The `namespace/name` of the Kubernetes resource `Cluster`.
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
-    /// The restore that has created the cluster, if any. Used only if the tier has no lineage yet.
+    /// The restore that has created the cluster, if any. It is ignored if the tier already has a
+    /// record of this cluster's name and ancestry.
     #[prost(message, optional, tag = "2")]
     pub origin: ::core::option::Option<Origin>,
 }
 /// Response for `NameCluster`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NameClusterResponse {
-    /// Unset if the cluster started empty.
+    /// The restore that has created the cluster. Unset if the cluster started empty.
     #[prost(message, optional, tag = "1")]
     pub origin: ::core::option::Option<Origin>,
 }
@@ -98,7 +102,8 @@ pub struct Origin {
     /// The UUID of the cluster that was restored.
     #[prost(string, tag = "1")]
     pub parent_cluster_id: ::prost::alloc::string::String,
-    /// The request. Only the fields that come from `spec.restoreFrom` count.
+    /// The request that started the restore. Only the fields that the operator takes from the
+    /// resource's `spec.restoreFrom` are meaningful.
     #[prost(message, optional, tag = "2")]
     pub request: ::core::option::Option<RestoreClusterRequest>,
 }
@@ -1390,13 +1395,14 @@ pub struct TopicLag {
     /// Age of the oldest of them.
     #[prost(uint64, tag = "4")]
     pub age_ms: u64,
-    /// The number of partitions that `records` lacks.
+    /// The number of partitions whose lag is unknown, and is therefore not counted in `records`.
     #[prost(uint32, tag = "5")]
     pub unknown_records: u32,
-    /// The number of partitions that `age_ms` lacks.
+    /// The number of partitions whose oldest unread record has an unknown age. `age_ms` ignores them.
     #[prost(uint32, tag = "6")]
     pub unknown_ages: u32,
-    /// The change of `records` per second, over the last minute. Unset without two comparable samples.
+    /// The change of `records` per second, over the last minute. Unset until the broker has two
+    /// samples of `records` that it can compare.
     #[prost(double, optional, tag = "7")]
     pub growth: ::core::option::Option<f64>,
 }
@@ -1426,16 +1432,17 @@ pub struct LogCopy {
     /// The log end offset.
     #[prost(int64, tag = "3")]
     pub end_offset: i64,
-    /// No damage is known.
+    /// True unless the log is known to be damaged.
     #[prost(bool, tag = "4")]
     pub intact: bool,
     /// The first offset of `last_epoch`.
     #[prost(int64, tag = "5")]
     pub epoch_start_offset: i64,
-    /// The leader epoch of the last record below the commit mark. Absent if there is none.
+    /// The leader epoch of the last record that this replica knows to be committed. Absent if there is
+    /// no such record.
     #[prost(uint32, optional, tag = "6")]
     pub committed_epoch: ::core::option::Option<u32>,
-    /// The offset after that record.
+    /// The offset after the last record that this replica knows to be committed.
     #[prost(int64, tag = "7")]
     pub committed_offset: i64,
 }
@@ -1452,7 +1459,7 @@ pub struct ListLogEndsResponse {
 /// Names the records.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct FindAppendTimesRequest {
-    /// A position without a record stands for the next record.
+    /// The records to look up. If an offset has no record, the next record is used.
     #[prost(message, repeated, tag = "1")]
     pub positions: ::prost::alloc::vec::Vec<RecordPosition>,
 }
@@ -1466,7 +1473,7 @@ pub struct RecordPosition {
     #[prost(int64, tag = "2")]
     pub offset: i64,
 }
-/// The append times that the broker has found in time.
+/// The append times that the broker has found before its time limit.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct FindAppendTimesResponse {
     /// In no particular order.
@@ -1493,7 +1500,7 @@ pub struct ListTopicRatesResponse {
     #[prost(message, repeated, tag = "1")]
     pub rates: ::prost::alloc::vec::Vec<TopicRate>,
 }
-/// One leader's share of a topic's growth.
+/// The growth of those partitions of a topic that this broker leads.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TopicRate {
     /// The topic's UUID, 16 bytes.
@@ -1629,7 +1636,8 @@ pub mod replica_service_client {
             let path = "/headwater.internal.v1.ReplicaService/ListLags";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Returns the ends of this broker's logs, including those of former replicas, for an unclean election.
+        /// Returns the end offsets of this broker's logs, including logs of partitions that it no longer
+        /// replicates. An unclean election uses them to choose a leader.
         pub async fn describe_copies(
             &mut self,
             request: impl tonic::IntoRequest<super::DescribeCopiesRequest>,
@@ -1640,7 +1648,8 @@ pub mod replica_service_client {
             let path = "/headwater.internal.v1.ReplicaService/DescribeCopies";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Returns the ends of the tiered partitions that this broker leads, for a backup of committed offsets.
+        /// Returns the end offsets of the tiered partitions that this broker leads. They are stored in
+        /// each backup of the groups' committed offsets.
         pub async fn list_log_ends(
             &mut self,
             request: impl tonic::IntoRequest<super::ListLogEndsRequest>,
@@ -1712,7 +1721,8 @@ pub mod replica_service_server {
             tonic::Response<super::ListLagsResponse>,
             tonic::Status,
         >;
-        /// Returns the ends of this broker's logs, including those of former replicas, for an unclean election.
+        /// Returns the end offsets of this broker's logs, including logs of partitions that it no longer
+        /// replicates. An unclean election uses them to choose a leader.
         async fn describe_copies(
             &self,
             request: tonic::Request<super::DescribeCopiesRequest>,
@@ -1720,7 +1730,8 @@ pub mod replica_service_server {
             tonic::Response<super::DescribeCopiesResponse>,
             tonic::Status,
         >;
-        /// Returns the ends of the tiered partitions that this broker leads, for a backup of committed offsets.
+        /// Returns the end offsets of the tiered partitions that this broker leads. They are stored in
+        /// each backup of the groups' committed offsets.
         async fn list_log_ends(
             &self,
             request: tonic::Request<super::ListLogEndsRequest>,
@@ -1963,7 +1974,8 @@ pub struct BatchPosition {
     #[prost(uint64, tag = "2")]
     pub offset: u64,
 }
-/// Offsets of one leader epoch at which all batches of a producer are committed.
+/// A range of offsets within one leader epoch. All of a producer's batches in this range belong to
+/// committed transactions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CommitRun {
     #[prost(uint64, tag = "1")]
@@ -1971,7 +1983,8 @@ pub struct CommitRun {
     #[prost(message, optional, tag = "2")]
     pub last: ::core::option::Option<BatchPosition>,
 }
-/// A producer's last marker in a partition. Brokers before version 0.2.0 neither send nor read it.
+/// Describes a producer's last commit or abort marker in a partition. Brokers before version 0.2.0
+/// neither send nor read this message.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MarkerReceipt {
     #[prost(message, optional, tag = "1")]
@@ -2014,7 +2027,8 @@ pub struct TransactionEndProtocol {
 pub mod transaction_end_protocol {
     #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
     pub struct V1 {
-        /// The transaction of the last `Enrol` request on the client's connection.
+        /// The serial number of the transaction to end, as returned for the last `Enrol` request on the
+        /// client's connection.
         #[prost(uint64, optional, tag = "1")]
         pub serial: ::core::option::Option<u64>,
     }
@@ -2107,14 +2121,16 @@ pub mod transaction_request {
         FindOwner(FindOwner),
         #[prost(message, tag = "8")]
         EndOffsets(super::TransactionDecision),
-        /// A producer id. Brokers before version 0.2.0 reject this request.
+        /// Asks whether the group coordinator has itself received pending offsets from this producer id.
+        /// Brokers before version 0.2.0 reject this request.
         #[prost(int64, tag = "9")]
         HasReceivedOffsets(i64),
     }
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TransactionResponse {
-    /// Only with `enrolled`, `owned` and `marked`.
+    /// The producer's last marker in the partition. Set only if `kind` is `enrolled`, `owned` or
+    /// `marked`.
     #[prost(message, optional, tag = "6")]
     pub receipt: ::core::option::Option<MarkerReceipt>,
     #[prost(oneof = "transaction_response::Kind", tags = "1, 2, 3, 4, 5, 7, 8")]
@@ -2131,7 +2147,7 @@ pub mod transaction_response {
     pub enum Kind {
         #[prost(message, tag = "1")]
         Producer(super::TransactionProducer),
-        /// The partitions were added or verified. Holds the transaction's serial.
+        /// The partitions were added or verified. The value is the transaction's serial number.
         #[prost(uint64, tag = "2")]
         Enrolled(u64),
         #[prost(message, tag = "3")]
@@ -2484,10 +2500,11 @@ pub mod append_error {
         OutcomeUnknown(super::Empty),
         #[prost(message, tag = "20")]
         Transaction(super::TransactionError),
-        /// From feature level 13.
+        /// The append would exceed the namespace's storage quota. From feature level 13.
         #[prost(message, tag = "21")]
         StorageQuotaExceeded(LimitExceeded),
-        /// The mirror that writes the topic, or empty. From feature level 13.
+        /// The topic is read-only. The value names the mirror that writes the topic, and is empty if
+        /// there is none. From feature level 13.
         #[prost(string, tag = "22")]
         ReadOnly(::prost::alloc::string::String),
     }
@@ -2573,7 +2590,7 @@ pub struct QueueStartOffset {
     #[prost(uint64, tag = "2")]
     pub offset: u64,
 }
-/// The place of a partition's next read.
+/// The offset at which a queue reads a partition next, or the reason that there is no such offset.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct QueuePosition {
     #[prost(oneof = "queue_position::Kind", tags = "1, 2, 3, 4, 5")]
@@ -2585,7 +2602,8 @@ pub mod queue_position {
     pub struct At {
         #[prost(uint64, tag = "1")]
         pub offset: u64,
-        /// Absent after a reset.
+        /// The epoch of the leader to whose log `offset` refers. Absent after the queue's offsets were
+        /// reset.
         #[prost(uint32, optional, tag = "2")]
         pub leader_epoch: ::core::option::Option<u32>,
     }
@@ -2611,7 +2629,7 @@ pub struct QueueKnownPosition {
     #[prost(message, optional, tag = "2")]
     pub position: ::core::option::Option<QueuePosition>,
 }
-/// Limits a partition's state to the offsets that the leader's log still has.
+/// Makes the coordinator drop the queue's state for offsets that the leader's log no longer has.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct QueueAlign {
     #[prost(message, optional, tag = "1")]
@@ -2631,7 +2649,8 @@ pub struct QueueAlign {
     #[prost(message, repeated, tag = "7")]
     pub gaps: ::prost::alloc::vec::Vec<QueueOffsets>,
 }
-/// One of the last epochs of a leader's log. A list has the oldest first.
+/// The first offset of one of the latest epochs in a leader's log. Lists of this message have the
+/// oldest epoch first.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct EpochStart {
     #[prost(uint32, tag = "1")]
@@ -2732,7 +2751,7 @@ pub mod queue_response {
         Acquired(Acquired),
     }
 }
-/// A partition's records by state.
+/// The number of a partition's records in each state.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct QueueStatus {
     #[prost(uint64, tag = "1")]
@@ -2767,13 +2786,13 @@ pub struct QueuePartitionStatus {
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct QueueError {
-    /// Each string is the group.
+    /// Each variant of type `string` holds the name of the group.
     #[prost(oneof = "queue_error::Kind", tags = "1, 2, 3, 4, 5, 6")]
     pub kind: ::core::option::Option<queue_error::Kind>,
 }
 /// Nested message and enum types in `QueueError`.
 pub mod queue_error {
-    /// Each string is the group.
+    /// Each variant of type `string` holds the name of the group.
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Kind {
         #[prost(string, tag = "1")]
@@ -2782,7 +2801,7 @@ pub mod queue_error {
         IsQueue(::prost::alloc::string::String),
         #[prost(string, tag = "3")]
         IsConsumerGroup(::prost::alloc::string::String),
-        /// The offset.
+        /// The offset of a record that is not locked.
         #[prost(uint64, tag = "4")]
         NotLocked(u64),
         #[prost(message, tag = "5")]
@@ -2895,7 +2914,8 @@ pub mod group_request {
         pub member: ::core::option::Option<super::ConsumerIdentity>,
         #[prost(message, repeated, tag = "2")]
         pub offsets: ::prost::alloc::vec::Vec<super::PartitionOffset>,
-        /// Coordinators before version 0.2.0 ignore it.
+        /// Keeps a member's delayed commit from overwriting a newer one. Coordinators before version
+        /// 0.2.0 ignore this field.
         #[prost(enumeration = "super::CommitCondition", tag = "3")]
         pub condition: i32,
     }
@@ -2937,7 +2957,7 @@ pub mod group_request {
         Queue(super::QueueRequest),
     }
 }
-/// Feature level 13.
+/// A request to the coordinator of a queue. Feature level 13.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct QueueRequest {
     #[prost(oneof = "queue_request::Kind", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11")]
@@ -3004,10 +3024,11 @@ pub mod queue_request {
         CloseSession(u64),
     }
 }
-/// One group's part of a mirror's checkpoint. Feature level 13.
+/// Commits the offsets that a mirror has copied from its source for one group. One round of copying
+/// the offsets of all groups is called a checkpoint. Feature level 13.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct CommitMirrored {
-    /// The metadata revision at which the checkpoint started.
+    /// Orders the checkpoints. It is the metadata revision at which this checkpoint started.
     #[prost(uint64, tag = "1")]
     pub serial: u64,
     #[prost(message, repeated, tag = "2")]
@@ -3021,7 +3042,7 @@ pub struct MirroredOffset {
     pub offset: u64,
     #[prost(string, tag = "3")]
     pub metadata: ::prost::alloc::string::String,
-    /// Whether it replaces a client's commit.
+    /// Whether this offset replaces a lower one that a client of this cluster has committed.
     #[prost(bool, tag = "4")]
     pub replaces_own: bool,
 }
@@ -3034,7 +3055,8 @@ pub struct CommitInTransaction {
     #[prost(message, repeated, tag = "3")]
     pub offsets: ::prost::alloc::vec::Vec<PartitionOffset>,
 }
-/// A transaction whose coordinator has verified that it includes the group's partition.
+/// An open transaction that may commit offsets of this group. The transaction's coordinator has
+/// verified that the transaction includes the group's partition of the groups topic.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct EnrolledTransaction {
     #[prost(string, tag = "1")]
@@ -3169,7 +3191,8 @@ pub struct CommittedOffset {
     /// A negative number that a Kafka client committed. `offset` is then 0.
     #[prost(int64, optional, tag = "4")]
     pub sentinel: ::core::option::Option<i64>,
-    /// The serial of the mirror's checkpoint that wrote the offset.
+    /// Set if a mirror has copied the offset from its source: the `CommitMirrored.serial` of that
+    /// copy.
     #[prost(uint64, optional, tag = "5")]
     pub checkpoint: ::core::option::Option<u64>,
 }
@@ -3481,7 +3504,8 @@ pub struct ClassicSynced {
     pub protocol: ::prost::alloc::string::String,
     #[prost(bytes = "bytes", tag = "3")]
     pub assignment: ::prost::bytes::Bytes,
-    /// Present instead of `assignment` in a mixed group.
+    /// Present instead of `assignment` if the group has members of both the classic and the consumer
+    /// protocol.
     #[prost(message, optional, tag = "4")]
     pub partitions: ::core::option::Option<PartitionList>,
 }
@@ -3853,7 +3877,7 @@ pub enum GroupType {
     Unspecified = 0,
     Consumer = 1,
     Classic = 2,
-    /// A group with members of both protocols.
+    /// A group with members of both the classic and the consumer protocol.
     Shared = 3,
     Queue = 4,
 }
@@ -3998,7 +4022,8 @@ pub struct WriteMarkerRequest {
     /// The contents of the marker.
     #[prost(message, optional, tag = "2")]
     pub decision: ::core::option::Option<TransactionDecision>,
-    /// The receipt of the producer's previous marker in the partition.
+    /// The receipt that the partition's leader returned for this producer's previous marker. The
+    /// leader uses it to detect that its log has lost that marker.
     #[prost(message, optional, tag = "3")]
     pub previous: ::core::option::Option<MarkerReceipt>,
 }
@@ -4008,7 +4033,8 @@ pub struct WriteMarkerResponse {
     /// If false, the marker must be sent again.
     #[prost(bool, tag = "1")]
     pub is_committed: bool,
-    /// The coordinator stores it.
+    /// Describes the written marker. The coordinator stores the receipt, and sends it with the
+    /// producer's next marker as `previous`.
     #[prost(message, optional, tag = "2")]
     pub receipt: ::core::option::Option<MarkerReceipt>,
 }
@@ -4898,13 +4924,15 @@ pub struct GetMirrorReportResponse {
     /// The requested partitions that the broker leads.
     #[prost(message, repeated, tag = "1")]
     pub partitions: ::prost::alloc::vec::Vec<MirrorPartitionReport>,
-    /// The messages of the broker's findings about the mirror.
+    /// The messages of this broker's health findings about the mirror.
     #[prost(string, repeated, tag = "2")]
     pub problems: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// Settings, ACLs and offsets that are not copied. Only the quorum's leader reports any.
+    /// The source's settings, ACLs and group offsets that are not copied. Empty unless this broker
+    /// leads the metadata quorum.
     #[prost(string, repeated, tag = "3")]
     pub ignored: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// Milliseconds since the Unix epoch at which the last complete checkpoint read the source.
+    /// The time at which the mirror read the source's group offsets for its latest complete copy of
+    /// them, in milliseconds since the Unix epoch.
     #[prost(int64, optional, tag = "4")]
     pub checkpoint_time_ms: ::core::option::Option<i64>,
 }
@@ -4914,42 +4942,46 @@ pub struct MirrorPartitionReport {
     /// The partition.
     #[prost(message, optional, tag = "1")]
     pub partition: ::core::option::Option<ReplicaKey>,
-    /// The local log.
+    /// The offsets of the partition's log in this cluster.
     #[prost(message, optional, tag = "2")]
     pub leader: ::core::option::Option<MirrorLeaderState>,
-    /// The fetcher's knowledge of the source.
+    /// The progress of copying the partition from the source.
     #[prost(message, optional, tag = "3")]
     pub progress: ::core::option::Option<MirrorProgress>,
 }
 /// The offsets of a partition's leader.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MirrorLeaderState {
-    /// Of two reports, the one with the later epoch counts.
+    /// The leader epoch. If two brokers report the same partition, the report with the later epoch
+    /// counts.
     #[prost(uint32, tag = "1")]
     pub leader_epoch: u32,
     /// The first readable offset.
     #[prost(uint64, tag = "2")]
     pub log_start: u64,
-    /// The end of the records that committed readers see.
+    /// The last stable offset: all transactions that start below it have ended.
     #[prost(uint64, tag = "3")]
     pub last_stable_offset: u64,
     /// The offset of the next append.
     #[prost(uint64, tag = "4")]
     pub log_end: u64,
-    /// The topic's revision, if the leader accepts no batch under it.
+    /// Set if the leader has stopped appending, even for the mirror. The value is the topic's metadata
+    /// revision, as the leader knows it.
     #[prost(uint64, optional, tag = "5")]
     pub stopped_revision: ::core::option::Option<u64>,
 }
-/// A fetcher's knowledge of one partition.
+/// The progress of copying one partition from the source.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MirrorProgress {
-    /// Whether the overlap check has passed, and every fetch since then has succeeded.
+    /// Whether the partition is being copied. That requires that the end of the local log was found to
+    /// match the source's log, and that every fetch since that check has succeeded.
     #[prost(bool, tag = "1")]
     pub is_copying: bool,
     /// The source's last known high watermark.
     #[prost(uint64, optional, tag = "2")]
     pub source_end: ::core::option::Option<u64>,
-    /// Milliseconds since the Unix epoch at which the source last had no further record.
+    /// The last time at which the copy had all of the source's records, in milliseconds since the Unix
+    /// epoch.
     #[prost(int64, optional, tag = "3")]
     pub caught_up_time_ms: ::core::option::Option<i64>,
     /// The error that is being retried.
@@ -4967,7 +4999,8 @@ pub mod mirror_report_service_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// Reports one broker's part of a mirror to another. Served on the internal listener only.
+    /// Lets a broker ask another broker about its progress in a mirror. Served on the internal listener
+    /// only.
     #[derive(Debug, Clone)]
     pub struct MirrorReportServiceClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -5083,7 +5116,8 @@ pub mod mirror_report_service_server {
             tonic::Status,
         >;
     }
-    /// Reports one broker's part of a mirror to another. Served on the internal listener only.
+    /// Lets a broker ask another broker about its progress in a mirror. Served on the internal listener
+    /// only.
     #[derive(Debug)]
     pub struct MirrorReportServiceServer<T> {
         inner: Arc<T>,
@@ -5955,7 +5989,7 @@ pub struct ReplicateRequest {
     /// The fetches that are new or have changed.
     #[prost(message, repeated, tag = "2")]
     pub fetches: ::prost::alloc::vec::Vec<ReplicateFetch>,
-    /// The results of offers.
+    /// The results of the downloads that the leader has requested in `ReplicateResponse.offers`.
     #[prost(message, repeated, tag = "3")]
     pub downloads: ::prost::alloc::vec::Vec<TransferDownload>,
     /// Ignored. A broker sends it to test whether large messages arrive.
@@ -6012,8 +6046,8 @@ pub struct ReplicateFetch {
     /// update, and the follower then deletes its log.
     #[prost(bool, tag = "10")]
     pub leaving: bool,
-    /// The local tombstone removal offset. The follower lets tombstones below it be removed, because
-    /// it has held none of the values that they delete for the topic's delete retention time.
+    /// The follower's consent to remove tombstones below this offset. The follower has compacted away
+    /// the values that those tombstones delete, at least the topic's delete retention time ago.
     #[prost(int64, tag = "11")]
     pub aged_end: i64,
     /// True if consumers read from the follower. The leader then sends each new high watermark without
@@ -6027,14 +6061,17 @@ pub struct ReplicateResponse {
     /// The updates of one or more partitions.
     #[prost(message, repeated, tag = "1")]
     pub answers: ::prost::alloc::vec::Vec<ReplicateAnswer>,
-    /// The transfer objects that the follower should download.
+    /// The objects that the follower should download. With replication through the bucket, the leader
+    /// uploads batches in such transfer objects instead of sending them on this stream.
     #[prost(message, repeated, tag = "2")]
     pub offers: ::prost::alloc::vec::Vec<TransferOffer>,
-    /// The sequence numbers of offered objects that neither this message nor a later one references.
+    /// The sequence numbers of transfer objects that the follower may discard. Neither this message
+    /// nor a later one refers to them.
     #[prost(uint64, repeated, tag = "3")]
     pub released: ::prost::alloc::vec::Vec<u64>,
 }
-/// The part of a transfer object that holds one follower's batches. Needs feature level 13.
+/// Asks a follower to download its batches from a transfer object, which the leader has uploaded to
+/// the bucket. Needs feature level 13.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TransferOffer {
     /// The leader's broker epoch, which is part of the object's key.
@@ -6050,7 +6087,7 @@ pub struct TransferOffer {
 /// A byte range of a transfer object.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TransferRange {
-    /// The object's number among those of the leader's process.
+    /// The object's sequence number. Each process of the leader's broker numbers its own objects.
     #[prost(uint64, tag = "1")]
     pub sequence: u64,
     /// The position of the first byte.
@@ -6060,13 +6097,14 @@ pub struct TransferRange {
     #[prost(uint64, tag = "3")]
     pub end: u64,
 }
-/// The result of an offer.
+/// The result of downloading the bytes of one `TransferOffer`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TransferDownload {
     /// The object's sequence number.
     #[prost(uint64, tag = "1")]
     pub sequence: u64,
-    /// Unset if the follower has verified the bytes, and keeps them until they are released.
+    /// The reason that the download has failed. If unset, the follower has verified the bytes, and
+    /// keeps them until `ReplicateResponse.released` lists the object.
     #[prost(string, optional, tag = "2")]
     pub error: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -6096,20 +6134,25 @@ pub struct ReplicateAnswer {
     #[prost(message, optional, tag = "7")]
     pub divergence: ::core::option::Option<ReplicateDivergence>,
     /// Concatenated Kafka record batches (format v2) from the fetch offset on, exactly as in the
-    /// leader's log. Without these, `references` and `divergence`, the fetch is still pending.
+    /// leader's log. If `batches`, `references` and `divergence` are all empty, the fetch is still
+    /// pending.
     #[prost(bytes = "bytes", tag = "8")]
     pub batches: ::prost::bytes::Bytes,
     /// The tombstone removal offset. Tombstones below it may be removed, and may be missing from `batches`.
     #[prost(int64, tag = "9")]
     pub erase_end: i64,
-    /// The leader's markers for `batches`, in order, if `append_time_ms` may be more than a minute late.
+    /// More exact append times for `batches`, in order. Sent only if `append_time_ms` may be more than
+    /// a minute later than a batch's real append time.
     #[prost(message, repeated, tag = "10")]
     pub append_markers: ::prost::alloc::vec::Vec<AppendMarker>,
-    /// Set instead of `batches`: their places in objects that the follower has downloaded, in order.
+    /// Set instead of `batches` if the follower has already downloaded the batches from the bucket:
+    /// their byte ranges in the transfer objects, in order.
     #[prost(message, repeated, tag = "11")]
     pub references: ::prost::alloc::vec::Vec<TransferRange>,
-    /// The offset below which the leader's compaction may have relied on a record or a marker. Unset
-    /// from brokers before version 0.2.0.
+    /// The end of the records that the leader's compaction has relied on. A record below this offset
+    /// may have caused the removal of an earlier record with its key, and an abort marker below it may
+    /// have caused the removal of its transaction's batches. Brokers before version 0.2.0 do not set
+    /// it.
     #[prost(int64, optional, tag = "12")]
     pub referenced_end: ::core::option::Option<i64>,
 }
@@ -6473,33 +6516,33 @@ pub mod replication_service_server {
 /// Request for `ReportResources`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReportResourcesRequest {
-    /// Changes with the list.
+    /// A digest of the list. It changes whenever the list changes.
     #[prost(string, tag = "1")]
     pub digest: ::prost::alloc::string::String,
-    /// Unset in a check.
+    /// The new list. Unset if the caller only checks whether the broker has the list with this digest.
     #[prost(message, optional, tag = "2")]
     pub resources: ::core::option::Option<Resources>,
 }
-/// The resources of one cluster.
+/// The Kubernetes resources of one Headwater cluster.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Resources {
-    /// The Cluster, as `namespace/name`.
+    /// The `Cluster` resource, as `namespace/name`.
     #[prost(string, tag = "1")]
     pub cluster: ::prost::alloc::string::String,
-    /// Its Topics.
+    /// The topics that a `Topic` resource manages.
     #[prost(message, repeated, tag = "2")]
     pub topics: ::prost::alloc::vec::Vec<ManagedName>,
-    /// Its ConsumerGroups.
+    /// The groups that a `ConsumerGroup` resource manages.
     #[prost(message, repeated, tag = "3")]
     pub groups: ::prost::alloc::vec::Vec<ManagedName>,
 }
-/// A topic or group with its resource.
+/// A topic or group, with the Kubernetes resource that manages it.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ManagedName {
-    /// `namespace/name` in the cluster.
+    /// The `namespace/name` of the topic or group in Headwater.
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
-    /// `namespace/name` in Kubernetes.
+    /// The `namespace/name` of the resource in Kubernetes.
     #[prost(string, tag = "2")]
     pub resource: ::prost::alloc::string::String,
 }
@@ -6521,8 +6564,9 @@ pub mod resource_service_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// Lets the operator name the topics and groups that have a Kubernetes resource, which the console must not change.
-    /// Served on the internal listener only.
+    /// Lets the Kubernetes operator tell a broker which topics and groups are managed by Kubernetes
+    /// resources. The console must not change those topics and groups. Served on the internal listener
+    /// only.
     #[derive(Debug, Clone)]
     pub struct ResourceServiceClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -6603,7 +6647,8 @@ pub mod resource_service_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Replaces the list in this broker's memory, or checks whether it is current.
+        /// Replaces the list of managed topics and groups in this broker's memory. Without `resources` in
+        /// the request, only checks whether the broker's list is current.
         pub async fn report_resources(
             &mut self,
             request: impl tonic::IntoRequest<super::ReportResourcesRequest>,
@@ -6629,7 +6674,8 @@ pub mod resource_service_server {
     /// Generated trait containing gRPC methods that should be implemented for use with ResourceServiceServer.
     #[async_trait]
     pub trait ResourceService: std::marker::Send + std::marker::Sync + 'static {
-        /// Replaces the list in this broker's memory, or checks whether it is current.
+        /// Replaces the list of managed topics and groups in this broker's memory. Without `resources` in
+        /// the request, only checks whether the broker's list is current.
         async fn report_resources(
             &self,
             request: tonic::Request<super::ReportResourcesRequest>,
@@ -6638,8 +6684,9 @@ pub mod resource_service_server {
             tonic::Status,
         >;
     }
-    /// Lets the operator name the topics and groups that have a Kubernetes resource, which the console must not change.
-    /// Served on the internal listener only.
+    /// Lets the Kubernetes operator tell a broker which topics and groups are managed by Kubernetes
+    /// resources. The console must not change those topics and groups. Served on the internal listener
+    /// only.
     #[derive(Debug)]
     pub struct ResourceServiceServer<T> {
         inner: Arc<T>,
@@ -6777,10 +6824,10 @@ pub struct GetZoneTrafficResponse {
     #[prost(message, repeated, tag = "1")]
     pub causes: ::prost::alloc::vec::Vec<ZoneTraffic>,
 }
-/// The traffic with one cause.
+/// The cross-zone traffic that has one cause.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ZoneTraffic {
-    /// The label `cause` of `headwater_cross_zone_bytes_total`.
+    /// The cause, as in the label `cause` of the metric `headwater_cross_zone_bytes_total`.
     #[prost(string, tag = "1")]
     pub cause: ::prost::alloc::string::String,
     /// Bytes between different racks in the last minute.
@@ -6885,7 +6932,7 @@ pub mod traffic_service_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Returns the bytes between zones that this broker has counted.
+        /// Returns this broker's count of the bytes that were sent from one zone to another.
         pub async fn get_zone_traffic(
             &mut self,
             request: impl tonic::IntoRequest<super::GetZoneTrafficRequest>,
@@ -6911,7 +6958,7 @@ pub mod traffic_service_server {
     /// Generated trait containing gRPC methods that should be implemented for use with TrafficServiceServer.
     #[async_trait]
     pub trait TrafficService: std::marker::Send + std::marker::Sync + 'static {
-        /// Returns the bytes between zones that this broker has counted.
+        /// Returns this broker's count of the bytes that were sent from one zone to another.
         async fn get_zone_traffic(
             &self,
             request: tonic::Request<super::GetZoneTrafficRequest>,

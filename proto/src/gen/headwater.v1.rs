@@ -335,7 +335,7 @@ impl Bound {
 pub enum Isolation {
     /// The same as ISOLATION_COMMITTED.
     Unspecified = 0,
-    /// Only those of committed transactions. Reads stop at the last stable offset.
+    /// The reader skips the records of aborted transactions, and stops at the last stable offset.
     Committed = 1,
     /// All records below the high watermark, also those of open and aborted transactions.
     Uncommitted = 2,
@@ -472,7 +472,7 @@ pub struct GetBrokerSettingsResponse {
     /// All its settings, in the order of the configuration reference.
     #[prost(message, repeated, tag = "2")]
     pub settings: ::prost::alloc::vec::Vec<BrokerSetting>,
-    /// Set instead of `settings` if that broker did not respond.
+    /// Set instead of `settings` if the requested broker did not respond.
     #[prost(message, optional, tag = "3")]
     pub unanswered: ::core::option::Option<UnansweredBroker>,
 }
@@ -485,10 +485,11 @@ pub struct BrokerSetting {
     /// The value, in the syntax of the configuration file.
     #[prost(string, tag = "2")]
     pub value: ::prost::alloc::string::String,
-    /// `default`, or the file, variable or flag that sets it.
+    /// The origin of the value: `default`, or the file, environment variable or flag that sets it.
     #[prost(string, tag = "3")]
     pub source: ::prost::alloc::string::String,
-    /// The value that `auto` stands for, if it follows from the machine's name, cores or memory.
+    /// If `value` is `auto`, the value that the broker has derived from the machine's name, cores or
+    /// memory.
     #[prost(string, optional, tag = "4")]
     pub resolved_value: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -1458,7 +1459,7 @@ pub mod cluster_service_client {
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
         /// Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
-        /// paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
+        /// paused for 24 hours after a restore or a quorum recovery. Has no effect if they are not paused.
         pub async fn resume_cleanup(
             &mut self,
             request: impl tonic::IntoRequest<super::ResumeCleanupRequest>,
@@ -1670,7 +1671,7 @@ pub mod cluster_service_server {
             Err(tonic::Status::unimplemented("UpgradeCluster"))
         }
         /// Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
-        /// paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
+        /// paused for 24 hours after a restore or a quorum recovery. Has no effect if they are not paused.
         async fn resume_cleanup(
             &self,
             request: tonic::Request<super::ResumeCleanupRequest>,
@@ -2165,8 +2166,9 @@ pub struct GroupPartition {
     #[prost(int64, tag = "6")]
     pub high_watermark: i64,
     /// The number of offsets from the committed offset to the last record, including those that
-    /// compaction has removed, but not the gap after a loss. 0 if no record is unread. Unset if unknown,
-    /// which does not mean 0: the partition has records but no committed offset, or `error` is set.
+    /// compaction has removed, but not the gap that a loss has left. 0 if no record is unread. Unset if
+    /// the lag is unknown, because the partition has records but no committed offset, or because `error`
+    /// is set. Do not treat an unset lag as 0.
     #[prost(int64, optional, tag = "7")]
     pub lag: ::core::option::Option<i64>,
     /// The time since the next unread record was appended, in milliseconds. 0 if there is no such
@@ -3146,7 +3148,8 @@ pub struct SubscribeHeartbeat {
     #[prost(bool, tag = "2")]
     pub quorum_lost: bool,
 }
-/// Notice that the broker is shutting down. Unrelated to `ClusterService.DrainBroker`.
+/// Notice that the client must open a new stream, usually because the broker is shutting down.
+/// Unrelated to `ClusterService.DrainBroker`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SubscribeDraining {
     /// The time to wait before reconnecting, in milliseconds.
@@ -3165,8 +3168,8 @@ pub struct PollRequest {
     /// The topics, each as `name` or `namespace/name`. They must exist at the first call.
     #[prost(string, repeated, tag = "3")]
     pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// The cursor of the last response whose records are processed, or empty for the first call.
-    /// It grants no access: each call needs the permission to read the group and the topics.
+    /// The cursor of the last response whose records are processed, or empty for the first call. A
+    /// cursor grants no access: each call needs the permission to read the group and the topics.
     #[prost(bytes = "bytes", tag = "4")]
     pub cursor: ::prost::bytes::Bytes,
     /// The start position in partitions without a committed offset. Defaults to the earliest offset.
@@ -3182,7 +3185,8 @@ pub struct PollRequest {
     #[prost(int32, tag = "7")]
     pub max_bytes: i32,
     /// The maximum time to wait for a record, in milliseconds. Defaults to 5 seconds. Capped by the
-    /// broker and by the call's deadline. A new assignment ends the wait, also in the first call.
+    /// broker and by the call's deadline. The wait ends early if the member gets a new assignment,
+    /// including its first one.
     #[prost(int32, optional, tag = "8")]
     pub max_wait_ms: ::core::option::Option<i32>,
     /// The member is removed if its next call does not arrive within this many milliseconds of a
@@ -3191,12 +3195,13 @@ pub struct PollRequest {
     #[prost(int32, tag = "9")]
     pub processing_timeout_ms: i32,
     /// Commits the cursor and leaves the group, without reading. To leave without committing the last
-    /// response, send the cursor before it.
+    /// response, send the cursor of the response before it.
     #[prost(bool, tag = "10")]
     pub leave: bool,
     /// The member id for a call without a cursor, unique among the running members. A random UUID is
-    /// recommended. If empty, the broker generates one; if the response is then lost, the unused member
-    /// keeps its partitions until its processing timeout.
+    /// recommended. If empty, the broker generates an id. If the response with that id is lost, a
+    /// retry joins as a second member, and the first member keeps its partitions until its processing
+    /// timeout.
     #[prost(string, tag = "11")]
     pub member_id: ::prost::alloc::string::String,
     /// A client-chosen label, shown in descriptions of the group.
@@ -3223,8 +3228,9 @@ pub struct PollResponse {
     /// All partitions of the member.
     #[prost(message, repeated, tag = "3")]
     pub assignment: ::prost::alloc::vec::Vec<TopicPartitions>,
-    /// Conditions to log, after which the member continues: it exceeded its processing timeout, a topic
-    /// was deleted, a partition is unavailable, or its position was outside the log.
+    /// Problems that the client should log. The member can continue after each of them. For example,
+    /// the member has exceeded its processing timeout, a topic was deleted, a partition is
+    /// unavailable, or the member's position was outside the log.
     #[prost(message, repeated, tag = "4")]
     pub warnings: ::prost::alloc::vec::Vec<Error>,
     /// With `ENCODING_BATCHES`, the offset at which the read started, for each entry of `partitions`.
@@ -3413,7 +3419,10 @@ pub mod consume_response {
         /// A heartbeat. It lists no partitions, because assignments and data carry all positions.
         #[prost(message, tag = "2")]
         Heartbeat(super::SubscribeHeartbeat),
-        /// The broker is shutting down. Open a new stream with the same member id.
+        /// Ends the stream. Open a new stream with the same member id. The broker sends this if it is
+        /// shutting down, or has lost contact with the metadata quorum. On a call without the header
+        /// `headwater-direct`, it also sends this once an assigned partition that had no reachable
+        /// leader has one again, because only a new stream carries that partition's records.
         #[prost(message, tag = "3")]
         Draining(super::SubscribeDraining),
         /// The response to `open`.
@@ -3476,11 +3485,15 @@ pub struct AssignedPartition {
     /// The offset at which reading resumes, or -1 if `start` is set.
     #[prost(int64, tag = "4")]
     pub next_offset: i64,
-    /// The address of the partition's leader. Only set on calls with the `headwater-direct` header, if
-    /// this broker is not the leader. Empty if the partition currently has no leader.
+    /// The address of the partition's leader, or empty if the partition currently has no leader. If
+    /// this field is set, the partition's records are not sent on this stream, and `ConsumeSeek` and
+    /// `ConsumePause` do not apply to the partition.
     ///
-    /// The partition's records are then not sent on this stream, and `ConsumeSeek` and `ConsumePause`
-    /// do not apply to it. Read it from the leader with `Subscribe`.
+    /// On a call with the header `headwater-direct`, the field is set if this broker is not the
+    /// leader. Read the partition from its leader with `Subscribe`.
+    ///
+    /// On a call without that header, the field is set only if the partition has no reachable leader.
+    /// The broker sends `draining` once the leader is back. Open a new stream then.
     #[prost(string, optional, tag = "5")]
     pub leader_address: ::core::option::Option<::prost::alloc::string::String>,
     /// The start position, if another broker leads the partition and the group has no committed offset
@@ -3679,11 +3692,13 @@ pub mod consumer_service_client {
                 .insert(GrpcMethod::new("headwater.v1.ConsumerService", "Subscribe"));
             self.inner.server_streaming(req, path, codec).await
         }
-        /// Reads as a member of a consumer group, one response at a time. Sending a response's cursor
-        /// commits its records and keeps the member in the group.
+        /// Reads as a member of a consumer group, one response at a time. Each response has a cursor.
+        /// Sending that cursor in the next request commits the response's records, and keeps the member in
+        /// the group.
         ///
-        /// A request may be repeated on any broker, and skips nothing unless the partition has lost records.
-        /// Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+        /// A request may be repeated on any broker. Doing so skips no records, unless the partition itself
+        /// has lost some. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+        /// `google.rpc.RetryInfo`.
         pub async fn poll(
             &mut self,
             request: impl tonic::IntoRequest<super::PollRequest>,
@@ -3758,11 +3773,13 @@ pub mod consumer_service_server {
         ) -> std::result::Result<tonic::Response<Self::SubscribeStream>, tonic::Status> {
             Err(tonic::Status::unimplemented("Subscribe"))
         }
-        /// Reads as a member of a consumer group, one response at a time. Sending a response's cursor
-        /// commits its records and keeps the member in the group.
+        /// Reads as a member of a consumer group, one response at a time. Each response has a cursor.
+        /// Sending that cursor in the next request commits the response's records, and keeps the member in
+        /// the group.
         ///
-        /// A request may be repeated on any broker, and skips nothing unless the partition has lost records.
-        /// Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+        /// A request may be repeated on any broker. Doing so skips no records, unless the partition itself
+        /// has lost some. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+        /// `google.rpc.RetryInfo`.
         async fn poll(
             &self,
             request: tonic::Request<super::PollRequest>,
@@ -4025,7 +4042,8 @@ pub mod consumer_service_server {
 /// The configuration of a mirror. In a pattern, `*` matches any text.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct MirrorConfig {
-    /// The name of the file `SOURCE.properties` in each broker's `mirror.sources_dir`. It cannot change.
+    /// The name of the source cluster, which cannot change. Each broker reads the connection settings
+    /// from the file `SOURCE.properties` in its `mirror.sources_dir`.
     #[prost(string, tag = "1")]
     pub source: ::prost::alloc::string::String,
     /// Patterns of the topics to copy, by their names at the source.
@@ -4056,7 +4074,7 @@ pub struct MirrorConfig {
 /// A mirror with its progress.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Mirror {
-    /// A DNS label.
+    /// The mirror's name, which must be a DNS label.
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
     /// The configuration.
@@ -4068,7 +4086,8 @@ pub struct Mirror {
     /// Whether the whole mirror is paused.
     #[prost(bool, tag = "4")]
     pub paused: bool,
-    /// The time at which the last copied group offsets were read, in milliseconds since the Unix epoch.
+    /// The time at which the mirror read the source's group offsets for its latest copy of them, in
+    /// milliseconds since the Unix epoch.
     #[prost(int64, optional, tag = "5")]
     pub checkpoint_time_ms: ::core::option::Option<i64>,
     /// The mirrored and promoted topics, ordered by name.
@@ -4096,14 +4115,15 @@ pub struct MirroredTopic {
     /// The cause of `MIRROR_STATE_FAILED`, or the error of a partition that is being retried.
     #[prost(string, tag = "4")]
     pub error: ::prost::alloc::string::String,
-    /// The number of offsets that remain to be copied. Unset unless every partition is in contact with the source.
+    /// The number of offsets that remain to be copied. Unset if any partition is out of contact with
+    /// the source.
     #[prost(int64, optional, tag = "5")]
     pub lag: ::core::option::Option<i64>,
     /// The time at which every partition last had all of the source's records, in milliseconds since the Unix epoch.
     #[prost(int64, optional, tag = "6")]
     pub caught_up_time_ms: ::core::option::Option<i64>,
-    /// Whether the copy has lagged by more than `delete.retention.ms`, and so may have missed a tombstone.
-    /// A planned promotion then verifies the topic.
+    /// Whether the copy has lagged by more than `delete.retention.ms`, and so may have missed a
+    /// tombstone. A promotion without `accept_loss` then compares the topic with its source first.
     #[prost(bool, tag = "7")]
     pub needs_verification: bool,
     /// The partitions, ordered by index.
@@ -4126,7 +4146,7 @@ pub struct MirroredPartition {
 /// Request for `CreateMirror`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct CreateMirrorRequest {
-    /// A DNS label.
+    /// The mirror's name, which must be a DNS label.
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
     /// `source` and `include_topics` are required.
@@ -4215,19 +4235,19 @@ pub struct VerifyMirrorRequest {
 /// Response for `VerifyMirror`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct VerifyMirrorResponse {
-    /// The first offset that both sides have.
+    /// The first offset that both the source and the copy have.
     #[prost(int64, tag = "1")]
     pub start_offset: i64,
-    /// The offset after the last one that both sides have.
+    /// The offset after the last one that both the source and the copy have.
     #[prost(int64, tag = "2")]
     pub end_offset: i64,
-    /// The number of records that were equal on both sides.
+    /// The number of records that were equal in the source and the copy.
     #[prost(int64, tag = "3")]
     pub equal_records: i64,
-    /// The first offset at which the sides differ. Unset if they are equal.
+    /// The first offset at which the source and the copy differ. Unset if they are equal.
     #[prost(int64, optional, tag = "4")]
     pub difference_offset: ::core::option::Option<i64>,
-    /// A description of that difference.
+    /// A description of the difference at `difference_offset`.
     #[prost(string, tag = "5")]
     pub difference: ::prost::alloc::string::String,
 }
@@ -4240,7 +4260,8 @@ pub struct PromoteMirrorRequest {
     /// Patterns of topics, by their names at the source. If empty, all topics are promoted.
     #[prost(string, repeated, tag = "2")]
     pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// If true, promotes without the source. Records that have not been copied are lost.
+    /// If true, promotes the topics without waiting for the source, which may be unreachable. Records
+    /// that have not been copied yet are lost.
     #[prost(bool, tag = "3")]
     pub accept_loss: bool,
     /// If true, runs the checks and changes nothing.
@@ -4253,13 +4274,14 @@ pub struct PromoteMirrorResponse {
     /// The checks that failed, each with its remedy. If there is any, no topic was promoted.
     #[prost(string, repeated, tag = "1")]
     pub blockers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// Facts that do not prevent the promotion, such as a group whose local offsets differ.
+    /// Facts that do not prevent the promotion. For example, a group's offsets in this cluster differ
+    /// from its offsets at the source.
     #[prost(string, repeated, tag = "2")]
     pub warnings: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// The selected topics after the call, with the last known ends of the source.
+    /// The state of the selected topics after the call, with the source's last known end offsets.
     #[prost(message, repeated, tag = "3")]
     pub topics: ::prost::alloc::vec::Vec<MirroredTopic>,
-    /// As in `Mirror`.
+    /// The same as `Mirror.checkpoint_time_ms`.
     #[prost(int64, optional, tag = "4")]
     pub checkpoint_time_ms: ::core::option::Option<i64>,
 }
@@ -4311,11 +4333,12 @@ pub enum MirrorState {
     Unspecified = 0,
     /// The source's history is being copied. Group offsets follow when that is complete.
     FirstCopy = 1,
-    /// Records and group offsets follow the source.
+    /// New records and group offsets are copied continuously.
     Mirroring = 2,
     /// Nothing is copied until the topic is resumed.
     Paused = 3,
-    /// The source no longer continues this copy. Promote the topic, or delete it to copy it again.
+    /// The source's log is no longer a continuation of this copy. Promote the topic, or delete it to
+    /// copy it again.
     Failed = 4,
     /// The topic is writable, and is no longer copied.
     Promoted = 5,
@@ -4451,7 +4474,8 @@ pub mod mirror_service_client {
             let path = "/headwater.v1.MirrorService/CreateMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Replaces a mirror's configuration. Unpromoted topics that no longer match stay read-only.
+        /// Replaces a mirror's configuration. If a mirrored topic does not match the new patterns, it
+        /// stays read-only, unless it was promoted.
         pub async fn update_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::UpdateMirrorRequest>,
@@ -4506,7 +4530,8 @@ pub mod mirror_service_client {
             let path = "/headwater.v1.MirrorService/ResumeMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Compares one partition with its source. It reads all records of both, so allow it enough time.
+        /// Compares one partition with its source. The broker reads all records of both, so set a long
+        /// deadline.
         pub async fn verify_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::VerifyMirrorRequest>,
@@ -4517,8 +4542,9 @@ pub mod mirror_service_client {
             let path = "/headwater.v1.MirrorService/VerifyMirror";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned promotion
-        /// takes at least 10 seconds. An interrupted call can be repeated.
+        /// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned
+        /// promotion (one without `accept_loss`) takes at least 10 seconds. An interrupted call can be
+        /// repeated.
         pub async fn promote_mirror(
             &mut self,
             request: impl tonic::IntoRequest<super::PromoteMirrorRequest>,
@@ -4551,7 +4577,7 @@ pub mod mirror_service_client {
             let path = "/headwater.v1.MirrorService/GetTopicReadOnly";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Rejects or allows writes to a topic that no mirror writes.
+        /// Makes a topic read-only for clients, or writable again. Fails if a mirror writes the topic.
         pub async fn set_topic_read_only(
             &mut self,
             request: impl tonic::IntoRequest<super::SetTopicReadOnlyRequest>,
@@ -4587,7 +4613,8 @@ pub mod mirror_service_server {
         > {
             Err(tonic::Status::unimplemented("CreateMirror"))
         }
-        /// Replaces a mirror's configuration. Unpromoted topics that no longer match stay read-only.
+        /// Replaces a mirror's configuration. If a mirrored topic does not match the new patterns, it
+        /// stays read-only, unless it was promoted.
         async fn update_mirror(
             &self,
             request: tonic::Request<super::UpdateMirrorRequest>,
@@ -4637,7 +4664,8 @@ pub mod mirror_service_server {
         > {
             Err(tonic::Status::unimplemented("ResumeMirror"))
         }
-        /// Compares one partition with its source. It reads all records of both, so allow it enough time.
+        /// Compares one partition with its source. The broker reads all records of both, so set a long
+        /// deadline.
         async fn verify_mirror(
             &self,
             request: tonic::Request<super::VerifyMirrorRequest>,
@@ -4647,8 +4675,9 @@ pub mod mirror_service_server {
         > {
             Err(tonic::Status::unimplemented("VerifyMirror"))
         }
-        /// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned promotion
-        /// takes at least 10 seconds. An interrupted call can be repeated.
+        /// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned
+        /// promotion (one without `accept_loss`) takes at least 10 seconds. An interrupted call can be
+        /// repeated.
         async fn promote_mirror(
             &self,
             request: tonic::Request<super::PromoteMirrorRequest>,
@@ -4678,7 +4707,7 @@ pub mod mirror_service_server {
         > {
             Err(tonic::Status::unimplemented("GetTopicReadOnly"))
         }
-        /// Rejects or allows writes to a topic that no mirror writes.
+        /// Makes a topic read-only for clients, or writable again. Fails if a mirror writes the topic.
         async fn set_topic_read_only(
             &self,
             request: tonic::Request<super::SetTopicReadOnlyRequest>,
@@ -4933,25 +4962,29 @@ pub struct ProduceRecordsRequest {
     /// The topic, as `name` or `namespace/name`.
     #[prost(string, tag = "1")]
     pub topic: ::prost::alloc::string::String,
-    /// The cursor of the previous response for this topic. To get the first one, send no cursor and no
-    /// records. Use a cursor for one request at a time, and never for other records.
+    /// The cursor of the previous response for this topic. It lets the broker recognise a repeated
+    /// request. To get the first cursor, send a request without a cursor and without records. Use a
+    /// cursor for one request at a time, and never reuse it with different records.
     ///
     /// Records without a cursor are stored too, but a repeated request stores them again.
     #[prost(bytes = "bytes", tag = "2")]
     pub cursor: ::prost::bytes::Bytes,
     /// The partition for all records. If unset, a record with a key goes to the partition that Kafka's
-    /// Java client chooses, and the others go to one partition that changes with each request.
+    /// Java client chooses, and all records without a key go to one partition, which changes with each
+    /// request.
     #[prost(int32, optional, tag = "3")]
     pub partition: ::core::option::Option<i32>,
     /// The codec for the batches that the broker builds.
     #[prost(enumeration = "Compression", tag = "4")]
     pub compression: i32,
-    /// Sends records without a key only to partitions whose leader is in the client's rack, if there
-    /// are any. It needs the header `headwater-rack`. A cursor holds the partition for its request, so
-    /// set this from the request for the first cursor on.
+    /// If true, records without a key go only to partitions whose leader is in the client's rack, if
+    /// there are any. The header `headwater-rack` must name that rack. Each cursor already contains
+    /// the partition for the next request's records without a key. So also set this field in the
+    /// request that gets the first cursor.
     #[prost(bool, tag = "5")]
     pub rack_aware: bool,
-    /// At most 100,000 records and headers in total. Those of one partition form one batch, in order.
+    /// The records. Records and headers together may number at most 100,000. The records of one
+    /// partition form one batch, in request order.
     #[prost(message, repeated, tag = "8")]
     pub records: ::prost::alloc::vec::Vec<Record>,
 }
@@ -4961,17 +4994,18 @@ pub struct ProduceRecordsResponse {
     /// One entry for each record, in request order.
     #[prost(message, repeated, tag = "1")]
     pub records: ::prost::alloc::vec::Vec<RecordMetadata>,
-    /// The cursor for the next request, which also uses the partitions that were added since the last
-    /// one. Empty if the request had records but no cursor.
+    /// The cursor for the next request. If the topic has gained partitions since the previous cursor,
+    /// the new cursor includes them. Empty if the request had records but no cursor.
     #[prost(bytes = "bytes", tag = "2")]
     pub cursor: ::prost::bytes::Bytes,
-    /// The topic's limit for the batch of one partition, in bytes. Uncompressed, a batch needs at most
-    /// 61 bytes, plus 32 for each record and 10 for each header, beside the keys, values and headers.
+    /// The topic's limit for the batch of one partition, in bytes. An uncompressed batch takes at most
+    /// the size of its keys, values and headers, plus 61 bytes, plus 32 bytes for each record and 10
+    /// for each header.
     #[prost(int64, tag = "3")]
     pub batch_bytes_max: i64,
-    /// The `host:port` of a broker in the rack that the header `headwater-rack` names, if this broker is
-    /// outside it. Before you switch, send the cursor there without records. That fails if the address
-    /// leads to another cluster.
+    /// Set if this broker is not in the rack that the header `headwater-rack` names: the `host:port`
+    /// of a broker in that rack. Before you switch to that address, send it a request with your cursor
+    /// and no records. The request fails if the address leads to another cluster.
     #[prost(string, tag = "4")]
     pub nearest_address: ::prost::alloc::string::String,
 }
@@ -5033,8 +5067,8 @@ pub struct ProduceResponse {
     /// One result for each partition written to, ordered by partition.
     #[prost(message, repeated, tag = "1")]
     pub acks: ::prost::alloc::vec::Vec<PartitionAck>,
-    /// The records of the partitions whose entry in `acks` has an error, in request order. Brokers
-    /// before version 0.3.0 do not set it.
+    /// The records that were not acknowledged, in request order. The entry for their partition in
+    /// `acks` has the error. Brokers before version 0.3.0 do not set this field.
     #[prost(message, repeated, tag = "2")]
     pub failed_records: ::prost::alloc::vec::Vec<FailedRecord>,
 }
@@ -5318,12 +5352,13 @@ pub mod producer_service_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Partitions records and appends them with `ACKS_ALL`. It succeeds only if all are stored, and
-        /// waits for new leaders during a failover.
+        /// Assigns records to partitions, and appends them with `ACKS_ALL`. The call succeeds only if all
+        /// records are stored, and waits for new leaders during a failover.
         ///
-        /// A request with a cursor may be repeated, unchanged and on any broker, and stores each record
-        /// once. Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`. If you
-        /// give up on a request, some of its records may be stored: start again without a cursor.
+        /// A request with a cursor may be repeated unchanged, on any broker. Each record is still stored
+        /// only once. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+        /// `google.rpc.RetryInfo`. If you give up on a request, some of its records may be stored: start
+        /// again without a cursor.
         pub async fn produce_records(
             &mut self,
             request: impl tonic::IntoRequest<super::ProduceRecordsRequest>,
@@ -5335,8 +5370,9 @@ pub mod producer_service_client {
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
         /// Appends records or one encoded batch, and responds as `acks` specifies. If the records go to
-        /// one partition, its failure is the call's status. If they go to several, the status is OK and
-        /// each failure is in `acks`. Prefer `ProduceRecords`, which has no partial success.
+        /// one partition, a failure there becomes the call's status. If they go to several partitions, the
+        /// status is OK and each failure is in `acks`. Prefer `ProduceRecords`, which has no partial
+        /// success.
         pub async fn produce(
             &mut self,
             request: impl tonic::IntoRequest<super::ProduceRequest>,
@@ -5403,12 +5439,13 @@ pub mod producer_service_server {
     /// Generated trait containing gRPC methods that should be implemented for use with ProducerServiceServer.
     #[async_trait]
     pub trait ProducerService: std::marker::Send + std::marker::Sync + 'static {
-        /// Partitions records and appends them with `ACKS_ALL`. It succeeds only if all are stored, and
-        /// waits for new leaders during a failover.
+        /// Assigns records to partitions, and appends them with `ACKS_ALL`. The call succeeds only if all
+        /// records are stored, and waits for new leaders during a failover.
         ///
-        /// A request with a cursor may be repeated, unchanged and on any broker, and stores each record
-        /// once. Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`. If you
-        /// give up on a request, some of its records may be stored: start again without a cursor.
+        /// A request with a cursor may be repeated unchanged, on any broker. Each record is still stored
+        /// only once. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+        /// `google.rpc.RetryInfo`. If you give up on a request, some of its records may be stored: start
+        /// again without a cursor.
         async fn produce_records(
             &self,
             request: tonic::Request<super::ProduceRecordsRequest>,
@@ -5419,8 +5456,9 @@ pub mod producer_service_server {
             Err(tonic::Status::unimplemented("ProduceRecords"))
         }
         /// Appends records or one encoded batch, and responds as `acks` specifies. If the records go to
-        /// one partition, its failure is the call's status. If they go to several, the status is OK and
-        /// each failure is in `acks`. Prefer `ProduceRecords`, which has no partial success.
+        /// one partition, a failure there becomes the call's status. If they go to several partitions, the
+        /// status is OK and each failure is in `acks`. Prefer `ProduceRecords`, which has no partial
+        /// success.
         async fn produce(
             &self,
             request: tonic::Request<super::ProduceRequest>,
@@ -5654,38 +5692,42 @@ pub mod producer_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
-/// The settings of a queue. Responses have every field. The defaults below apply to a queue that
-/// `DeclareQueue` creates. One that a Kafka client creates has Kafka's defaults.
+/// The settings of a queue. In a response, every field is set. The defaults below apply to a queue
+/// that `DeclareQueue` creates. A queue that a Kafka client creates has Kafka's defaults.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct QueueSettings {
     /// The time for which a delivery or a renewal locks a record, from 1 second to 1 hour. Defaults to 30 seconds.
     #[prost(int32, optional, tag = "1")]
     pub lock_duration_ms: ::core::option::Option<i32>,
-    /// The number of deliveries after which a record has failed, from 2 to 100. Defaults to 5.
+    /// The maximum number of deliveries of a record, from 2 to 100. If the last one fails, the record
+    /// becomes a dead letter. Defaults to 5.
     #[prost(int32, optional, tag = "2")]
     pub delivery_limit: ::core::option::Option<i32>,
-    /// The limit of locked, delayed and failed records per partition, from 100 to 10,000. Defaults to 2,000.
+    /// The maximum number of records per partition that are locked, wait for a retry, or wait to be
+    /// written as dead letters. From 100 to 10,000. Defaults to 2,000.
     #[prost(int32, optional, tag = "3")]
     pub max_unfinished: ::core::option::Option<i32>,
-    /// The delay after a record's first failed delivery, which doubles with each further one. At most
-    /// 24 hours. Defaults to 1 second.
+    /// The delay before a record is delivered again after its first failure. The delay doubles with
+    /// each further failure. At most 24 hours. Defaults to 1 second.
     #[prost(int32, optional, tag = "4")]
     pub backoff_ms: ::core::option::Option<i32>,
-    /// The delay stops doubling here. At most 24 hours. Defaults to 5 minutes.
+    /// The maximum delay between deliveries, up to 24 hours. Defaults to 5 minutes.
     #[prost(int32, optional, tag = "5")]
     pub max_backoff_ms: ::core::option::Option<i32>,
-    /// The topic for failed records, as `name` or `namespace/name`. If it is empty, they are discarded.
-    /// Defaults to `<queue>.dlq` in the queue's namespace. `DeclareQueue` creates a missing topic.
+    /// The topic for failed records, as `name` or `namespace/name`. If the name is empty, failed
+    /// records are discarded. Defaults to `<queue>.dlq` in the queue's namespace. `DeclareQueue`
+    /// creates a missing topic.
     #[prost(string, optional, tag = "6")]
     pub dead_letter_topic: ::core::option::Option<::prost::alloc::string::String>,
     /// Whether a dead letter has the record's key, value and headers. Defaults to true.
     #[prost(bool, optional, tag = "7")]
     pub copy_records: ::core::option::Option<bool>,
-    /// The records of transactions that are delivered. Defaults to the committed ones.
+    /// Selects whether the records of open and aborted transactions are delivered too. By default,
+    /// they are not.
     #[prost(enumeration = "Isolation", tag = "8")]
     pub isolation: i32,
-    /// The start in a topic that is new to the queue: `earliest`, `latest`, or an ISO 8601 duration as in
-    /// `by_duration:PT1H`. Defaults to `earliest`.
+    /// Where the queue starts to read a topic that is added to it: `earliest`, `latest`, or an ISO
+    /// 8601 duration as in `by_duration:PT1H`. Defaults to `earliest`.
     #[prost(string, optional, tag = "9")]
     pub start: ::core::option::Option<::prost::alloc::string::String>,
 }
@@ -5695,22 +5737,23 @@ pub struct Queue {
     /// The queue's namespace.
     #[prost(string, tag = "1")]
     pub namespace: ::prost::alloc::string::String,
-    /// The name, which no consumer group of the namespace has.
+    /// The queue's name. A queue and a consumer group in one namespace cannot share a name.
     #[prost(string, tag = "2")]
     pub name: ::prost::alloc::string::String,
-    /// The topics that the caller may describe, as `namespace/name`.
+    /// The queue's topics, as `namespace/name`. Omits those that the caller has no permission to
+    /// describe.
     #[prost(string, repeated, tag = "3")]
     pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// The settings in effect.
     #[prost(message, optional, tag = "4")]
     pub settings: ::core::option::Option<QueueSettings>,
-    /// The number of Kafka clients. Other workers are not members.
+    /// The number of Kafka clients that consume the queue. Workers that use gRPC are not counted.
     #[prost(int32, tag = "5")]
     pub members: i32,
-    /// The sum of the partitions' backlogs. Unset if one is unknown.
+    /// The sum of the partitions' backlogs. Unset if any partition's backlog is unknown.
     #[prost(int64, optional, tag = "6")]
     pub backlog: ::core::option::Option<i64>,
-    /// The partitions that have a start offset.
+    /// The partitions in which the queue has a start offset.
     #[prost(message, repeated, tag = "7")]
     pub partitions: ::prost::alloc::vec::Vec<QueuePartition>,
 }
@@ -5726,7 +5769,8 @@ pub struct QueuePartition {
     /// All records below this offset are done.
     #[prost(int64, tag = "3")]
     pub start_offset: i64,
-    /// The offsets that are not done, including the three kinds below. Unset if the leader does not respond.
+    /// The number of offsets that are not done, including those in `locked`, `delayed` and
+    /// `pending_dead_letters`. Unset if the leader does not respond.
     #[prost(int64, optional, tag = "4")]
     pub backlog: ::core::option::Option<i64>,
     /// The records that workers hold.
@@ -5735,7 +5779,7 @@ pub struct QueuePartition {
     /// The records that wait for their next delivery.
     #[prost(int64, tag = "6")]
     pub delayed: i64,
-    /// The failed records that wait for their dead letters.
+    /// The failed records whose dead letters are not written yet.
     #[prost(int64, tag = "7")]
     pub pending_dead_letters: i64,
     /// The reason that dead letters cannot be written, if any.
@@ -5754,14 +5798,14 @@ pub struct DeclareQueueRequest {
     /// The queue's name.
     #[prost(string, tag = "2")]
     pub queue: ::prost::alloc::string::String,
-    /// Existing topics to add, each as `name` or `namespace/name`. Without any, the queue must exist.
-    /// `GroupService.DeleteOffsets` removes a topic.
+    /// Existing topics to add, each as `name` or `namespace/name`. If the list is empty, the queue
+    /// must already exist. `GroupService.DeleteOffsets` removes a topic.
     #[prost(string, repeated, tag = "3")]
     pub topics: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// Unset fields keep their values.
+    /// The settings to change. Unset fields keep their values, unless `replace_settings` is true.
     #[prost(message, optional, tag = "4")]
     pub settings: ::core::option::Option<QueueSettings>,
-    /// Unset fields return to their defaults instead.
+    /// If true, the fields that are unset in `settings` return to their defaults.
     #[prost(bool, tag = "5")]
     pub replace_settings: bool,
 }
@@ -5834,7 +5878,8 @@ pub struct Delivery {
     /// The record, with its partition and offset.
     #[prost(message, optional, tag = "2")]
     pub record: ::core::option::Option<Record>,
-    /// 1 for the first delivery. One that a coordinator's failover interrupts is not counted.
+    /// The number of times that the record has been delivered, starting at 1. A delivery is not
+    /// counted if a failover of the coordinator has interrupted it.
     #[prost(int32, tag = "3")]
     pub delivery_count: i32,
     /// Identifies this delivery in `Acknowledge`. It is valid only for the same queue and user.
@@ -5871,12 +5916,13 @@ pub struct PullResponse {
     /// The time for which the records are locked.
     #[prost(int32, tag = "2")]
     pub lock_duration_ms: i32,
-    /// Partitions that cannot be read now. The others continue.
+    /// Errors of partitions that cannot be read now. The other partitions are still delivered.
     #[prost(message, repeated, tag = "3")]
     pub warnings: ::prost::alloc::vec::Vec<Error>,
-    /// True if these records have failed so often that one may crash its worker. To keep a crash from
-    /// failing other records, wait until those are finished and acknowledged, then process and
-    /// acknowledge these one at a time, and only then take more. Brokers before version 0.3.0 do not set it.
+    /// True if these records have failed so often that one of them may be crashing its worker. A crash
+    /// would also fail every other record that the worker holds. So first finish and acknowledge all
+    /// other records. Then process and acknowledge the records of this response one at a time, and
+    /// only then ask for more. Brokers before version 0.3.0 do not set this field.
     #[prost(bool, tag = "4")]
     pub run_alone: bool,
 }
@@ -5892,26 +5938,27 @@ pub struct ReceiveRequest {
     /// The number of further records that the broker may deliver. At most 10,000 may be outstanding.
     #[prost(int32, tag = "3")]
     pub credit: i32,
-    /// Withdraws all credit for good. The broker confirms it with `drained`, and keeps the stream and its locks.
+    /// If true, withdraws all credit, and the stream delivers no further records. The broker confirms
+    /// this with `drained`. The stream stays open, and its locks stay valid.
     #[prost(bool, tag = "4")]
     pub drain: bool,
 }
 /// A broker's message on a `Receive` stream. The first confirms the stream, and has no deliveries.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ReceiveResponse {
-    /// Each takes one credit.
+    /// The delivered records. Each uses one unit of credit.
     #[prost(message, repeated, tag = "1")]
     pub deliveries: ::prost::alloc::vec::Vec<Delivery>,
     /// The time for which the records are locked.
     #[prost(int32, tag = "2")]
     pub lock_duration_ms: i32,
-    /// Partitions that cannot be read now. The others continue.
+    /// Errors of partitions that cannot be read now. The other partitions are still delivered.
     #[prost(message, repeated, tag = "3")]
     pub warnings: ::prost::alloc::vec::Vec<Error>,
-    /// No further deliveries follow.
+    /// Confirms `ReceiveRequest.drain`: no further deliveries follow on this stream.
     #[prost(bool, tag = "4")]
     pub drained: bool,
-    /// As in `PullResponse`.
+    /// The same as `PullResponse.run_alone`.
     #[prost(bool, tag = "5")]
     pub run_alone: bool,
 }
@@ -5924,10 +5971,12 @@ pub struct Acknowledgement {
     /// The worker's decision.
     #[prost(enumeration = "DeliveryOutcome", tag = "2")]
     pub outcome: i32,
-    /// For a release, replaces the queue's backoff. At most 24 hours.
+    /// With `DELIVERY_OUTCOME_RELEASE`, the delay before the next delivery, instead of the queue's
+    /// backoff. At most 24 hours.
     #[prost(int32, optional, tag = "3")]
     pub delay_ms: ::core::option::Option<i32>,
-    /// For a release or a rejection, the message of the dead letter. It is truncated to 256 bytes.
+    /// The reason for a release or a rejection. If the record becomes a dead letter, this is stored as
+    /// its message. It is truncated to 256 bytes.
     #[prost(string, tag = "4")]
     pub reason: ::prost::alloc::string::String,
 }
@@ -5944,20 +5993,21 @@ pub struct AcknowledgeRequest {
     #[prost(message, repeated, tag = "3")]
     pub acknowledgements: ::prost::alloc::vec::Vec<Acknowledgement>,
 }
-/// An acknowledgement that has changed nothing.
+/// An acknowledgement that has failed, and so has changed nothing.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AcknowledgementFailure {
     /// The position in the request.
     #[prost(int32, tag = "1")]
     pub index: i32,
-    /// `RECORD_NOT_LOCKED` if the delivery has ended, also by an earlier attempt of this request.
+    /// The error. Its reason is `RECORD_NOT_LOCKED` if the delivery has already ended. That includes
+    /// the case that this request is a retry, and an earlier attempt has succeeded.
     #[prost(message, optional, tag = "2")]
     pub error: ::core::option::Option<Error>,
 }
 /// Response for `Acknowledge`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AcknowledgeResponse {
-    /// All other acknowledgements have taken effect.
+    /// The acknowledgements that have failed. All others have taken effect.
     #[prost(message, repeated, tag = "1")]
     pub failures: ::prost::alloc::vec::Vec<AcknowledgementFailure>,
     /// The time for which renewed records are locked.
@@ -5976,15 +6026,17 @@ pub struct RedriveRequest {
     /// The maximum number of records to append. If 0, the broker chooses.
     #[prost(int32, tag = "3")]
     pub max_records: i32,
-    /// The `next_page_token` of the previous response. It excludes the dead letters that were written
-    /// after the first call, so that a record that fails again does not loop.
+    /// The `next_page_token` of the previous response. With the token, the call ignores dead letters
+    /// that were written after the first call. So a record that fails again is not redriven in an
+    /// endless loop.
     #[prost(string, tag = "4")]
     pub page_token: ::prost::alloc::string::String,
     /// Counts the records, and changes nothing.
     #[prost(bool, tag = "5")]
     pub dry_run: bool,
-    /// Skips the dead letters whose topic is not in the queue, or whose record is too large or cannot be
-    /// read. No later call returns to them. Otherwise the first of them fails the call.
+    /// A dead letter cannot be redriven if its topic is not in the queue, or if its record is too
+    /// large or unreadable. If true, such dead letters are skipped permanently. If false, the call
+    /// fails at the first of them.
     #[prost(bool, tag = "6")]
     pub skip_failed: bool,
 }
@@ -5994,10 +6046,11 @@ pub struct RedriveResponse {
     /// The number of records that this call has appended.
     #[prost(int64, tag = "1")]
     pub redriven: i64,
-    /// The number of the queue's dead letters whose record no longer exists, and those of `skip_failed`.
+    /// The number of dead letters that were skipped, because their record no longer exists or because
+    /// of `skip_failed`.
     #[prost(int64, tag = "2")]
     pub skipped: i64,
-    /// Empty once all are handled.
+    /// The token for the next call. Empty once all dead letters are handled.
     #[prost(string, tag = "3")]
     pub next_page_token: ::prost::alloc::string::String,
 }
@@ -6009,8 +6062,8 @@ pub enum DeliveryOutcome {
     Unspecified = 0,
     /// The record is done.
     Accept = 1,
-    /// The delivery has failed. The record is delivered again after a delay, or becomes a dead letter at
-    /// the delivery limit.
+    /// The delivery has failed. The record is delivered again after a delay. If it has reached the
+    /// delivery limit, it becomes a dead letter instead.
     Release = 2,
     /// The record becomes a dead letter.
     Reject = 3,
@@ -6061,8 +6114,9 @@ pub mod queue_service_client {
     /// Delivers the records of a queue's topics to any number of workers, at least once and in no order.
     /// Each delivery locks its record until the worker acknowledges it, or the lock expires.
     ///
-    /// A queue is a group, which Kafka clients use as a share group if it is in the default namespace.
-    /// `GroupService.ResetOffsets` moves its start offsets. Any broker serves every call.
+    /// A queue is a kind of group, so `GroupService.ResetOffsets` moves its start offsets. If the queue
+    /// is in the default namespace, Kafka clients can use it as a share group. Any broker serves every
+    /// call.
     #[derive(Debug, Clone)]
     pub struct QueueServiceClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -6176,7 +6230,8 @@ pub mod queue_service_client {
             let path = "/headwater.v1.QueueService/ListQueues";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Deletes a queue with its state and settings, but no topic. Fails if Kafka clients are members.
+        /// Deletes a queue with its state and settings. Its topics stay. Fails while a Kafka client is a
+        /// member of the queue.
         pub async fn delete_queue(
             &mut self,
             request: impl tonic::IntoRequest<super::DeleteQueueRequest>,
@@ -6195,8 +6250,9 @@ pub mod queue_service_client {
             let path = "/headwater.v1.QueueService/Pull";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Delivers records while the worker has credit. A worker that ends the stream releases its locks.
-        /// If the broker ends it, they last, and any broker takes their acknowledgements.
+        /// Delivers records while the worker has credit. If the worker ends the stream, its locks are
+        /// released. If the broker ends the stream, the locks remain, and the worker can acknowledge the
+        /// records at any broker.
         pub async fn receive(
             &mut self,
             request: impl tonic::IntoStreamingRequest<Message = super::ReceiveRequest>,
@@ -6221,7 +6277,8 @@ pub mod queue_service_client {
                 .insert(GrpcMethod::new("headwater.v1.QueueService", "Receive"));
             self.inner.streaming(req, path, codec).await
         }
-        /// Ends or renews deliveries. It responds once the outcomes are replicated.
+        /// Reports the outcomes of deliveries, or renews their locks. The broker responds once the
+        /// outcomes are replicated.
         pub async fn acknowledge(
             &mut self,
             request: impl tonic::IntoRequest<super::AcknowledgeRequest>,
@@ -6232,8 +6289,9 @@ pub mod queue_service_client {
             let path = "/headwater.v1.QueueService/Acknowledge";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Appends the queue's dead letters to their topics again, where other groups see them too. Each
-        /// call continues after the previous one. A call that fails may repeat records.
+        /// Appends the queue's dead letters to their original topics again. Other groups that read those
+        /// topics also see the appended records. Each call starts at the dead letter where the previous
+        /// call stopped. If a call fails, the next call may append some records a second time.
         pub async fn redrive(
             &mut self,
             request: impl tonic::IntoRequest<super::RedriveRequest>,
@@ -6289,7 +6347,8 @@ pub mod queue_service_server {
         > {
             Err(tonic::Status::unimplemented("ListQueues"))
         }
-        /// Deletes a queue with its state and settings, but no topic. Fails if Kafka clients are members.
+        /// Deletes a queue with its state and settings. Its topics stay. Fails while a Kafka client is a
+        /// member of the queue.
         async fn delete_queue(
             &self,
             request: tonic::Request<super::DeleteQueueRequest>,
@@ -6312,15 +6371,17 @@ pub mod queue_service_server {
             >
             + std::marker::Send
             + 'static;
-        /// Delivers records while the worker has credit. A worker that ends the stream releases its locks.
-        /// If the broker ends it, they last, and any broker takes their acknowledgements.
+        /// Delivers records while the worker has credit. If the worker ends the stream, its locks are
+        /// released. If the broker ends the stream, the locks remain, and the worker can acknowledge the
+        /// records at any broker.
         async fn receive(
             &self,
             request: tonic::Request<tonic::Streaming<super::ReceiveRequest>>,
         ) -> std::result::Result<tonic::Response<Self::ReceiveStream>, tonic::Status> {
             Err(tonic::Status::unimplemented("Receive"))
         }
-        /// Ends or renews deliveries. It responds once the outcomes are replicated.
+        /// Reports the outcomes of deliveries, or renews their locks. The broker responds once the
+        /// outcomes are replicated.
         async fn acknowledge(
             &self,
             request: tonic::Request<super::AcknowledgeRequest>,
@@ -6330,8 +6391,9 @@ pub mod queue_service_server {
         > {
             Err(tonic::Status::unimplemented("Acknowledge"))
         }
-        /// Appends the queue's dead letters to their topics again, where other groups see them too. Each
-        /// call continues after the previous one. A call that fails may repeat records.
+        /// Appends the queue's dead letters to their original topics again. Other groups that read those
+        /// topics also see the appended records. Each call starts at the dead letter where the previous
+        /// call stopped. If a call fails, the next call may append some records a second time.
         async fn redrive(
             &self,
             request: tonic::Request<super::RedriveRequest>,
@@ -6342,8 +6404,9 @@ pub mod queue_service_server {
     /// Delivers the records of a queue's topics to any number of workers, at least once and in no order.
     /// Each delivery locks its record until the worker acknowledges it, or the lock expires.
     ///
-    /// A queue is a group, which Kafka clients use as a share group if it is in the default namespace.
-    /// `GroupService.ResetOffsets` moves its start offsets. Any broker serves every call.
+    /// A queue is a kind of group, so `GroupService.ResetOffsets` moves its start offsets. If the queue
+    /// is in the default namespace, Kafka clients can use it as a share group. Any broker serves every
+    /// call.
     #[derive(Debug)]
     pub struct QueueServiceServer<T> {
         inner: Arc<T>,
@@ -6841,7 +6904,8 @@ pub mod security_change {
         /// Adds a rule.
         #[prost(message, tag = "4")]
         AddRule(super::Rule),
-        /// Removes a rule, in each spelling: `shop/orders` and `shop.orders` are the same.
+        /// Removes a rule. `shop/orders` and `shop.orders` name the same resource, so a rule with either
+        /// spelling is removed.
         #[prost(message, tag = "5")]
         RemoveRule(super::Rule),
         /// Sets or removes a quota.
@@ -6895,10 +6959,13 @@ pub struct SecurityOptions {
     #[prost(message, repeated, tag = "2")]
     pub storage_quotas: ::prost::alloc::vec::Vec<StorageQuota>,
 }
-/// Adapts an issuer to tokens without the usual `sub` and single `aud`.
+/// Tells the broker how to read an issuer's tokens. A mapping is needed only if the tokens differ
+/// from the usual form, in which `sub` names the principal and `aud` holds the one expected
+/// audience.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ClaimMapping {
-    /// The issuer's name. The same request must set that issuer. Setting it without a mapping removes one.
+    /// The issuer's name. The request that sets this mapping must also set the issuer. A request that
+    /// sets the issuer without a mapping removes the issuer's existing mapping.
     #[prost(string, tag = "1")]
     pub issuer: ::prost::alloc::string::String,
     /// Up to 63 values that are accepted besides the issuer's `audience`.
@@ -6927,14 +6994,15 @@ pub struct GetSecurityOptionsRequest {}
 /// Response for `GetSecurityOptions`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetSecurityOptionsResponse {
-    /// The quotas need describe configs on the cluster.
+    /// The options. To see the storage quotas, the caller needs the permission to describe the
+    /// cluster's configs.
     #[prost(message, optional, tag = "1")]
     pub options: ::core::option::Option<SecurityOptions>,
 }
 /// Request for `ChangeSecurityOptions`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ChangeSecurityOptionsRequest {
-    /// Applied together with `options`, all or none.
+    /// Further changes. They are applied atomically with `options`.
     #[prost(message, optional, tag = "1")]
     pub changes: ::core::option::Option<ChangeSecurityRequest>,
     /// The options to set.
@@ -7387,8 +7455,8 @@ pub mod security_service_client {
             let path = "/headwater.v1.SecurityService/GetSecurityOptions";
             crate::unary::call(&mut self.inner, path, request.into_request()).await
         }
-        /// Like `ChangeSecurity`, with claim mappings and storage quotas. These raise the cluster to feature
-        /// level 13.
+        /// Like `ChangeSecurity`, but also sets claim mappings and storage quotas. Setting either raises
+        /// the cluster to feature level 13.
         pub async fn change_security_options(
             &mut self,
             request: impl tonic::IntoRequest<super::ChangeSecurityOptionsRequest>,
@@ -7486,8 +7554,8 @@ pub mod security_service_server {
         > {
             Err(tonic::Status::unimplemented("GetSecurityOptions"))
         }
-        /// Like `ChangeSecurity`, with claim mappings and storage quotas. These raise the cluster to feature
-        /// level 13.
+        /// Like `ChangeSecurity`, but also sets claim mappings and storage quotas. Setting either raises
+        /// the cluster to feature level 13.
         async fn change_security_options(
             &self,
             request: tonic::Request<super::ChangeSecurityOptionsRequest>,
@@ -8415,10 +8483,10 @@ pub struct TopicConfig {
     pub timestamp_type: ::core::option::Option<i32>,
 }
 /// The topic settings that were added after `TopicConfig`. An unset field means the default. In an
-/// update mask, their paths also start with `config.`.
+/// update mask, the paths of these settings start with `config.`, like those of `TopicConfig`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ExtendedTopicConfig {
-    /// The path of records from a leader to its followers in other racks. Needs feature level 13.
+    /// How a leader sends records to its followers in other racks. Needs feature level 13.
     #[prost(enumeration = "ReplicationTransport", optional, tag = "19")]
     pub replication_transport: ::core::option::Option<i32>,
 }
@@ -8432,7 +8500,7 @@ pub struct CreateTopicRequest {
     /// If true, validates the request without creating the topic.
     #[prost(bool, tag = "2")]
     pub validate_only: bool,
-    /// Further settings. Older brokers ignore them.
+    /// The settings that `topic.config` cannot hold. Older brokers ignore them.
     #[prost(message, optional, tag = "3")]
     pub extended_config: ::core::option::Option<ExtendedTopicConfig>,
 }
@@ -8442,7 +8510,8 @@ pub struct CreateTopicResponse {
     /// The created topic.
     #[prost(message, optional, tag = "1")]
     pub topic: ::core::option::Option<Topic>,
-    /// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+    /// The extended settings that were set explicitly. Unset if `topic.config` is unset, or if the
+    /// broker is too old.
     #[prost(message, optional, tag = "2")]
     pub extended_config: ::core::option::Option<ExtendedTopicConfig>,
 }
@@ -8459,7 +8528,8 @@ pub struct GetTopicResponse {
     /// The requested topic.
     #[prost(message, optional, tag = "1")]
     pub topic: ::core::option::Option<Topic>,
-    /// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+    /// The extended settings that were set explicitly. Unset if `topic.config` is unset, or if the
+    /// broker is too old.
     #[prost(message, optional, tag = "2")]
     pub extended_config: ::core::option::Option<ExtendedTopicConfig>,
     /// The last gaps of each partition, ordered by partition and offset. Subtract them when you count
@@ -8503,8 +8573,8 @@ pub struct ListTopicsResponse {
     /// The token for the next page. Empty on the last page.
     #[prost(string, tag = "2")]
     pub next_page_token: ::prost::alloc::string::String,
-    /// The further settings that were set explicitly, by topic name. Omits the topics whose `config` is
-    /// unset. Empty from older brokers.
+    /// The extended settings that were set explicitly, by topic name. Omits the topics whose `config`
+    /// is unset. Empty if the broker is too old.
     #[prost(map = "string, message", tag = "3")]
     pub extended_configs: ::std::collections::HashMap<
         ::prost::alloc::string::String,
@@ -8526,7 +8596,8 @@ pub struct UpdateTopicRequest {
     /// If true, validates the request without changing the topic.
     #[prost(bool, tag = "3")]
     pub validate_only: bool,
-    /// The new values of further settings. The path `config` covers them only if this is set.
+    /// The new values of the extended settings. The path `config` in `update_mask` includes the
+    /// extended settings only if this field is set.
     #[prost(message, optional, tag = "4")]
     pub extended_config: ::core::option::Option<ExtendedTopicConfig>,
 }
@@ -8536,7 +8607,8 @@ pub struct UpdateTopicResponse {
     /// The updated topic.
     #[prost(message, optional, tag = "1")]
     pub topic: ::core::option::Option<Topic>,
-    /// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+    /// The extended settings that were set explicitly. Unset if `topic.config` is unset, or if the
+    /// broker is too old.
     #[prost(message, optional, tag = "2")]
     pub extended_config: ::core::option::Option<ExtendedTopicConfig>,
 }
@@ -8560,7 +8632,7 @@ pub struct PreviewRetentionResponse {
     #[prost(message, repeated, tag = "1")]
     pub partitions: ::prost::alloc::vec::Vec<PartitionRetention>,
 }
-/// The effect of a retention on one partition.
+/// The effect that the requested retention limits would have on one partition.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PartitionRetention {
     /// The partition index.
@@ -8775,15 +8847,16 @@ pub struct DeletedRecords {
     #[prost(message, optional, tag = "3")]
     pub error: ::core::option::Option<Error>,
 }
-/// The path of records from a leader to its followers in other racks.
+/// How a leader sends records to its followers in other racks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
 pub enum ReplicationTransport {
     /// The default, which is direct.
     Unspecified = 0,
-    /// The connections between the brokers.
+    /// Over the connections between the brokers.
     Direct = 1,
-    /// The tier's bucket, while it works and is cheaper. Commits take longer.
+    /// Through the bucket of tiered storage, as long as the bucket works and costs less than the
+    /// direct connections. Commits take longer.
     Bucket = 2,
 }
 impl ReplicationTransport {

@@ -4,19 +4,21 @@
 pub struct Backup {
     #[prost(message, repeated, tag = "1")]
     pub groups: ::prost::alloc::vec::Vec<GroupBackup>,
-    /// Read after the offsets. Absent unless every broker supports feature level 13.
+    /// The end offsets of the tiered partitions, which were read after the offsets in `groups`. Present only if every
+    /// broker supports feature level 13.
     #[prost(message, optional, tag = "2")]
     pub log_ends: ::core::option::Option<LogEnds>,
 }
-/// The file `restored-groups`. Before feature level 13, it had only `groups`.
+/// The contents of the file `restored-groups`. Before feature level 13, the file had only the field `groups`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct RestoredOffsets {
     #[prost(message, repeated, tag = "1")]
     pub groups: ::prost::alloc::vec::Vec<GroupBackup>,
-    /// The file has no effect on metadata below this revision.
+    /// The revision of the recovered metadata. If the broker starts with older metadata, the recovery was abandoned, and
+    /// this file has no effect.
     #[prost(uint64, tag = "2")]
     pub revision: u64,
-    /// Stored offsets that `groups` lacks return to the log start.
+    /// Whether stored offsets that are missing from `groups` are moved back to the start of their logs.
     #[prost(bool, tag = "3")]
     pub rewinds_others: bool,
 }
@@ -42,7 +44,7 @@ pub struct TopicEnds {
 pub struct PartitionEnd {
     #[prost(uint32, tag = "1")]
     pub partition: u32,
-    /// 0 if the log has no records. Absent if no leader reported.
+    /// The log end offset. 0 if the log has no records. Absent if no leader has reported it.
     #[prost(uint64, optional, tag = "2")]
     pub offset: ::core::option::Option<u64>,
     #[prost(uint32, tag = "3")]
@@ -56,7 +58,7 @@ pub struct GroupBackup {
     pub group: ::prost::alloc::string::String,
     #[prost(message, repeated, tag = "2")]
     pub offsets: ::prost::alloc::vec::Vec<OffsetBackup>,
-    /// The offsets are the start offsets of a queue. Feature level 13.
+    /// Whether the group is a queue. `offsets` then holds the queue's start offsets. Feature level 13.
     #[prost(bool, tag = "3")]
     pub is_queue: bool,
 }
@@ -73,31 +75,34 @@ pub struct OffsetBackup {
     pub leader_epoch: ::core::option::Option<u32>,
     #[prost(string, tag = "5")]
     pub metadata: ::prost::alloc::string::String,
-    /// A mirror wrote the offset. It is restored with the lowest serial. Feature level 13.
+    /// Whether a mirror has copied the offset from its source. A restore gives such an offset the lowest checkpoint
+    /// serial, so that the mirror's next copy replaces it. Feature level 13.
     #[prost(bool, tag = "6")]
     pub is_mirrored: bool,
 }
-/// The whole state of one partition. The committed offset becomes the first unfinished one, or
-/// `end_offset`. A later `PartitionOffset` drops this state.
+/// A queue's whole state in one partition. This record also sets the group's committed offset: to the first offset in
+/// `unfinished`, or to `end_offset` if that list is empty. A later `PartitionOffset` record for the partition drops this
+/// state.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct QueuePartition {
     #[prost(bytes = "vec", tag = "1")]
     pub topic: ::prost::alloc::vec::Vec<u8>,
     #[prost(uint32, tag = "2")]
     pub partition: u32,
-    /// The first offset that was never delivered. Those below it are done, unless they are listed.
+    /// The first offset that was never delivered. Every offset below it is done, unless `unfinished` lists it.
     #[prost(uint64, tag = "3")]
     pub end_offset: u64,
-    /// The offsets are those of this epoch's leader.
+    /// The offsets in this message refer to the log of the leader with this epoch.
     #[prost(uint32, optional, tag = "4")]
     pub leader_epoch: ::core::option::Option<u32>,
     /// Milliseconds since the Unix epoch.
     #[prost(int64, tag = "5")]
     pub written_ms: i64,
-    /// In ascending order. A locked record is stored as available.
+    /// The offsets that are not done, in ascending order. Locks are not stored, so a locked record is listed as available.
     #[prost(message, repeated, tag = "6")]
     pub unfinished: ::prost::alloc::vec::Vec<UnfinishedRange>,
-    /// The last epochs of that leader's log, oldest first. They show where a later leader's log diverges.
+    /// The latest epochs in the log of the leader with `leader_epoch`, oldest first. They show where a later leader's log
+    /// diverges from that log.
     #[prost(message, repeated, tag = "7")]
     pub epochs: ::prost::alloc::vec::Vec<EpochStart>,
 }
@@ -124,24 +129,25 @@ pub struct UnfinishedRange {
     /// The time from `written_ms` to the next delivery.
     #[prost(uint32, tag = "4")]
     pub delay_ms: u32,
-    /// If present, the records are not delivered again.
+    /// If present, the records wait to be written as dead letters, and are not delivered again.
     #[prost(message, optional, tag = "5")]
     pub dead_letter: ::core::option::Option<PendingDeadLetter>,
 }
 /// A dead letter that is not known to be committed.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct PendingDeadLetter {
-    /// Otherwise the record has reached the delivery limit.
+    /// True if a worker has rejected the record. False if the record has reached the delivery limit.
     #[prost(bool, tag = "1")]
     pub is_rejected: bool,
-    /// The worker's message.
+    /// The reason that the worker gave when it released or rejected the record.
     #[prost(string, optional, tag = "2")]
     pub reason: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// One change. Transactional ids and groups have the form `namespace/name`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TransactionRecord {
-    /// Only with `barrier`, so that brokers before version 0.2.0 skip the record.
+    /// Set only if `body` is `barrier`. Brokers before version 0.2.0 do not know this field, so they see a plain barrier,
+    /// which changes nothing.
     #[prost(message, optional, tag = "7")]
     pub receipts: ::core::option::Option<MarkerReceipts>,
     #[prost(oneof = "transaction_record::Body", tags = "1, 2, 3, 4, 5, 6")]
@@ -217,7 +223,7 @@ pub struct TransactionParticipant {
     #[prost(uint32, optional, tag = "3")]
     pub loss_epoch: ::core::option::Option<u32>,
 }
-/// Adds partitions to an open transaction. Ignored if the id has none.
+/// Adds partitions to an open transaction. Ignored if the transactional id has no open transaction.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TransactionEnrolled {
     #[prost(string, tag = "1")]
@@ -270,7 +276,7 @@ pub struct OffsetsEnded {
     #[prost(int64, tag = "3")]
     pub time_ms: i64,
 }
-/// Replaces a producer's receipts from the listed partitions.
+/// Replaces a producer's stored `MarkerReceipt` for each listed partition.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct MarkerReceipts {
     #[prost(int64, tag = "1")]
@@ -278,7 +284,8 @@ pub struct MarkerReceipts {
     #[prost(message, repeated, tag = "2")]
     pub receipts: ::prost::alloc::vec::Vec<MarkerReceipt>,
 }
-/// The position and serial of a producer's last marker in a partition.
+/// Describes a producer's last commit or abort marker in a partition: its position, and the serial number of its
+/// transaction.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MarkerReceipt {
     #[prost(bytes = "vec", tag = "1")]
@@ -295,7 +302,8 @@ pub struct MarkerReceipt {
     #[prost(message, optional, tag = "6")]
     pub commits: ::core::option::Option<CommitRun>,
 }
-/// Offsets of one leader epoch at which all batches of the producer are committed.
+/// A range of offsets within one leader epoch. All of the producer's batches in this range belong to committed
+/// transactions.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CommitRun {
     #[prost(uint32, tag = "1")]
@@ -444,7 +452,8 @@ pub struct TopicOffsets {
     pub initial_partitions: u32,
     #[prost(message, repeated, tag = "3")]
     pub offsets: ::prost::alloc::vec::Vec<PartitionOffset>,
-    /// Milliseconds since the Unix epoch at which no member used the topic. `offsets` is then empty. Feature level 13.
+    /// Set if no member uses the topic any more: the time since which it is unused, in milliseconds since the Unix epoch.
+    /// `offsets` is then empty. Feature level 13.
     #[prost(int64, optional, tag = "4")]
     pub abandoned_since_ms: ::core::option::Option<i64>,
 }
@@ -463,7 +472,8 @@ pub struct PartitionOffset {
     /// A negative offset that a Kafka client committed. `offset` is then 0. Feature level 8.
     #[prost(sint64, optional, tag = "5")]
     pub sentinel: ::core::option::Option<i64>,
-    /// The serial of the mirror's checkpoint that wrote the offset, or 0 for a client's commit. Feature level 13.
+    /// If a mirror has copied the offset from its source, the serial number of that round of copying (a checkpoint). 0 for
+    /// a client's commit. Feature level 13.
     #[prost(uint64, tag = "6")]
     pub checkpoint: u64,
 }
@@ -510,7 +520,7 @@ pub struct ClassicMember {
     /// The partitions in `assignment`, if the broker could parse it.
     #[prost(message, repeated, tag = "10")]
     pub partitions: ::prost::alloc::vec::Vec<TopicPartitions>,
-    /// The rack in `metadata`. Feature level 13.
+    /// The `client.rack` that the member has sent in `metadata`. Feature level 13.
     #[prost(string, optional, tag = "11")]
     pub client_rack: ::core::option::Option<::prost::alloc::string::String>,
 }

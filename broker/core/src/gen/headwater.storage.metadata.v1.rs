@@ -4,12 +4,12 @@
 pub struct Mirror {
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
-    /// The revision of its creation.
+    /// The metadata revision at which the mirror was created.
     #[prost(uint64, tag = "2")]
     pub id: u64,
     #[prost(message, optional, tag = "3")]
     pub config: ::core::option::Option<MirrorConfig>,
-    /// Absent until the first contact.
+    /// The source's cluster id. Absent until the mirror first reaches the source.
     #[prost(string, optional, tag = "4")]
     pub source_cluster: ::core::option::Option<::prost::alloc::string::String>,
     #[prost(bool, tag = "5")]
@@ -20,7 +20,7 @@ pub struct Mirror {
 /// The part of a mirror that its administrator sets.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct MirrorConfig {
-    /// Names a file on the brokers, which has the address and the credentials.
+    /// The name of the source. It selects a file on each broker, which holds the source's address and credentials.
     #[prost(string, tag = "1")]
     pub source: ::prost::alloc::string::String,
     #[prost(message, optional, tag = "2")]
@@ -57,7 +57,8 @@ pub struct MirrorLink {
     pub source_id: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
     #[prost(enumeration = "CopyPhase", tag = "4")]
     pub phase: i32,
-    /// No tombstone that the source had by this time was missed. 0 if only a verification can show that the copy is whole.
+    /// The copy has every tombstone that the source had at this time. The value 0 means that the copy may differ from the
+    /// source, and must be verified against it.
     #[prost(int64, tag = "5")]
     pub complete_time_ms: i64,
     #[prost(oneof = "mirror_link::State", tags = "6, 7, 8, 9")]
@@ -65,13 +66,13 @@ pub struct MirrorLink {
 }
 /// Nested message and enum types in `MirrorLink`.
 pub mod mirror_link {
-    /// The mirror appends.
+    /// The mirror copies records into the topic.
     #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
     pub struct Mirroring {}
-    /// The mirror does not append.
+    /// Copying is paused.
     #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
     pub struct Paused {}
-    /// Clients append.
+    /// The topic is no longer copied, and clients may write to it.
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
     pub struct Promoted {
         /// The log end of each partition at the promotion.
@@ -84,14 +85,15 @@ pub mod mirror_link {
         Mirroring(Mirroring),
         #[prost(message, tag = "7")]
         Paused(Paused),
-        /// The cause.
+        /// Copying has failed. The value describes the cause.
         #[prost(string, tag = "8")]
         Failed(::prost::alloc::string::String),
         #[prost(message, tag = "9")]
         Promoted(Promoted),
     }
 }
-/// The progress of a topic towards its first checkpoint.
+/// The progress of a topic towards its first checkpoint, which is the first copy of the groups' offsets in it. A topic
+/// is "adopted" if it already had records when it was linked to its source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
 pub enum CopyPhase {
@@ -217,7 +219,7 @@ pub struct Issuer {
     pub keys_time_ms: i64,
     #[prost(string, tag = "9")]
     pub owner: ::prost::alloc::string::String,
-    /// From feature level 13, as are the following.
+    /// This field and the following ones exist from feature level 13.
     #[prost(string, repeated, tag = "10")]
     pub extra_audiences: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     #[prost(string, tag = "11")]
@@ -374,7 +376,7 @@ pub struct TopicConfig {
     /// The number of `headwater.v1.TimestampType`.
     #[prost(int64, optional, tag = "18")]
     pub timestamp_type: ::core::option::Option<i64>,
-    /// The number of `headwater.v1.ReplicationTransport`. Level 13.
+    /// The numeric value of the enum `headwater.v1.ReplicationTransport`. Level 13.
     #[prost(int64, optional, tag = "19")]
     pub replication_transport: ::core::option::Option<i64>,
     /// Kafka settings that the other fields cannot hold exactly, sorted by key and formatted as Kafka prints them. Level 8.
@@ -409,7 +411,8 @@ pub struct TierHead {
     /// The leader epoch of the last record. Absent if the tier is empty, or if the head was committed below feature level 9.
     #[prost(uint32, optional, tag = "5")]
     pub record_epoch: ::core::option::Option<u32>,
-    /// The tier's first dirty offset. Replicas drop their copies below it. 0 below feature level 11.
+    /// The offset up to which the tier is compacted (its first dirty offset). Replicas delete their local records below
+    /// it. Always 0 before feature level 11.
     #[prost(uint64, tag = "6")]
     pub compacted_end: u64,
 }
@@ -614,10 +617,10 @@ pub mod command {
         /// Level 10.
         #[prost(message, tag = "33")]
         ChangeSecurity(super::ChangeSecurity),
-        /// Level 13, but accepted at any level of the cluster.
+        /// Added with level 13, but accepted whatever the cluster's feature level is.
         #[prost(message, tag = "34")]
         ScheduleCleanup(super::ScheduleCleanup),
-        /// Level 13, but accepted at any level of the cluster.
+        /// Added with level 13, but accepted whatever the cluster's feature level is.
         #[prost(message, tag = "35")]
         ResumeCleanup(super::ResumeCleanup),
         #[prost(message, tag = "36")]
@@ -995,16 +998,16 @@ pub struct TopicPartition {
     #[prost(uint32, tag = "2")]
     pub partition: u32,
 }
-/// Sets the end of a pause of cleanup that has none.
+/// Sets the time at which paused cleanup resumes, unless that time is already set. See `CleanupPause`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScheduleCleanup {
     #[prost(int64, tag = "1")]
     pub time_ms: i64,
 }
-/// Ends a pause of cleanup.
+/// Resumes the cleanup that a restore or a quorum recovery has paused. See `CleanupPause`.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ResumeCleanup {}
-/// Changes the named settings of a group, which need not exist. Feature level 13.
+/// Changes some settings of a group. The group need not exist. Feature level 13.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AlterGroupSettings {
     /// `namespace/name`.
@@ -1013,7 +1016,7 @@ pub struct AlterGroupSettings {
     /// Determines the group's tenant.
     #[prost(string, tag = "2")]
     pub default_namespace: ::prost::alloc::string::String,
-    /// By Kafka's keys.
+    /// The new values, keyed by Kafka's names of the settings.
     #[prost(btree_map = "string, string", tag = "3")]
     pub values: ::prost::alloc::collections::BTreeMap<
         ::prost::alloc::string::String,
@@ -1049,10 +1052,10 @@ pub mod change_mirror {
         Configure(super::MirrorConfig),
         #[prost(bool, tag = "4")]
         SetPaused(bool),
-        /// The source's cluster id.
+        /// Stores the source's cluster id. The mirror then accepts no other cluster as its source.
         #[prost(string, tag = "5")]
         PinSource(::prost::alloc::string::String),
-        /// Unix milliseconds.
+        /// Stores the time of the latest copy of the source's group offsets, in milliseconds since the Unix epoch.
         #[prost(int64, tag = "6")]
         RecordCheckpoint(i64),
         #[prost(message, tag = "7")]
@@ -1065,7 +1068,7 @@ pub mod change_mirror {
         Delete(super::DeleteMirror),
     }
 }
-/// Creates a read-only topic with its link.
+/// Creates a read-only topic, together with the `MirrorLink` that ties it to its source topic.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct CreateMirroredTopic {
     #[prost(message, optional, tag = "1")]
@@ -1073,13 +1076,13 @@ pub struct CreateMirroredTopic {
     #[prost(message, optional, tag = "2")]
     pub link: ::core::option::Option<MirrorLink>,
 }
-/// Replaces the links of all these topics, or of none.
+/// Replaces the `MirrorLink` of several topics atomically.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SetLinks {
     #[prost(message, repeated, tag = "1")]
     pub updates: ::prost::alloc::vec::Vec<LinkUpdate>,
 }
-/// The new link of a topic.
+/// The new `MirrorLink` of one topic.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LinkUpdate {
     #[prost(bytes = "vec", tag = "1")]
@@ -1090,7 +1093,7 @@ pub struct LinkUpdate {
     #[prost(message, optional, tag = "3")]
     pub link: ::core::option::Option<MirrorLink>,
 }
-/// Removes a mirror and its links.
+/// Removes a mirror, and the `MirrorLink` of each of its topics.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct DeleteMirror {}
 /// Rejects or allows clients' writes to a topic. Level 13.
@@ -1302,7 +1305,8 @@ pub struct GroupSettings {
     /// `namespace/name`.
     #[prost(string, tag = "1")]
     pub group: ::prost::alloc::string::String,
-    /// By Kafka's keys. Empty only in a delta, where it removes the entry.
+    /// The values, keyed by Kafka's names of the settings. Only a `Delta` can have an empty map, which removes the group's
+    /// entry.
     #[prost(btree_map = "string, string", tag = "2")]
     pub values: ::prost::alloc::collections::BTreeMap<
         ::prost::alloc::string::String,
@@ -1312,10 +1316,11 @@ pub struct GroupSettings {
 /// A pause of retention, compaction, garbage collection and the expiry of group offsets.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CleanupPause {
-    /// Absent until the cluster's first start.
+    /// The time at which cleanup resumes. Absent until the cluster first starts after the restore or recovery.
     #[prost(int64, optional, tag = "1")]
     pub end_time_ms: ::core::option::Option<i64>,
-    /// The cluster's feature level. Meanwhile the image states at least 13, which stops older brokers.
+    /// The cluster's real feature level. During the pause, `Image.feature_level` is at least 13 instead, so that older
+    /// brokers cannot read the image.
     #[prost(uint32, tag = "2")]
     pub feature_level: u32,
 }
@@ -1626,7 +1631,8 @@ pub mod outcome {
 /// The difference between two successive images.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Delta {
-    /// Every field that is not a collection of entities; new or changed brokers, markers, producers, accounts, issuers, mirrors and findings; and new topics.
+    /// A partial image. Of the brokers, markers, producers, accounts, issuers, mirrors and findings, it holds the new and
+    /// changed ones. Of the topics, it holds only the new ones. Every field that is not such a collection has its full value.
     #[prost(message, optional, tag = "1")]
     pub upserts: ::core::option::Option<Image>,
     #[prost(message, repeated, tag = "2")]

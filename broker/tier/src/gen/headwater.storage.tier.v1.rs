@@ -30,13 +30,15 @@ pub struct Manifest {
     /// The segments after the last page.
     #[prost(message, repeated, tag = "11")]
     pub entries: ::prost::alloc::vec::Vec<Entry>,
-    /// The highest first dirty offset that any pass has reached. It never decreases, unlike the one in `progress`.
+    /// The highest first dirty offset that any compaction pass has reached. Unlike `progress.compacted_end`, it never
+    /// decreases.
     #[prost(uint64, tag = "12")]
     pub compacted_end: u64,
     /// Absent before the first pass.
     #[prost(message, optional, tag = "13")]
     pub progress: ::core::option::Option<Progress>,
-    /// Records below this offset may have replaced earlier ones. Older releases write 0.
+    /// Compaction has mapped the keys below this offset. So any record below it may have caused the removal of an earlier
+    /// record with the same key. Older releases write 0.
     #[prost(uint64, tag = "14")]
     pub mapped_end: u64,
 }
@@ -65,7 +67,8 @@ pub struct Progress {
     #[prost(sint64, optional, tag = "7")]
     pub last_pass_ms: ::core::option::Option<i64>,
 }
-/// A finished compaction pass: the offset below which it lets tombstones go, and its time.
+/// A finished compaction pass. Once the delete retention time has passed since `time_ms`, the tombstones below
+/// `compacted_end` may be removed.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Pass {
     #[prost(uint64, tag = "1")]
@@ -162,7 +165,8 @@ pub struct Entry {
     /// `max_timestamp_ms` includes batches whose own maximum is unset.
     #[prost(bool, tag = "12")]
     pub has_exact_times: bool,
-    /// The object has batches after `end`, so retention by size does not count it.
+    /// Whether a restore to a point in time has cut off the object's last batches. The object still holds them after
+    /// `end`, so retention by size does not count this object.
     #[prost(bool, tag = "13")]
     pub is_truncated: bool,
 }
@@ -281,16 +285,16 @@ pub struct Owner {
 /// A cluster's name and ancestry. Magic `HWTA`.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Lineage {
-    /// `namespace/name` of its Cluster resource. Empty without one.
+    /// The `namespace/name` of the cluster's Kubernetes resource `Cluster`. Empty if it has no such resource.
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
     /// The cluster that it was restored from.
     #[prost(bytes = "vec", optional, tag = "2")]
     pub parent: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
-    /// The clusters that it takes the place of.
+    /// The clusters that this cluster replaces.
     #[prost(message, repeated, tag = "3")]
     pub predecessors: ::prost::alloc::vec::Vec<Predecessor>,
-    /// The remaining fields repeat the request for the restore.
+    /// This field and the following ones are copied from the request that restored this cluster.
     #[prost(bytes = "vec", optional, tag = "4")]
     pub requested_cluster: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
     #[prost(bytes = "vec", repeated, tag = "5")]
@@ -302,12 +306,12 @@ pub struct Lineage {
     #[prost(bool, tag = "8")]
     pub drill: bool,
 }
-/// A cluster, as its successor found it.
+/// A cluster that a restored cluster replaces.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Predecessor {
     #[prost(bytes = "vec", tag = "1")]
     pub cluster: ::prost::alloc::vec::Vec<u8>,
-    /// The revision of its newest snapshot.
+    /// The revision of the replaced cluster's newest snapshot at the time of the restore.
     #[prost(uint64, optional, tag = "2")]
     pub revision: ::core::option::Option<u64>,
 }

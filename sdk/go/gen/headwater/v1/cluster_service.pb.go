@@ -655,7 +655,7 @@ type GetBrokerSettingsResponse struct {
 	BrokerId int32 `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
 	// All its settings, in the order of the configuration reference.
 	Settings []*BrokerSetting `protobuf:"bytes,2,rep,name=settings,proto3" json:"settings,omitempty"`
-	// Set instead of `settings` if that broker did not respond.
+	// Set instead of `settings` if the requested broker did not respond.
 	Unanswered    *UnansweredBroker `protobuf:"bytes,3,opt,name=unanswered,proto3" json:"unanswered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -719,9 +719,10 @@ type BrokerSetting struct {
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The value, in the syntax of the configuration file.
 	Value string `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
-	// `default`, or the file, variable or flag that sets it.
+	// The origin of the value: `default`, or the file, environment variable or flag that sets it.
 	Source string `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
-	// The value that `auto` stands for, if it follows from the machine's name, cores or memory.
+	// If `value` is `auto`, the value that the broker has derived from the machine's name, cores or
+	// memory.
 	ResolvedValue *string `protobuf:"bytes,4,opt,name=resolved_value,json=resolvedValue,proto3,oneof" json:"resolved_value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

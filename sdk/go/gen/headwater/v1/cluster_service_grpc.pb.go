@@ -88,7 +88,7 @@ type ClusterServiceClient interface {
 	// level can no longer start. At level 11, topics with a compacting policy start to remove records.
 	UpgradeCluster(ctx context.Context, in *UpgradeClusterRequest, opts ...grpc.CallOption) (*UpgradeClusterResponse, error)
 	// Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
-	// paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
+	// paused for 24 hours after a restore or a quorum recovery. Has no effect if they are not paused.
 	ResumeCleanup(ctx context.Context, in *ResumeCleanupRequest, opts ...grpc.CallOption) (*ResumeCleanupResponse, error)
 	// Lists or clears the findings about past events, such as a loss of records. From feature level 14
 	// they are stored in the metadata, and stay until they are cleared or their topic is deleted.
@@ -341,7 +341,7 @@ type ClusterServiceServer interface {
 	// level can no longer start. At level 11, topics with a compacting policy start to remove records.
 	UpgradeCluster(context.Context, *UpgradeClusterRequest) (*UpgradeClusterResponse, error)
 	// Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
-	// paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
+	// paused for 24 hours after a restore or a quorum recovery. Has no effect if they are not paused.
 	ResumeCleanup(context.Context, *ResumeCleanupRequest) (*ResumeCleanupResponse, error)
 	// Lists or clears the findings about past events, such as a loss of records. From feature level 14
 	// they are stored in the metadata, and stay until they are cleared or their topic is deleted.

@@ -887,7 +887,8 @@ func (x *SubscribeHeartbeat) GetQuorumLost() bool {
 	return false
 }
 
-// Notice that the broker is shutting down. Unrelated to `ClusterService.DrainBroker`.
+// Notice that the client must open a new stream, usually because the broker is shutting down.
+// Unrelated to `ClusterService.DrainBroker`.
 type SubscribeDraining struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The time to wait before reconnecting, in milliseconds.
@@ -942,8 +943,8 @@ type PollRequest struct {
 	Group string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
 	// The topics, each as `name` or `namespace/name`. They must exist at the first call.
 	Topics []string `protobuf:"bytes,3,rep,name=topics,proto3" json:"topics,omitempty"`
-	// The cursor of the last response whose records are processed, or empty for the first call.
-	// It grants no access: each call needs the permission to read the group and the topics.
+	// The cursor of the last response whose records are processed, or empty for the first call. A
+	// cursor grants no access: each call needs the permission to read the group and the topics.
 	Cursor []byte `protobuf:"bytes,4,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	// The start position in partitions without a committed offset. Defaults to the earliest offset.
 	// Partitions that were added after the group started to read the topic always start at their
@@ -955,18 +956,20 @@ type PollRequest struct {
 	// first record is returned even if it is larger.
 	MaxBytes int32 `protobuf:"varint,7,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
 	// The maximum time to wait for a record, in milliseconds. Defaults to 5 seconds. Capped by the
-	// broker and by the call's deadline. A new assignment ends the wait, also in the first call.
+	// broker and by the call's deadline. The wait ends early if the member gets a new assignment,
+	// including its first one.
 	MaxWaitMs *int32 `protobuf:"varint,8,opt,name=max_wait_ms,json=maxWaitMs,proto3,oneof" json:"max_wait_ms,omitempty"`
 	// The member is removed if its next call does not arrive within this many milliseconds of a
 	// response. The partitions of a crashed member wait that long. If 0, the default of 60 seconds
 	// applies.
 	ProcessingTimeoutMs int32 `protobuf:"varint,9,opt,name=processing_timeout_ms,json=processingTimeoutMs,proto3" json:"processing_timeout_ms,omitempty"`
 	// Commits the cursor and leaves the group, without reading. To leave without committing the last
-	// response, send the cursor before it.
+	// response, send the cursor of the response before it.
 	Leave bool `protobuf:"varint,10,opt,name=leave,proto3" json:"leave,omitempty"`
 	// The member id for a call without a cursor, unique among the running members. A random UUID is
-	// recommended. If empty, the broker generates one; if the response is then lost, the unused member
-	// keeps its partitions until its processing timeout.
+	// recommended. If empty, the broker generates an id. If the response with that id is lost, a
+	// retry joins as a second member, and the first member keeps its partitions until its processing
+	// timeout.
 	MemberId string `protobuf:"bytes,11,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
 	// A client-chosen label, shown in descriptions of the group.
 	ClientId string `protobuf:"bytes,12,opt,name=client_id,json=clientId,proto3" json:"client_id,omitempty"`
@@ -1117,8 +1120,9 @@ type PollResponse struct {
 	Cursor []byte `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	// All partitions of the member.
 	Assignment []*TopicPartitions `protobuf:"bytes,3,rep,name=assignment,proto3" json:"assignment,omitempty"`
-	// Conditions to log, after which the member continues: it exceeded its processing timeout, a topic
-	// was deleted, a partition is unavailable, or its position was outside the log.
+	// Problems that the client should log. The member can continue after each of them. For example,
+	// the member has exceeded its processing timeout, a topic was deleted, a partition is
+	// unavailable, or the member's position was outside the log.
 	Warnings []*Error `protobuf:"bytes,4,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// With `ENCODING_BATCHES`, the offset at which the read started, for each entry of `partitions`.
 	FirstOffsets  []int64 `protobuf:"varint,5,rep,packed,name=first_offsets,json=firstOffsets,proto3" json:"first_offsets,omitempty"`
@@ -2026,7 +2030,10 @@ type ConsumeResponse_Heartbeat struct {
 }
 
 type ConsumeResponse_Draining struct {
-	// The broker is shutting down. Open a new stream with the same member id.
+	// Ends the stream. Open a new stream with the same member id. The broker sends this if it is
+	// shutting down, or has lost contact with the metadata quorum. On a call without the header
+	// `headwater-direct`, it also sends this once an assigned partition that had no reachable
+	// leader has one again, because only a new stream carries that partition's records.
 	Draining *SubscribeDraining `protobuf:"bytes,3,opt,name=draining,proto3,oneof"`
 }
 
@@ -2214,11 +2221,15 @@ type AssignedPartition struct {
 	Partition int32 `protobuf:"varint,3,opt,name=partition,proto3" json:"partition,omitempty"`
 	// The offset at which reading resumes, or -1 if `start` is set.
 	NextOffset int64 `protobuf:"varint,4,opt,name=next_offset,json=nextOffset,proto3" json:"next_offset,omitempty"`
-	// The address of the partition's leader. Only set on calls with the `headwater-direct` header, if
-	// this broker is not the leader. Empty if the partition currently has no leader.
+	// The address of the partition's leader, or empty if the partition currently has no leader. If
+	// this field is set, the partition's records are not sent on this stream, and `ConsumeSeek` and
+	// `ConsumePause` do not apply to the partition.
 	//
-	// The partition's records are then not sent on this stream, and `ConsumeSeek` and `ConsumePause`
-	// do not apply to it. Read it from the leader with `Subscribe`.
+	// On a call with the header `headwater-direct`, the field is set if this broker is not the
+	// leader. Read the partition from its leader with `Subscribe`.
+	//
+	// On a call without that header, the field is set only if the partition has no reachable leader.
+	// The broker sends `draining` once the leader is back. Open a new stream then.
 	LeaderAddress *string `protobuf:"bytes,5,opt,name=leader_address,json=leaderAddress,proto3,oneof" json:"leader_address,omitempty"`
 	// The start position, if another broker leads the partition and the group has no committed offset
 	// in it. Resolve the position on the leader, and commit the resulting offset.

@@ -36,11 +36,13 @@ type ConsumerServiceClient interface {
 	// Streams records from the given positions until the client cancels the call. HTTP/2 flow control
 	// provides back-pressure, so a slow consumer does not delay others.
 	Subscribe(ctx context.Context, in *SubscribeRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[SubscribeResponse], error)
-	// Reads as a member of a consumer group, one response at a time. Sending a response's cursor
-	// commits its records and keeps the member in the group.
+	// Reads as a member of a consumer group, one response at a time. Each response has a cursor.
+	// Sending that cursor in the next request commits the response's records, and keeps the member in
+	// the group.
 	//
-	// A request may be repeated on any broker, and skips nothing unless the partition has lost records.
-	// Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+	// A request may be repeated on any broker. Doing so skips no records, unless the partition itself
+	// has lost some. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+	// `google.rpc.RetryInfo`.
 	Poll(ctx context.Context, in *PollRequest, opts ...grpc.CallOption) (*PollResponse, error)
 	// Reads as a member of a consumer group, on a stream. The broker assigns each partition of the
 	// subscribed topics to one member at a time. Prefer `Poll`, which needs no heartbeats and no credit.
@@ -123,11 +125,13 @@ type ConsumerServiceServer interface {
 	// Streams records from the given positions until the client cancels the call. HTTP/2 flow control
 	// provides back-pressure, so a slow consumer does not delay others.
 	Subscribe(*SubscribeRequest, grpc.ServerStreamingServer[SubscribeResponse]) error
-	// Reads as a member of a consumer group, one response at a time. Sending a response's cursor
-	// commits its records and keeps the member in the group.
+	// Reads as a member of a consumer group, one response at a time. Each response has a cursor.
+	// Sending that cursor in the next request commits the response's records, and keeps the member in
+	// the group.
 	//
-	// A request may be repeated on any broker, and skips nothing unless the partition has lost records.
-	// Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+	// A request may be repeated on any broker. Doing so skips no records, unless the partition itself
+	// has lost some. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+	// `google.rpc.RetryInfo`.
 	Poll(context.Context, *PollRequest) (*PollResponse, error)
 	// Reads as a member of a consumer group, on a stream. The broker assigns each partition of the
 	// subscribed topics to one member at a time. Prefer `Poll`, which needs no heartbeats and no credit.

@@ -598,8 +598,9 @@ type GroupPartition struct {
 	// The offset after the last record that is committed to the log.
 	HighWatermark int64 `protobuf:"varint,6,opt,name=high_watermark,json=highWatermark,proto3" json:"high_watermark,omitempty"`
 	// The number of offsets from the committed offset to the last record, including those that
-	// compaction has removed, but not the gap after a loss. 0 if no record is unread. Unset if unknown,
-	// which does not mean 0: the partition has records but no committed offset, or `error` is set.
+	// compaction has removed, but not the gap that a loss has left. 0 if no record is unread. Unset if
+	// the lag is unknown, because the partition has records but no committed offset, or because `error`
+	// is set. Do not treat an unset lag as 0.
 	Lag *int64 `protobuf:"varint,7,opt,name=lag,proto3,oneof" json:"lag,omitempty"`
 	// The time since the next unread record was appended, in milliseconds. 0 if there is no such
 	// record, and unset if unknown.

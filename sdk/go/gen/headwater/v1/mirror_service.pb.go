@@ -29,11 +29,12 @@ const (
 	MirrorState_MIRROR_STATE_UNSPECIFIED MirrorState = 0
 	// The source's history is being copied. Group offsets follow when that is complete.
 	MirrorState_MIRROR_STATE_FIRST_COPY MirrorState = 1
-	// Records and group offsets follow the source.
+	// New records and group offsets are copied continuously.
 	MirrorState_MIRROR_STATE_MIRRORING MirrorState = 2
 	// Nothing is copied until the topic is resumed.
 	MirrorState_MIRROR_STATE_PAUSED MirrorState = 3
-	// The source no longer continues this copy. Promote the topic, or delete it to copy it again.
+	// The source's log is no longer a continuation of this copy. Promote the topic, or delete it to
+	// copy it again.
 	MirrorState_MIRROR_STATE_FAILED MirrorState = 4
 	// The topic is writable, and is no longer copied.
 	MirrorState_MIRROR_STATE_PROMOTED MirrorState = 5
@@ -89,7 +90,8 @@ func (MirrorState) EnumDescriptor() ([]byte, []int) {
 // The configuration of a mirror. In a pattern, `*` matches any text.
 type MirrorConfig struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The name of the file `SOURCE.properties` in each broker's `mirror.sources_dir`. It cannot change.
+	// The name of the source cluster, which cannot change. Each broker reads the connection settings
+	// from the file `SOURCE.properties` in its `mirror.sources_dir`.
 	Source string `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
 	// Patterns of the topics to copy, by their names at the source.
 	IncludeTopics []string `protobuf:"bytes,2,rep,name=include_topics,json=includeTopics,proto3" json:"include_topics,omitempty"`
@@ -198,7 +200,7 @@ func (x *MirrorConfig) GetBytesPerSecondMax() int64 {
 // A mirror with its progress.
 type Mirror struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A DNS label.
+	// The mirror's name, which must be a DNS label.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// The configuration.
 	Config *MirrorConfig `protobuf:"bytes,2,opt,name=config,proto3" json:"config,omitempty"`
@@ -206,7 +208,8 @@ type Mirror struct {
 	SourceClusterId string `protobuf:"bytes,3,opt,name=source_cluster_id,json=sourceClusterId,proto3" json:"source_cluster_id,omitempty"`
 	// Whether the whole mirror is paused.
 	Paused bool `protobuf:"varint,4,opt,name=paused,proto3" json:"paused,omitempty"`
-	// The time at which the last copied group offsets were read, in milliseconds since the Unix epoch.
+	// The time at which the mirror read the source's group offsets for its latest copy of them, in
+	// milliseconds since the Unix epoch.
 	CheckpointTimeMs *int64 `protobuf:"varint,5,opt,name=checkpoint_time_ms,json=checkpointTimeMs,proto3,oneof" json:"checkpoint_time_ms,omitempty"`
 	// The mirrored and promoted topics, ordered by name.
 	Topics []*MirroredTopic `protobuf:"bytes,6,rep,name=topics,proto3" json:"topics,omitempty"`
@@ -315,12 +318,13 @@ type MirroredTopic struct {
 	State MirrorState `protobuf:"varint,3,opt,name=state,proto3,enum=headwater.v1.MirrorState" json:"state,omitempty"`
 	// The cause of `MIRROR_STATE_FAILED`, or the error of a partition that is being retried.
 	Error string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
-	// The number of offsets that remain to be copied. Unset unless every partition is in contact with the source.
+	// The number of offsets that remain to be copied. Unset if any partition is out of contact with
+	// the source.
 	Lag *int64 `protobuf:"varint,5,opt,name=lag,proto3,oneof" json:"lag,omitempty"`
 	// The time at which every partition last had all of the source's records, in milliseconds since the Unix epoch.
 	CaughtUpTimeMs *int64 `protobuf:"varint,6,opt,name=caught_up_time_ms,json=caughtUpTimeMs,proto3,oneof" json:"caught_up_time_ms,omitempty"`
-	// Whether the copy has lagged by more than `delete.retention.ms`, and so may have missed a tombstone.
-	// A planned promotion then verifies the topic.
+	// Whether the copy has lagged by more than `delete.retention.ms`, and so may have missed a
+	// tombstone. A promotion without `accept_loss` then compares the topic with its source first.
 	NeedsVerification bool `protobuf:"varint,7,opt,name=needs_verification,json=needsVerification,proto3" json:"needs_verification,omitempty"`
 	// The partitions, ordered by index.
 	Partitions    []*MirroredPartition `protobuf:"bytes,8,rep,name=partitions,proto3" json:"partitions,omitempty"`
@@ -481,7 +485,7 @@ func (x *MirroredPartition) GetSourceEndOffset() int64 {
 // Request for `CreateMirror`.
 type CreateMirrorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A DNS label.
+	// The mirror's name, which must be a DNS label.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// `source` and `include_topics` are required.
 	Config        *MirrorConfig `protobuf:"bytes,2,opt,name=config,proto3" json:"config,omitempty"`
@@ -1088,15 +1092,15 @@ func (x *VerifyMirrorRequest) GetPartition() int32 {
 // Response for `VerifyMirror`.
 type VerifyMirrorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The first offset that both sides have.
+	// The first offset that both the source and the copy have.
 	StartOffset int64 `protobuf:"varint,1,opt,name=start_offset,json=startOffset,proto3" json:"start_offset,omitempty"`
-	// The offset after the last one that both sides have.
+	// The offset after the last one that both the source and the copy have.
 	EndOffset int64 `protobuf:"varint,2,opt,name=end_offset,json=endOffset,proto3" json:"end_offset,omitempty"`
-	// The number of records that were equal on both sides.
+	// The number of records that were equal in the source and the copy.
 	EqualRecords int64 `protobuf:"varint,3,opt,name=equal_records,json=equalRecords,proto3" json:"equal_records,omitempty"`
-	// The first offset at which the sides differ. Unset if they are equal.
+	// The first offset at which the source and the copy differ. Unset if they are equal.
 	DifferenceOffset *int64 `protobuf:"varint,4,opt,name=difference_offset,json=differenceOffset,proto3,oneof" json:"difference_offset,omitempty"`
-	// A description of that difference.
+	// A description of the difference at `difference_offset`.
 	Difference    string `protobuf:"bytes,5,opt,name=difference,proto3" json:"difference,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1174,7 +1178,8 @@ type PromoteMirrorRequest struct {
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Patterns of topics, by their names at the source. If empty, all topics are promoted.
 	Topics []string `protobuf:"bytes,2,rep,name=topics,proto3" json:"topics,omitempty"`
-	// If true, promotes without the source. Records that have not been copied are lost.
+	// If true, promotes the topics without waiting for the source, which may be unreachable. Records
+	// that have not been copied yet are lost.
 	AcceptLoss bool `protobuf:"varint,3,opt,name=accept_loss,json=acceptLoss,proto3" json:"accept_loss,omitempty"`
 	// If true, runs the checks and changes nothing.
 	ValidateOnly  bool `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
@@ -1245,11 +1250,12 @@ type PromoteMirrorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The checks that failed, each with its remedy. If there is any, no topic was promoted.
 	Blockers []string `protobuf:"bytes,1,rep,name=blockers,proto3" json:"blockers,omitempty"`
-	// Facts that do not prevent the promotion, such as a group whose local offsets differ.
+	// Facts that do not prevent the promotion. For example, a group's offsets in this cluster differ
+	// from its offsets at the source.
 	Warnings []string `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// The selected topics after the call, with the last known ends of the source.
+	// The state of the selected topics after the call, with the source's last known end offsets.
 	Topics []*MirroredTopic `protobuf:"bytes,3,rep,name=topics,proto3" json:"topics,omitempty"`
-	// As in `Mirror`.
+	// The same as `Mirror.checkpoint_time_ms`.
 	CheckpointTimeMs *int64 `protobuf:"varint,4,opt,name=checkpoint_time_ms,json=checkpointTimeMs,proto3,oneof" json:"checkpoint_time_ms,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache

@@ -40,7 +40,8 @@ const (
 type MirrorServiceClient interface {
 	// Creates a mirror, which starts to copy in the background.
 	CreateMirror(ctx context.Context, in *CreateMirrorRequest, opts ...grpc.CallOption) (*CreateMirrorResponse, error)
-	// Replaces a mirror's configuration. Unpromoted topics that no longer match stay read-only.
+	// Replaces a mirror's configuration. If a mirrored topic does not match the new patterns, it
+	// stays read-only, unless it was promoted.
 	UpdateMirror(ctx context.Context, in *UpdateMirrorRequest, opts ...grpc.CallOption) (*UpdateMirrorResponse, error)
 	// Returns a mirror with its progress.
 	GetMirror(ctx context.Context, in *GetMirrorRequest, opts ...grpc.CallOption) (*GetMirrorResponse, error)
@@ -50,16 +51,18 @@ type MirrorServiceClient interface {
 	PauseMirror(ctx context.Context, in *PauseMirrorRequest, opts ...grpc.CallOption) (*PauseMirrorResponse, error)
 	// Resumes copying.
 	ResumeMirror(ctx context.Context, in *ResumeMirrorRequest, opts ...grpc.CallOption) (*ResumeMirrorResponse, error)
-	// Compares one partition with its source. It reads all records of both, so allow it enough time.
+	// Compares one partition with its source. The broker reads all records of both, so set a long
+	// deadline.
 	VerifyMirror(ctx context.Context, in *VerifyMirrorRequest, opts ...grpc.CallOption) (*VerifyMirrorResponse, error)
-	// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned promotion
-	// takes at least 10 seconds. An interrupted call can be repeated.
+	// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned
+	// promotion (one without `accept_loss`) takes at least 10 seconds. An interrupted call can be
+	// repeated.
 	PromoteMirror(ctx context.Context, in *PromoteMirrorRequest, opts ...grpc.CallOption) (*PromoteMirrorResponse, error)
 	// Deletes a mirror. Its topics stay, and those that were not promoted stay read-only.
 	DeleteMirror(ctx context.Context, in *DeleteMirrorRequest, opts ...grpc.CallOption) (*DeleteMirrorResponse, error)
 	// Returns whether a topic is read-only, and which mirror writes it.
 	GetTopicReadOnly(ctx context.Context, in *GetTopicReadOnlyRequest, opts ...grpc.CallOption) (*GetTopicReadOnlyResponse, error)
-	// Rejects or allows writes to a topic that no mirror writes.
+	// Makes a topic read-only for clients, or writable again. Fails if a mirror writes the topic.
 	SetTopicReadOnly(ctx context.Context, in *SetTopicReadOnlyRequest, opts ...grpc.CallOption) (*SetTopicReadOnlyResponse, error)
 }
 
@@ -189,7 +192,8 @@ func (c *mirrorServiceClient) SetTopicReadOnly(ctx context.Context, in *SetTopic
 type MirrorServiceServer interface {
 	// Creates a mirror, which starts to copy in the background.
 	CreateMirror(context.Context, *CreateMirrorRequest) (*CreateMirrorResponse, error)
-	// Replaces a mirror's configuration. Unpromoted topics that no longer match stay read-only.
+	// Replaces a mirror's configuration. If a mirrored topic does not match the new patterns, it
+	// stays read-only, unless it was promoted.
 	UpdateMirror(context.Context, *UpdateMirrorRequest) (*UpdateMirrorResponse, error)
 	// Returns a mirror with its progress.
 	GetMirror(context.Context, *GetMirrorRequest) (*GetMirrorResponse, error)
@@ -199,16 +203,18 @@ type MirrorServiceServer interface {
 	PauseMirror(context.Context, *PauseMirrorRequest) (*PauseMirrorResponse, error)
 	// Resumes copying.
 	ResumeMirror(context.Context, *ResumeMirrorRequest) (*ResumeMirrorResponse, error)
-	// Compares one partition with its source. It reads all records of both, so allow it enough time.
+	// Compares one partition with its source. The broker reads all records of both, so set a long
+	// deadline.
 	VerifyMirror(context.Context, *VerifyMirrorRequest) (*VerifyMirrorResponse, error)
-	// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned promotion
-	// takes at least 10 seconds. An interrupted call can be repeated.
+	// Ends the mirroring of topics and makes them writable. This cannot be undone. A planned
+	// promotion (one without `accept_loss`) takes at least 10 seconds. An interrupted call can be
+	// repeated.
 	PromoteMirror(context.Context, *PromoteMirrorRequest) (*PromoteMirrorResponse, error)
 	// Deletes a mirror. Its topics stay, and those that were not promoted stay read-only.
 	DeleteMirror(context.Context, *DeleteMirrorRequest) (*DeleteMirrorResponse, error)
 	// Returns whether a topic is read-only, and which mirror writes it.
 	GetTopicReadOnly(context.Context, *GetTopicReadOnlyRequest) (*GetTopicReadOnlyResponse, error)
-	// Rejects or allows writes to a topic that no mirror writes.
+	// Makes a topic read-only for clients, or writable again. Fails if a mirror writes the topic.
 	SetTopicReadOnly(context.Context, *SetTopicReadOnlyRequest) (*SetTopicReadOnlyResponse, error)
 	mustEmbedUnimplementedMirrorServiceServer()
 }

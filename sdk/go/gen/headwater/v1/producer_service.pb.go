@@ -26,21 +26,25 @@ type ProduceRecordsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The topic, as `name` or `namespace/name`.
 	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
-	// The cursor of the previous response for this topic. To get the first one, send no cursor and no
-	// records. Use a cursor for one request at a time, and never for other records.
+	// The cursor of the previous response for this topic. It lets the broker recognise a repeated
+	// request. To get the first cursor, send a request without a cursor and without records. Use a
+	// cursor for one request at a time, and never reuse it with different records.
 	//
 	// Records without a cursor are stored too, but a repeated request stores them again.
 	Cursor []byte `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	// The partition for all records. If unset, a record with a key goes to the partition that Kafka's
-	// Java client chooses, and the others go to one partition that changes with each request.
+	// Java client chooses, and all records without a key go to one partition, which changes with each
+	// request.
 	Partition *int32 `protobuf:"varint,3,opt,name=partition,proto3,oneof" json:"partition,omitempty"`
 	// The codec for the batches that the broker builds.
 	Compression Compression `protobuf:"varint,4,opt,name=compression,proto3,enum=headwater.v1.Compression" json:"compression,omitempty"`
-	// Sends records without a key only to partitions whose leader is in the client's rack, if there
-	// are any. It needs the header `headwater-rack`. A cursor holds the partition for its request, so
-	// set this from the request for the first cursor on.
+	// If true, records without a key go only to partitions whose leader is in the client's rack, if
+	// there are any. The header `headwater-rack` must name that rack. Each cursor already contains
+	// the partition for the next request's records without a key. So also set this field in the
+	// request that gets the first cursor.
 	RackAware bool `protobuf:"varint,5,opt,name=rack_aware,json=rackAware,proto3" json:"rack_aware,omitempty"`
-	// At most 100,000 records and headers in total. Those of one partition form one batch, in order.
+	// The records. Records and headers together may number at most 100,000. The records of one
+	// partition form one batch, in request order.
 	Records       []*Record `protobuf:"bytes,8,rep,name=records,proto3" json:"records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -123,15 +127,16 @@ type ProduceRecordsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One entry for each record, in request order.
 	Records []*RecordMetadata `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
-	// The cursor for the next request, which also uses the partitions that were added since the last
-	// one. Empty if the request had records but no cursor.
+	// The cursor for the next request. If the topic has gained partitions since the previous cursor,
+	// the new cursor includes them. Empty if the request had records but no cursor.
 	Cursor []byte `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	// The topic's limit for the batch of one partition, in bytes. Uncompressed, a batch needs at most
-	// 61 bytes, plus 32 for each record and 10 for each header, beside the keys, values and headers.
+	// The topic's limit for the batch of one partition, in bytes. An uncompressed batch takes at most
+	// the size of its keys, values and headers, plus 61 bytes, plus 32 bytes for each record and 10
+	// for each header.
 	BatchBytesMax int64 `protobuf:"varint,3,opt,name=batch_bytes_max,json=batchBytesMax,proto3" json:"batch_bytes_max,omitempty"`
-	// The `host:port` of a broker in the rack that the header `headwater-rack` names, if this broker is
-	// outside it. Before you switch, send the cursor there without records. That fails if the address
-	// leads to another cluster.
+	// Set if this broker is not in the rack that the header `headwater-rack` names: the `host:port`
+	// of a broker in that rack. Before you switch to that address, send it a request with your cursor
+	// and no records. The request fails if the address leads to another cluster.
 	NearestAddress string `protobuf:"bytes,4,opt,name=nearest_address,json=nearestAddress,proto3" json:"nearest_address,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -390,8 +395,8 @@ type ProduceResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// One result for each partition written to, ordered by partition.
 	Acks []*PartitionAck `protobuf:"bytes,1,rep,name=acks,proto3" json:"acks,omitempty"`
-	// The records of the partitions whose entry in `acks` has an error, in request order. Brokers
-	// before version 0.3.0 do not set it.
+	// The records that were not acknowledged, in request order. The entry for their partition in
+	// `acks` has the error. Brokers before version 0.3.0 do not set this field.
 	FailedRecords []*FailedRecord `protobuf:"bytes,2,rep,name=failed_records,json=failedRecords,proto3" json:"failed_records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -31,16 +31,18 @@ const (
 //
 // Appends records to topics.
 type ProducerServiceClient interface {
-	// Partitions records and appends them with `ACKS_ALL`. It succeeds only if all are stored, and
-	// waits for new leaders during a failover.
+	// Assigns records to partitions, and appends them with `ACKS_ALL`. The call succeeds only if all
+	// records are stored, and waits for new leaders during a failover.
 	//
-	// A request with a cursor may be repeated, unchanged and on any broker, and stores each record
-	// once. Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`. If you
-	// give up on a request, some of its records may be stored: start again without a cursor.
+	// A request with a cursor may be repeated unchanged, on any broker. Each record is still stored
+	// only once. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+	// `google.rpc.RetryInfo`. If you give up on a request, some of its records may be stored: start
+	// again without a cursor.
 	ProduceRecords(ctx context.Context, in *ProduceRecordsRequest, opts ...grpc.CallOption) (*ProduceRecordsResponse, error)
 	// Appends records or one encoded batch, and responds as `acks` specifies. If the records go to
-	// one partition, its failure is the call's status. If they go to several, the status is OK and
-	// each failure is in `acks`. Prefer `ProduceRecords`, which has no partial success.
+	// one partition, a failure there becomes the call's status. If they go to several partitions, the
+	// status is OK and each failure is in `acks`. Prefer `ProduceRecords`, which has no partial
+	// success.
 	Produce(ctx context.Context, in *ProduceRequest, opts ...grpc.CallOption) (*ProduceResponse, error)
 	// Appends a pipelined stream of batches. Acknowledgements are coalesced, and ordered within each
 	// partition. Byte credits provide flow control.
@@ -106,16 +108,18 @@ func (c *producerServiceClient) InitProducer(ctx context.Context, in *InitProduc
 //
 // Appends records to topics.
 type ProducerServiceServer interface {
-	// Partitions records and appends them with `ACKS_ALL`. It succeeds only if all are stored, and
-	// waits for new leaders during a failover.
+	// Assigns records to partitions, and appends them with `ACKS_ALL`. The call succeeds only if all
+	// records are stored, and waits for new leaders during a failover.
 	//
-	// A request with a cursor may be repeated, unchanged and on any broker, and stores each record
-	// once. Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`. If you
-	// give up on a request, some of its records may be stored: start again without a cursor.
+	// A request with a cursor may be repeated unchanged, on any broker. Each record is still stored
+	// only once. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+	// `google.rpc.RetryInfo`. If you give up on a request, some of its records may be stored: start
+	// again without a cursor.
 	ProduceRecords(context.Context, *ProduceRecordsRequest) (*ProduceRecordsResponse, error)
 	// Appends records or one encoded batch, and responds as `acks` specifies. If the records go to
-	// one partition, its failure is the call's status. If they go to several, the status is OK and
-	// each failure is in `acks`. Prefer `ProduceRecords`, which has no partial success.
+	// one partition, a failure there becomes the call's status. If they go to several partitions, the
+	// status is OK and each failure is in `acks`. Prefer `ProduceRecords`, which has no partial
+	// success.
 	Produce(context.Context, *ProduceRequest) (*ProduceResponse, error)
 	// Appends a pipelined stream of batches. Acknowledgements are coalesced, and ordered within each
 	// partition. Byte credits provide flow control.

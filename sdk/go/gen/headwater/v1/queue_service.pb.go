@@ -29,8 +29,8 @@ const (
 	DeliveryOutcome_DELIVERY_OUTCOME_UNSPECIFIED DeliveryOutcome = 0
 	// The record is done.
 	DeliveryOutcome_DELIVERY_OUTCOME_ACCEPT DeliveryOutcome = 1
-	// The delivery has failed. The record is delivered again after a delay, or becomes a dead letter at
-	// the delivery limit.
+	// The delivery has failed. The record is delivered again after a delay. If it has reached the
+	// delivery limit, it becomes a dead letter instead.
 	DeliveryOutcome_DELIVERY_OUTCOME_RELEASE DeliveryOutcome = 2
 	// The record becomes a dead letter.
 	DeliveryOutcome_DELIVERY_OUTCOME_REJECT DeliveryOutcome = 3
@@ -87,30 +87,34 @@ func (DeliveryOutcome) EnumDescriptor() ([]byte, []int) {
 	return file_headwater_v1_queue_service_proto_rawDescGZIP(), []int{0}
 }
 
-// The settings of a queue. Responses have every field. The defaults below apply to a queue that
-// `DeclareQueue` creates. One that a Kafka client creates has Kafka's defaults.
+// The settings of a queue. In a response, every field is set. The defaults below apply to a queue
+// that `DeclareQueue` creates. A queue that a Kafka client creates has Kafka's defaults.
 type QueueSettings struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The time for which a delivery or a renewal locks a record, from 1 second to 1 hour. Defaults to 30 seconds.
 	LockDurationMs *int32 `protobuf:"varint,1,opt,name=lock_duration_ms,json=lockDurationMs,proto3,oneof" json:"lock_duration_ms,omitempty"`
-	// The number of deliveries after which a record has failed, from 2 to 100. Defaults to 5.
+	// The maximum number of deliveries of a record, from 2 to 100. If the last one fails, the record
+	// becomes a dead letter. Defaults to 5.
 	DeliveryLimit *int32 `protobuf:"varint,2,opt,name=delivery_limit,json=deliveryLimit,proto3,oneof" json:"delivery_limit,omitempty"`
-	// The limit of locked, delayed and failed records per partition, from 100 to 10,000. Defaults to 2,000.
+	// The maximum number of records per partition that are locked, wait for a retry, or wait to be
+	// written as dead letters. From 100 to 10,000. Defaults to 2,000.
 	MaxUnfinished *int32 `protobuf:"varint,3,opt,name=max_unfinished,json=maxUnfinished,proto3,oneof" json:"max_unfinished,omitempty"`
-	// The delay after a record's first failed delivery, which doubles with each further one. At most
-	// 24 hours. Defaults to 1 second.
+	// The delay before a record is delivered again after its first failure. The delay doubles with
+	// each further failure. At most 24 hours. Defaults to 1 second.
 	BackoffMs *int32 `protobuf:"varint,4,opt,name=backoff_ms,json=backoffMs,proto3,oneof" json:"backoff_ms,omitempty"`
-	// The delay stops doubling here. At most 24 hours. Defaults to 5 minutes.
+	// The maximum delay between deliveries, up to 24 hours. Defaults to 5 minutes.
 	MaxBackoffMs *int32 `protobuf:"varint,5,opt,name=max_backoff_ms,json=maxBackoffMs,proto3,oneof" json:"max_backoff_ms,omitempty"`
-	// The topic for failed records, as `name` or `namespace/name`. If it is empty, they are discarded.
-	// Defaults to `<queue>.dlq` in the queue's namespace. `DeclareQueue` creates a missing topic.
+	// The topic for failed records, as `name` or `namespace/name`. If the name is empty, failed
+	// records are discarded. Defaults to `<queue>.dlq` in the queue's namespace. `DeclareQueue`
+	// creates a missing topic.
 	DeadLetterTopic *string `protobuf:"bytes,6,opt,name=dead_letter_topic,json=deadLetterTopic,proto3,oneof" json:"dead_letter_topic,omitempty"`
 	// Whether a dead letter has the record's key, value and headers. Defaults to true.
 	CopyRecords *bool `protobuf:"varint,7,opt,name=copy_records,json=copyRecords,proto3,oneof" json:"copy_records,omitempty"`
-	// The records of transactions that are delivered. Defaults to the committed ones.
+	// Selects whether the records of open and aborted transactions are delivered too. By default,
+	// they are not.
 	Isolation Isolation `protobuf:"varint,8,opt,name=isolation,proto3,enum=headwater.v1.Isolation" json:"isolation,omitempty"`
-	// The start in a topic that is new to the queue: `earliest`, `latest`, or an ISO 8601 duration as in
-	// `by_duration:PT1H`. Defaults to `earliest`.
+	// Where the queue starts to read a topic that is added to it: `earliest`, `latest`, or an ISO
+	// 8601 duration as in `by_duration:PT1H`. Defaults to `earliest`.
 	Start         *string `protobuf:"bytes,9,opt,name=start,proto3,oneof" json:"start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -214,17 +218,18 @@ type Queue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The queue's namespace.
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
-	// The name, which no consumer group of the namespace has.
+	// The queue's name. A queue and a consumer group in one namespace cannot share a name.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// The topics that the caller may describe, as `namespace/name`.
+	// The queue's topics, as `namespace/name`. Omits those that the caller has no permission to
+	// describe.
 	Topics []string `protobuf:"bytes,3,rep,name=topics,proto3" json:"topics,omitempty"`
 	// The settings in effect.
 	Settings *QueueSettings `protobuf:"bytes,4,opt,name=settings,proto3" json:"settings,omitempty"`
-	// The number of Kafka clients. Other workers are not members.
+	// The number of Kafka clients that consume the queue. Workers that use gRPC are not counted.
 	Members int32 `protobuf:"varint,5,opt,name=members,proto3" json:"members,omitempty"`
-	// The sum of the partitions' backlogs. Unset if one is unknown.
+	// The sum of the partitions' backlogs. Unset if any partition's backlog is unknown.
 	Backlog *int64 `protobuf:"varint,6,opt,name=backlog,proto3,oneof" json:"backlog,omitempty"`
-	// The partitions that have a start offset.
+	// The partitions in which the queue has a start offset.
 	Partitions    []*QueuePartition `protobuf:"bytes,7,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -318,13 +323,14 @@ type QueuePartition struct {
 	Partition int32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	// All records below this offset are done.
 	StartOffset int64 `protobuf:"varint,3,opt,name=start_offset,json=startOffset,proto3" json:"start_offset,omitempty"`
-	// The offsets that are not done, including the three kinds below. Unset if the leader does not respond.
+	// The number of offsets that are not done, including those in `locked`, `delayed` and
+	// `pending_dead_letters`. Unset if the leader does not respond.
 	Backlog *int64 `protobuf:"varint,4,opt,name=backlog,proto3,oneof" json:"backlog,omitempty"`
 	// The records that workers hold.
 	Locked int64 `protobuf:"varint,5,opt,name=locked,proto3" json:"locked,omitempty"`
 	// The records that wait for their next delivery.
 	Delayed int64 `protobuf:"varint,6,opt,name=delayed,proto3" json:"delayed,omitempty"`
-	// The failed records that wait for their dead letters.
+	// The failed records whose dead letters are not written yet.
 	PendingDeadLetters int64 `protobuf:"varint,7,opt,name=pending_dead_letters,json=pendingDeadLetters,proto3" json:"pending_dead_letters,omitempty"`
 	// The reason that dead letters cannot be written, if any.
 	DeadLetterError string `protobuf:"bytes,8,opt,name=dead_letter_error,json=deadLetterError,proto3" json:"dead_letter_error,omitempty"`
@@ -434,12 +440,12 @@ type DeclareQueueRequest struct {
 	Namespace string `protobuf:"bytes,1,opt,name=namespace,proto3" json:"namespace,omitempty"`
 	// The queue's name.
 	Queue string `protobuf:"bytes,2,opt,name=queue,proto3" json:"queue,omitempty"`
-	// Existing topics to add, each as `name` or `namespace/name`. Without any, the queue must exist.
-	// `GroupService.DeleteOffsets` removes a topic.
+	// Existing topics to add, each as `name` or `namespace/name`. If the list is empty, the queue
+	// must already exist. `GroupService.DeleteOffsets` removes a topic.
 	Topics []string `protobuf:"bytes,3,rep,name=topics,proto3" json:"topics,omitempty"`
-	// Unset fields keep their values.
+	// The settings to change. Unset fields keep their values, unless `replace_settings` is true.
 	Settings *QueueSettings `protobuf:"bytes,4,opt,name=settings,proto3" json:"settings,omitempty"`
-	// Unset fields return to their defaults instead.
+	// If true, the fields that are unset in `settings` return to their defaults.
 	ReplaceSettings bool `protobuf:"varint,5,opt,name=replace_settings,json=replaceSettings,proto3" json:"replace_settings,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -875,7 +881,8 @@ type Delivery struct {
 	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
 	// The record, with its partition and offset.
 	Record *Record `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
-	// 1 for the first delivery. One that a coordinator's failover interrupts is not counted.
+	// The number of times that the record has been delivered, starting at 1. A delivery is not
+	// counted if a failover of the coordinator has interrupted it.
 	DeliveryCount int32 `protobuf:"varint,3,opt,name=delivery_count,json=deliveryCount,proto3" json:"delivery_count,omitempty"`
 	// Identifies this delivery in `Acknowledge`. It is valid only for the same queue and user.
 	Receipt       []byte `protobuf:"bytes,4,opt,name=receipt,proto3" json:"receipt,omitempty"`
@@ -1032,11 +1039,12 @@ type PullResponse struct {
 	Deliveries []*Delivery `protobuf:"bytes,1,rep,name=deliveries,proto3" json:"deliveries,omitempty"`
 	// The time for which the records are locked.
 	LockDurationMs int32 `protobuf:"varint,2,opt,name=lock_duration_ms,json=lockDurationMs,proto3" json:"lock_duration_ms,omitempty"`
-	// Partitions that cannot be read now. The others continue.
+	// Errors of partitions that cannot be read now. The other partitions are still delivered.
 	Warnings []*Error `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// True if these records have failed so often that one may crash its worker. To keep a crash from
-	// failing other records, wait until those are finished and acknowledged, then process and
-	// acknowledge these one at a time, and only then take more. Brokers before version 0.3.0 do not set it.
+	// True if these records have failed so often that one of them may be crashing its worker. A crash
+	// would also fail every other record that the worker holds. So first finish and acknowledge all
+	// other records. Then process and acknowledge the records of this response one at a time, and
+	// only then ask for more. Brokers before version 0.3.0 do not set this field.
 	RunAlone      bool `protobuf:"varint,4,opt,name=run_alone,json=runAlone,proto3" json:"run_alone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1109,7 +1117,8 @@ type ReceiveRequest struct {
 	Queue string `protobuf:"bytes,2,opt,name=queue,proto3" json:"queue,omitempty"`
 	// The number of further records that the broker may deliver. At most 10,000 may be outstanding.
 	Credit int32 `protobuf:"varint,3,opt,name=credit,proto3" json:"credit,omitempty"`
-	// Withdraws all credit for good. The broker confirms it with `drained`, and keeps the stream and its locks.
+	// If true, withdraws all credit, and the stream delivers no further records. The broker confirms
+	// this with `drained`. The stream stays open, and its locks stay valid.
 	Drain         bool `protobuf:"varint,4,opt,name=drain,proto3" json:"drain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1176,15 +1185,15 @@ func (x *ReceiveRequest) GetDrain() bool {
 // A broker's message on a `Receive` stream. The first confirms the stream, and has no deliveries.
 type ReceiveResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Each takes one credit.
+	// The delivered records. Each uses one unit of credit.
 	Deliveries []*Delivery `protobuf:"bytes,1,rep,name=deliveries,proto3" json:"deliveries,omitempty"`
 	// The time for which the records are locked.
 	LockDurationMs int32 `protobuf:"varint,2,opt,name=lock_duration_ms,json=lockDurationMs,proto3" json:"lock_duration_ms,omitempty"`
-	// Partitions that cannot be read now. The others continue.
+	// Errors of partitions that cannot be read now. The other partitions are still delivered.
 	Warnings []*Error `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// No further deliveries follow.
+	// Confirms `ReceiveRequest.drain`: no further deliveries follow on this stream.
 	Drained bool `protobuf:"varint,4,opt,name=drained,proto3" json:"drained,omitempty"`
-	// As in `PullResponse`.
+	// The same as `PullResponse.run_alone`.
 	RunAlone      bool `protobuf:"varint,5,opt,name=run_alone,json=runAlone,proto3" json:"run_alone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1262,9 +1271,11 @@ type Acknowledgement struct {
 	Receipt []byte `protobuf:"bytes,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	// The worker's decision.
 	Outcome DeliveryOutcome `protobuf:"varint,2,opt,name=outcome,proto3,enum=headwater.v1.DeliveryOutcome" json:"outcome,omitempty"`
-	// For a release, replaces the queue's backoff. At most 24 hours.
+	// With `DELIVERY_OUTCOME_RELEASE`, the delay before the next delivery, instead of the queue's
+	// backoff. At most 24 hours.
 	DelayMs *int32 `protobuf:"varint,3,opt,name=delay_ms,json=delayMs,proto3,oneof" json:"delay_ms,omitempty"`
-	// For a release or a rejection, the message of the dead letter. It is truncated to 256 bytes.
+	// The reason for a release or a rejection. If the record becomes a dead letter, this is stored as
+	// its message. It is truncated to 256 bytes.
 	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1392,12 +1403,13 @@ func (x *AcknowledgeRequest) GetAcknowledgements() []*Acknowledgement {
 	return nil
 }
 
-// An acknowledgement that has changed nothing.
+// An acknowledgement that has failed, and so has changed nothing.
 type AcknowledgementFailure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The position in the request.
 	Index int32 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	// `RECORD_NOT_LOCKED` if the delivery has ended, also by an earlier attempt of this request.
+	// The error. Its reason is `RECORD_NOT_LOCKED` if the delivery has already ended. That includes
+	// the case that this request is a retry, and an earlier attempt has succeeded.
 	Error         *Error `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1450,7 +1462,7 @@ func (x *AcknowledgementFailure) GetError() *Error {
 // Response for `Acknowledge`.
 type AcknowledgeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// All other acknowledgements have taken effect.
+	// The acknowledgements that have failed. All others have taken effect.
 	Failures []*AcknowledgementFailure `protobuf:"bytes,1,rep,name=failures,proto3" json:"failures,omitempty"`
 	// The time for which renewed records are locked.
 	LockDurationMs int32 `protobuf:"varint,2,opt,name=lock_duration_ms,json=lockDurationMs,proto3" json:"lock_duration_ms,omitempty"`
@@ -1511,13 +1523,15 @@ type RedriveRequest struct {
 	Queue string `protobuf:"bytes,2,opt,name=queue,proto3" json:"queue,omitempty"`
 	// The maximum number of records to append. If 0, the broker chooses.
 	MaxRecords int32 `protobuf:"varint,3,opt,name=max_records,json=maxRecords,proto3" json:"max_records,omitempty"`
-	// The `next_page_token` of the previous response. It excludes the dead letters that were written
-	// after the first call, so that a record that fails again does not loop.
+	// The `next_page_token` of the previous response. With the token, the call ignores dead letters
+	// that were written after the first call. So a record that fails again is not redriven in an
+	// endless loop.
 	PageToken string `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Counts the records, and changes nothing.
 	DryRun bool `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
-	// Skips the dead letters whose topic is not in the queue, or whose record is too large or cannot be
-	// read. No later call returns to them. Otherwise the first of them fails the call.
+	// A dead letter cannot be redriven if its topic is not in the queue, or if its record is too
+	// large or unreadable. If true, such dead letters are skipped permanently. If false, the call
+	// fails at the first of them.
 	SkipFailed    bool `protobuf:"varint,6,opt,name=skip_failed,json=skipFailed,proto3" json:"skip_failed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1600,9 +1614,10 @@ type RedriveResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The number of records that this call has appended.
 	Redriven int64 `protobuf:"varint,1,opt,name=redriven,proto3" json:"redriven,omitempty"`
-	// The number of the queue's dead letters whose record no longer exists, and those of `skip_failed`.
+	// The number of dead letters that were skipped, because their record no longer exists or because
+	// of `skip_failed`.
 	Skipped int64 `protobuf:"varint,2,opt,name=skipped,proto3" json:"skipped,omitempty"`
-	// Empty once all are handled.
+	// The token for the next call. Empty once all dead letters are handled.
 	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

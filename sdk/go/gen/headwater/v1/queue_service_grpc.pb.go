@@ -36,8 +36,9 @@ const (
 // Delivers the records of a queue's topics to any number of workers, at least once and in no order.
 // Each delivery locks its record until the worker acknowledges it, or the lock expires.
 //
-// A queue is a group, which Kafka clients use as a share group if it is in the default namespace.
-// `GroupService.ResetOffsets` moves its start offsets. Any broker serves every call.
+// A queue is a kind of group, so `GroupService.ResetOffsets` moves its start offsets. If the queue
+// is in the default namespace, Kafka clients can use it as a share group. Any broker serves every
+// call.
 type QueueServiceClient interface {
 	// Creates a queue, or adds topics and changes settings. Safe to repeat.
 	DeclareQueue(ctx context.Context, in *DeclareQueueRequest, opts ...grpc.CallOption) (*DeclareQueueResponse, error)
@@ -45,17 +46,21 @@ type QueueServiceClient interface {
 	GetQueue(ctx context.Context, in *GetQueueRequest, opts ...grpc.CallOption) (*GetQueueResponse, error)
 	// Lists queues in name order, with pagination.
 	ListQueues(ctx context.Context, in *ListQueuesRequest, opts ...grpc.CallOption) (*ListQueuesResponse, error)
-	// Deletes a queue with its state and settings, but no topic. Fails if Kafka clients are members.
+	// Deletes a queue with its state and settings. Its topics stay. Fails while a Kafka client is a
+	// member of the queue.
 	DeleteQueue(ctx context.Context, in *DeleteQueueRequest, opts ...grpc.CallOption) (*DeleteQueueResponse, error)
 	// Locks and returns available records.
 	Pull(ctx context.Context, in *PullRequest, opts ...grpc.CallOption) (*PullResponse, error)
-	// Delivers records while the worker has credit. A worker that ends the stream releases its locks.
-	// If the broker ends it, they last, and any broker takes their acknowledgements.
+	// Delivers records while the worker has credit. If the worker ends the stream, its locks are
+	// released. If the broker ends the stream, the locks remain, and the worker can acknowledge the
+	// records at any broker.
 	Receive(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ReceiveRequest, ReceiveResponse], error)
-	// Ends or renews deliveries. It responds once the outcomes are replicated.
+	// Reports the outcomes of deliveries, or renews their locks. The broker responds once the
+	// outcomes are replicated.
 	Acknowledge(ctx context.Context, in *AcknowledgeRequest, opts ...grpc.CallOption) (*AcknowledgeResponse, error)
-	// Appends the queue's dead letters to their topics again, where other groups see them too. Each
-	// call continues after the previous one. A call that fails may repeat records.
+	// Appends the queue's dead letters to their original topics again. Other groups that read those
+	// topics also see the appended records. Each call starts at the dead letter where the previous
+	// call stopped. If a call fails, the next call may append some records a second time.
 	Redrive(ctx context.Context, in *RedriveRequest, opts ...grpc.CallOption) (*RedriveResponse, error)
 }
 
@@ -157,8 +162,9 @@ func (c *queueServiceClient) Redrive(ctx context.Context, in *RedriveRequest, op
 // Delivers the records of a queue's topics to any number of workers, at least once and in no order.
 // Each delivery locks its record until the worker acknowledges it, or the lock expires.
 //
-// A queue is a group, which Kafka clients use as a share group if it is in the default namespace.
-// `GroupService.ResetOffsets` moves its start offsets. Any broker serves every call.
+// A queue is a kind of group, so `GroupService.ResetOffsets` moves its start offsets. If the queue
+// is in the default namespace, Kafka clients can use it as a share group. Any broker serves every
+// call.
 type QueueServiceServer interface {
 	// Creates a queue, or adds topics and changes settings. Safe to repeat.
 	DeclareQueue(context.Context, *DeclareQueueRequest) (*DeclareQueueResponse, error)
@@ -166,17 +172,21 @@ type QueueServiceServer interface {
 	GetQueue(context.Context, *GetQueueRequest) (*GetQueueResponse, error)
 	// Lists queues in name order, with pagination.
 	ListQueues(context.Context, *ListQueuesRequest) (*ListQueuesResponse, error)
-	// Deletes a queue with its state and settings, but no topic. Fails if Kafka clients are members.
+	// Deletes a queue with its state and settings. Its topics stay. Fails while a Kafka client is a
+	// member of the queue.
 	DeleteQueue(context.Context, *DeleteQueueRequest) (*DeleteQueueResponse, error)
 	// Locks and returns available records.
 	Pull(context.Context, *PullRequest) (*PullResponse, error)
-	// Delivers records while the worker has credit. A worker that ends the stream releases its locks.
-	// If the broker ends it, they last, and any broker takes their acknowledgements.
+	// Delivers records while the worker has credit. If the worker ends the stream, its locks are
+	// released. If the broker ends the stream, the locks remain, and the worker can acknowledge the
+	// records at any broker.
 	Receive(grpc.BidiStreamingServer[ReceiveRequest, ReceiveResponse]) error
-	// Ends or renews deliveries. It responds once the outcomes are replicated.
+	// Reports the outcomes of deliveries, or renews their locks. The broker responds once the
+	// outcomes are replicated.
 	Acknowledge(context.Context, *AcknowledgeRequest) (*AcknowledgeResponse, error)
-	// Appends the queue's dead letters to their topics again, where other groups see them too. Each
-	// call continues after the previous one. A call that fails may repeat records.
+	// Appends the queue's dead letters to their original topics again. Other groups that read those
+	// topics also see the appended records. Each call starts at the dead letter where the previous
+	// call stopped. If a call fails, the next call may append some records a second time.
 	Redrive(context.Context, *RedriveRequest) (*RedriveResponse, error)
 	mustEmbedUnimplementedQueueServiceServer()
 }

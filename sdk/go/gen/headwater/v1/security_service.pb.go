@@ -1658,7 +1658,8 @@ type SecurityChange_AddRule struct {
 }
 
 type SecurityChange_RemoveRule struct {
-	// Removes a rule, in each spelling: `shop/orders` and `shop.orders` are the same.
+	// Removes a rule. `shop/orders` and `shop.orders` name the same resource, so a rule with either
+	// spelling is removed.
 	RemoveRule *Rule `protobuf:"bytes,5,opt,name=remove_rule,json=removeRule,proto3,oneof"`
 }
 
@@ -1910,10 +1911,13 @@ func (x *SecurityOptions) GetStorageQuotas() []*StorageQuota {
 	return nil
 }
 
-// Adapts an issuer to tokens without the usual `sub` and single `aud`.
+// Tells the broker how to read an issuer's tokens. A mapping is needed only if the tokens differ
+// from the usual form, in which `sub` names the principal and `aud` holds the one expected
+// audience.
 type ClaimMapping struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The issuer's name. The same request must set that issuer. Setting it without a mapping removes one.
+	// The issuer's name. The request that sets this mapping must also set the issuer. A request that
+	// sets the issuer without a mapping removes the issuer's existing mapping.
 	Issuer string `protobuf:"bytes,1,opt,name=issuer,proto3" json:"issuer,omitempty"`
 	// Up to 63 values that are accepted besides the issuer's `audience`.
 	ExtraAudiences []string `protobuf:"bytes,2,rep,name=extra_audiences,json=extraAudiences,proto3" json:"extra_audiences,omitempty"`
@@ -2078,7 +2082,8 @@ func (*GetSecurityOptionsRequest) Descriptor() ([]byte, []int) {
 // Response for `GetSecurityOptions`.
 type GetSecurityOptionsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The quotas need describe configs on the cluster.
+	// The options. To see the storage quotas, the caller needs the permission to describe the
+	// cluster's configs.
 	Options       *SecurityOptions `protobuf:"bytes,1,opt,name=options,proto3" json:"options,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2124,7 +2129,7 @@ func (x *GetSecurityOptionsResponse) GetOptions() *SecurityOptions {
 // Request for `ChangeSecurityOptions`.
 type ChangeSecurityOptionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Applied together with `options`, all or none.
+	// Further changes. They are applied atomically with `options`.
 	Changes *ChangeSecurityRequest `protobuf:"bytes,1,opt,name=changes,proto3" json:"changes,omitempty"`
 	// The options to set.
 	Options       *SecurityOptions `protobuf:"bytes,2,opt,name=options,proto3" json:"options,omitempty"`

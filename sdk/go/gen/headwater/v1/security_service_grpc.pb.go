@@ -52,8 +52,8 @@ type SecurityServiceClient interface {
 	ChangeSecurity(ctx context.Context, in *ChangeSecurityRequest, opts ...grpc.CallOption) (*ChangeSecurityResponse, error)
 	// Returns the claim mappings of issuers, and the storage quotas.
 	GetSecurityOptions(ctx context.Context, in *GetSecurityOptionsRequest, opts ...grpc.CallOption) (*GetSecurityOptionsResponse, error)
-	// Like `ChangeSecurity`, with claim mappings and storage quotas. These raise the cluster to feature
-	// level 13.
+	// Like `ChangeSecurity`, but also sets claim mappings and storage quotas. Setting either raises
+	// the cluster to feature level 13.
 	ChangeSecurityOptions(ctx context.Context, in *ChangeSecurityOptionsRequest, opts ...grpc.CallOption) (*ChangeSecurityOptionsResponse, error)
 }
 
@@ -168,8 +168,8 @@ type SecurityServiceServer interface {
 	ChangeSecurity(context.Context, *ChangeSecurityRequest) (*ChangeSecurityResponse, error)
 	// Returns the claim mappings of issuers, and the storage quotas.
 	GetSecurityOptions(context.Context, *GetSecurityOptionsRequest) (*GetSecurityOptionsResponse, error)
-	// Like `ChangeSecurity`, with claim mappings and storage quotas. These raise the cluster to feature
-	// level 13.
+	// Like `ChangeSecurity`, but also sets claim mappings and storage quotas. Setting either raises
+	// the cluster to feature level 13.
 	ChangeSecurityOptions(context.Context, *ChangeSecurityOptionsRequest) (*ChangeSecurityOptionsResponse, error)
 	mustEmbedUnimplementedSecurityServiceServer()
 }

@@ -22,15 +22,16 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// The path of records from a leader to its followers in other racks.
+// How a leader sends records to its followers in other racks.
 type ReplicationTransport int32
 
 const (
 	// The default, which is direct.
 	ReplicationTransport_REPLICATION_TRANSPORT_UNSPECIFIED ReplicationTransport = 0
-	// The connections between the brokers.
+	// Over the connections between the brokers.
 	ReplicationTransport_REPLICATION_TRANSPORT_DIRECT ReplicationTransport = 1
-	// The tier's bucket, while it works and is cheaper. Commits take longer.
+	// Through the bucket of tiered storage, as long as the bucket works and costs less than the
+	// direct connections. Commits take longer.
 	ReplicationTransport_REPLICATION_TRANSPORT_BUCKET ReplicationTransport = 2
 )
 
@@ -394,10 +395,10 @@ func (x *TopicConfig) GetTimestampType() TimestampType {
 }
 
 // The topic settings that were added after `TopicConfig`. An unset field means the default. In an
-// update mask, their paths also start with `config.`.
+// update mask, the paths of these settings start with `config.`, like those of `TopicConfig`.
 type ExtendedTopicConfig struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The path of records from a leader to its followers in other racks. Needs feature level 13.
+	// How a leader sends records to its followers in other racks. Needs feature level 13.
 	ReplicationTransport *ReplicationTransport `protobuf:"varint,19,opt,name=replication_transport,json=replicationTransport,proto3,enum=headwater.v1.ReplicationTransport,oneof" json:"replication_transport,omitempty"`
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
@@ -448,7 +449,7 @@ type CreateTopicRequest struct {
 	Topic *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
 	// If true, validates the request without creating the topic.
 	ValidateOnly bool `protobuf:"varint,2,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
-	// Further settings. Older brokers ignore them.
+	// The settings that `topic.config` cannot hold. Older brokers ignore them.
 	ExtendedConfig *ExtendedTopicConfig `protobuf:"bytes,3,opt,name=extended_config,json=extendedConfig,proto3" json:"extended_config,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -510,7 +511,8 @@ type CreateTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The created topic.
 	Topic *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
-	// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+	// The extended settings that were set explicitly. Unset if `topic.config` is unset, or if the
+	// broker is too old.
 	ExtendedConfig *ExtendedTopicConfig `protobuf:"bytes,2,opt,name=extended_config,json=extendedConfig,proto3" json:"extended_config,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -611,7 +613,8 @@ type GetTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The requested topic.
 	Topic *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
-	// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+	// The extended settings that were set explicitly. Unset if `topic.config` is unset, or if the
+	// broker is too old.
 	ExtendedConfig *ExtendedTopicConfig `protobuf:"bytes,2,opt,name=extended_config,json=extendedConfig,proto3" json:"extended_config,omitempty"`
 	// The last gaps of each partition, ordered by partition and offset. Subtract them when you count
 	// records from offsets.
@@ -807,8 +810,8 @@ type ListTopicsResponse struct {
 	Topics []*Topic `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"`
 	// The token for the next page. Empty on the last page.
 	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
-	// The further settings that were set explicitly, by topic name. Omits the topics whose `config` is
-	// unset. Empty from older brokers.
+	// The extended settings that were set explicitly, by topic name. Omits the topics whose `config`
+	// is unset. Empty if the broker is too old.
 	ExtendedConfigs map[string]*ExtendedTopicConfig `protobuf:"bytes,3,rep,name=extended_configs,json=extendedConfigs,proto3" json:"extended_configs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -877,7 +880,8 @@ type UpdateTopicRequest struct {
 	UpdateMask *fieldmaskpb.FieldMask `protobuf:"bytes,2,opt,name=update_mask,json=updateMask,proto3" json:"update_mask,omitempty"`
 	// If true, validates the request without changing the topic.
 	ValidateOnly bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
-	// The new values of further settings. The path `config` covers them only if this is set.
+	// The new values of the extended settings. The path `config` in `update_mask` includes the
+	// extended settings only if this field is set.
 	ExtendedConfig *ExtendedTopicConfig `protobuf:"bytes,4,opt,name=extended_config,json=extendedConfig,proto3" json:"extended_config,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -946,7 +950,8 @@ type UpdateTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The updated topic.
 	Topic *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
-	// The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers.
+	// The extended settings that were set explicitly. Unset if `topic.config` is unset, or if the
+	// broker is too old.
 	ExtendedConfig *ExtendedTopicConfig `protobuf:"bytes,2,opt,name=extended_config,json=extendedConfig,proto3" json:"extended_config,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1106,7 +1111,7 @@ func (x *PreviewRetentionResponse) GetPartitions() []*PartitionRetention {
 	return nil
 }
 
-// The effect of a retention on one partition.
+// The effect that the requested retention limits would have on one partition.
 type PartitionRetention struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The partition index.

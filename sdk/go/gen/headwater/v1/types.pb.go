@@ -374,7 +374,7 @@ type Isolation int32
 const (
 	// The same as ISOLATION_COMMITTED.
 	Isolation_ISOLATION_UNSPECIFIED Isolation = 0
-	// Only those of committed transactions. Reads stop at the last stable offset.
+	// The reader skips the records of aborted transactions, and stops at the last stable offset.
 	Isolation_ISOLATION_COMMITTED Isolation = 1
 	// All records below the high watermark, also those of open and aborted transactions.
 	Isolation_ISOLATION_UNCOMMITTED Isolation = 2

@@ -258,7 +258,7 @@ class ClusterServiceServicer(object):
 
     def ResumeCleanup(self, request, context):
         """Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
-        paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
+        paused for 24 hours after a restore or a quorum recovery. Has no effect if they are not paused.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -77,11 +77,13 @@ class ConsumerServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def Poll(self, request, context):
-        """Reads as a member of a consumer group, one response at a time. Sending a response's cursor
-        commits its records and keeps the member in the group.
+        """Reads as a member of a consumer group, one response at a time. Each response has a cursor.
+        Sending that cursor in the next request commits the response's records, and keeps the member in
+        the group.
 
-        A request may be repeated on any broker, and skips nothing unless the partition has lost records.
-        Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+        A request may be repeated on any broker. Doing so skips no records, unless the partition itself
+        has lost some. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+        `google.rpc.RetryInfo`.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

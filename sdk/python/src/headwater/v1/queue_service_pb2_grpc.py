@@ -29,8 +29,9 @@ class QueueServiceStub(object):
     """Delivers the records of a queue's topics to any number of workers, at least once and in no order.
     Each delivery locks its record until the worker acknowledges it, or the lock expires.
 
-    A queue is a group, which Kafka clients use as a share group if it is in the default namespace.
-    `GroupService.ResetOffsets` moves its start offsets. Any broker serves every call.
+    A queue is a kind of group, so `GroupService.ResetOffsets` moves its start offsets. If the queue
+    is in the default namespace, Kafka clients can use it as a share group. Any broker serves every
+    call.
     """
 
     def __init__(self, channel):
@@ -85,8 +86,9 @@ class QueueServiceServicer(object):
     """Delivers the records of a queue's topics to any number of workers, at least once and in no order.
     Each delivery locks its record until the worker acknowledges it, or the lock expires.
 
-    A queue is a group, which Kafka clients use as a share group if it is in the default namespace.
-    `GroupService.ResetOffsets` moves its start offsets. Any broker serves every call.
+    A queue is a kind of group, so `GroupService.ResetOffsets` moves its start offsets. If the queue
+    is in the default namespace, Kafka clients can use it as a share group. Any broker serves every
+    call.
     """
 
     def DeclareQueue(self, request, context):
@@ -111,7 +113,8 @@ class QueueServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def DeleteQueue(self, request, context):
-        """Deletes a queue with its state and settings, but no topic. Fails if Kafka clients are members.
+        """Deletes a queue with its state and settings. Its topics stay. Fails while a Kafka client is a
+        member of the queue.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -125,23 +128,26 @@ class QueueServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def Receive(self, request_iterator, context):
-        """Delivers records while the worker has credit. A worker that ends the stream releases its locks.
-        If the broker ends it, they last, and any broker takes their acknowledgements.
+        """Delivers records while the worker has credit. If the worker ends the stream, its locks are
+        released. If the broker ends the stream, the locks remain, and the worker can acknowledge the
+        records at any broker.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Acknowledge(self, request, context):
-        """Ends or renews deliveries. It responds once the outcomes are replicated.
+        """Reports the outcomes of deliveries, or renews their locks. The broker responds once the
+        outcomes are replicated.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
     def Redrive(self, request, context):
-        """Appends the queue's dead letters to their topics again, where other groups see them too. Each
-        call continues after the previous one. A call that fails may repeat records.
+        """Appends the queue's dead letters to their original topics again. Other groups that read those
+        topics also see the appended records. Each call starts at the dead letter where the previous
+        call stopped. If a call fails, the next call may append some records a second time.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -202,8 +208,9 @@ class QueueService(object):
     """Delivers the records of a queue's topics to any number of workers, at least once and in no order.
     Each delivery locks its record until the worker acknowledges it, or the lock expires.
 
-    A queue is a group, which Kafka clients use as a share group if it is in the default namespace.
-    `GroupService.ResetOffsets` moves its start offsets. Any broker serves every call.
+    A queue is a kind of group, so `GroupService.ResetOffsets` moves its start offsets. If the queue
+    is in the default namespace, Kafka clients can use it as a share group. Any broker serves every
+    call.
     """
 
     @staticmethod

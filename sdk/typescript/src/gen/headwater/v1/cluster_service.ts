@@ -168,7 +168,7 @@ export interface GetBrokerSettingsResponse {
   brokerId: number;
   /** All its settings, in the order of the configuration reference. */
   settings: BrokerSetting[];
-  /** Set instead of `settings` if that broker did not respond. */
+  /** Set instead of `settings` if the requested broker did not respond. */
   unanswered: UnansweredBroker | undefined;
 }
 
@@ -178,9 +178,12 @@ export interface BrokerSetting {
   name: string;
   /** The value, in the syntax of the configuration file. */
   value: string;
-  /** `default`, or the file, variable or flag that sets it. */
+  /** The origin of the value: `default`, or the file, environment variable or flag that sets it. */
   source: string;
-  /** The value that `auto` stands for, if it follows from the machine's name, cores or memory. */
+  /**
+   * If `value` is `auto`, the value that the broker has derived from the machine's name, cores or
+   * memory.
+   */
   resolvedValue?: string | undefined;
 }
 
@@ -5269,7 +5272,7 @@ export const ClusterServiceService = {
   },
   /**
    * Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
-   * paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
+   * paused for 24 hours after a restore or a quorum recovery. Has no effect if they are not paused.
    */
   resumeCleanup: {
     path: "/headwater.v1.ClusterService/ResumeCleanup" as const,
@@ -5353,7 +5356,7 @@ export interface ClusterServiceServer extends UntypedServiceImplementation {
   upgradeCluster: handleUnaryCall<UpgradeClusterRequest, UpgradeClusterResponse>;
   /**
    * Resumes retention, compaction, garbage collection and the expiry of group offsets, which are
-   * paused for 24 hours after a restore or a quorum recovery. Has no effect without a pause.
+   * paused for 24 hours after a restore or a quorum recovery. Has no effect if they are not paused.
    */
   resumeCleanup: handleUnaryCall<ResumeCleanupRequest, ResumeCleanupResponse>;
   /**

@@ -238,7 +238,10 @@ export interface SubscribeHeartbeat {
   quorumLost: boolean;
 }
 
-/** Notice that the broker is shutting down. Unrelated to `ClusterService.DrainBroker`. */
+/**
+ * Notice that the client must open a new stream, usually because the broker is shutting down.
+ * Unrelated to `ClusterService.DrainBroker`.
+ */
 export interface SubscribeDraining {
   /** The time to wait before reconnecting, in milliseconds. */
   reconnectAfterMs: bigint;
@@ -253,8 +256,8 @@ export interface PollRequest {
   /** The topics, each as `name` or `namespace/name`. They must exist at the first call. */
   topics: string[];
   /**
-   * The cursor of the last response whose records are processed, or empty for the first call.
-   * It grants no access: each call needs the permission to read the group and the topics.
+   * The cursor of the last response whose records are processed, or empty for the first call. A
+   * cursor grants no access: each call needs the permission to read the group and the topics.
    */
   cursor: Buffer;
   /**
@@ -274,7 +277,8 @@ export interface PollRequest {
   maxBytes: number;
   /**
    * The maximum time to wait for a record, in milliseconds. Defaults to 5 seconds. Capped by the
-   * broker and by the call's deadline. A new assignment ends the wait, also in the first call.
+   * broker and by the call's deadline. The wait ends early if the member gets a new assignment,
+   * including its first one.
    */
   maxWaitMs?:
     | number
@@ -287,13 +291,14 @@ export interface PollRequest {
   processingTimeoutMs: number;
   /**
    * Commits the cursor and leaves the group, without reading. To leave without committing the last
-   * response, send the cursor before it.
+   * response, send the cursor of the response before it.
    */
   leave: boolean;
   /**
    * The member id for a call without a cursor, unique among the running members. A random UUID is
-   * recommended. If empty, the broker generates one; if the response is then lost, the unused member
-   * keeps its partitions until its processing timeout.
+   * recommended. If empty, the broker generates an id. If the response with that id is lost, a
+   * retry joins as a second member, and the first member keeps its partitions until its processing
+   * timeout.
    */
   memberId: string;
   /** A client-chosen label, shown in descriptions of the group. */
@@ -317,8 +322,9 @@ export interface PollResponse {
   /** All partitions of the member. */
   assignment: TopicPartitions[];
   /**
-   * Conditions to log, after which the member continues: it exceeded its processing timeout, a topic
-   * was deleted, a partition is unavailable, or its position was outside the log.
+   * Problems that the client should log. The member can continue after each of them. For example,
+   * the member has exceeded its processing timeout, a topic was deleted, a partition is
+   * unavailable, or the member's position was outside the log.
    */
   warnings: Error[];
   /** With `ENCODING_BATCHES`, the offset at which the read started, for each entry of `partitions`. */
@@ -490,7 +496,12 @@ export interface ConsumeResponse {
   heartbeat?:
     | SubscribeHeartbeat
     | undefined;
-  /** The broker is shutting down. Open a new stream with the same member id. */
+  /**
+   * Ends the stream. Open a new stream with the same member id. The broker sends this if it is
+   * shutting down, or has lost contact with the metadata quorum. On a call without the header
+   * `headwater-direct`, it also sends this once an assigned partition that had no reachable
+   * leader has one again, because only a new stream carries that partition's records.
+   */
   draining?:
     | SubscribeDraining
     | undefined;
@@ -558,11 +569,15 @@ export interface AssignedPartition {
   /** The offset at which reading resumes, or -1 if `start` is set. */
   nextOffset: bigint;
   /**
-   * The address of the partition's leader. Only set on calls with the `headwater-direct` header, if
-   * this broker is not the leader. Empty if the partition currently has no leader.
+   * The address of the partition's leader, or empty if the partition currently has no leader. If
+   * this field is set, the partition's records are not sent on this stream, and `ConsumeSeek` and
+   * `ConsumePause` do not apply to the partition.
    *
-   * The partition's records are then not sent on this stream, and `ConsumeSeek` and `ConsumePause`
-   * do not apply to it. Read it from the leader with `Subscribe`.
+   * On a call with the header `headwater-direct`, the field is set if this broker is not the
+   * leader. Read the partition from its leader with `Subscribe`.
+   *
+   * On a call without that header, the field is set only if the partition has no reachable leader.
+   * The broker sends `draining` once the leader is back. Open a new stream then.
    */
   leaderAddress?:
     | string
@@ -3478,11 +3493,13 @@ export const ConsumerServiceService = {
     responseDeserialize: (value: Buffer): SubscribeResponse => SubscribeResponse.decode(value),
   },
   /**
-   * Reads as a member of a consumer group, one response at a time. Sending a response's cursor
-   * commits its records and keeps the member in the group.
+   * Reads as a member of a consumer group, one response at a time. Each response has a cursor.
+   * Sending that cursor in the next request commits the response's records, and keeps the member in
+   * the group.
    *
-   * A request may be repeated on any broker, and skips nothing unless the partition has lost records.
-   * Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+   * A request may be repeated on any broker. Doing so skips no records, unless the partition itself
+   * has lost some. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+   * `google.rpc.RetryInfo`.
    */
   poll: {
     path: "/headwater.v1.ConsumerService/Poll" as const,
@@ -3522,11 +3539,13 @@ export interface ConsumerServiceServer extends UntypedServiceImplementation {
    */
   subscribe: handleServerStreamingCall<SubscribeRequest, SubscribeResponse>;
   /**
-   * Reads as a member of a consumer group, one response at a time. Sending a response's cursor
-   * commits its records and keeps the member in the group.
+   * Reads as a member of a consumer group, one response at a time. Each response has a cursor.
+   * Sending that cursor in the next request commits the response's records, and keeps the member in
+   * the group.
    *
-   * A request may be repeated on any broker, and skips nothing unless the partition has lost records.
-   * Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`.
+   * A request may be repeated on any broker. Doing so skips no records, unless the partition itself
+   * has lost some. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+   * `google.rpc.RetryInfo`.
    */
   poll: handleUnaryCall<PollRequest, PollResponse>;
   /**

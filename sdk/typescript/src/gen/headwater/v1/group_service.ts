@@ -171,8 +171,9 @@ export interface GroupPartition {
   highWatermark: bigint;
   /**
    * The number of offsets from the committed offset to the last record, including those that
-   * compaction has removed, but not the gap after a loss. 0 if no record is unread. Unset if unknown,
-   * which does not mean 0: the partition has records but no committed offset, or `error` is set.
+   * compaction has removed, but not the gap that a loss has left. 0 if no record is unread. Unset if
+   * the lag is unknown, because the partition has records but no committed offset, or because `error`
+   * is set. Do not treat an unset lag as 0.
    */
   lag?:
     | bigint

@@ -15,15 +15,17 @@ export interface ProduceRecordsRequest {
   /** The topic, as `name` or `namespace/name`. */
   topic: string;
   /**
-   * The cursor of the previous response for this topic. To get the first one, send no cursor and no
-   * records. Use a cursor for one request at a time, and never for other records.
+   * The cursor of the previous response for this topic. It lets the broker recognise a repeated
+   * request. To get the first cursor, send a request without a cursor and without records. Use a
+   * cursor for one request at a time, and never reuse it with different records.
    *
    * Records without a cursor are stored too, but a repeated request stores them again.
    */
   cursor: Buffer;
   /**
    * The partition for all records. If unset, a record with a key goes to the partition that Kafka's
-   * Java client chooses, and the others go to one partition that changes with each request.
+   * Java client chooses, and all records without a key go to one partition, which changes with each
+   * request.
    */
   partition?:
     | number
@@ -31,12 +33,16 @@ export interface ProduceRecordsRequest {
   /** The codec for the batches that the broker builds. */
   compression: Compression;
   /**
-   * Sends records without a key only to partitions whose leader is in the client's rack, if there
-   * are any. It needs the header `headwater-rack`. A cursor holds the partition for its request, so
-   * set this from the request for the first cursor on.
+   * If true, records without a key go only to partitions whose leader is in the client's rack, if
+   * there are any. The header `headwater-rack` must name that rack. Each cursor already contains
+   * the partition for the next request's records without a key. So also set this field in the
+   * request that gets the first cursor.
    */
   rackAware: boolean;
-  /** At most 100,000 records and headers in total. Those of one partition form one batch, in order. */
+  /**
+   * The records. Records and headers together may number at most 100,000. The records of one
+   * partition form one batch, in request order.
+   */
   records: Record[];
 }
 
@@ -45,19 +51,20 @@ export interface ProduceRecordsResponse {
   /** One entry for each record, in request order. */
   records: RecordMetadata[];
   /**
-   * The cursor for the next request, which also uses the partitions that were added since the last
-   * one. Empty if the request had records but no cursor.
+   * The cursor for the next request. If the topic has gained partitions since the previous cursor,
+   * the new cursor includes them. Empty if the request had records but no cursor.
    */
   cursor: Buffer;
   /**
-   * The topic's limit for the batch of one partition, in bytes. Uncompressed, a batch needs at most
-   * 61 bytes, plus 32 for each record and 10 for each header, beside the keys, values and headers.
+   * The topic's limit for the batch of one partition, in bytes. An uncompressed batch takes at most
+   * the size of its keys, values and headers, plus 61 bytes, plus 32 bytes for each record and 10
+   * for each header.
    */
   batchBytesMax: bigint;
   /**
-   * The `host:port` of a broker in the rack that the header `headwater-rack` names, if this broker is
-   * outside it. Before you switch, send the cursor there without records. That fails if the address
-   * leads to another cluster.
+   * Set if this broker is not in the rack that the header `headwater-rack` names: the `host:port`
+   * of a broker in that rack. Before you switch to that address, send it a request with your cursor
+   * and no records. The request fails if the address leads to another cluster.
    */
   nearestAddress: string;
 }
@@ -129,8 +136,8 @@ export interface ProduceResponse {
   /** One result for each partition written to, ordered by partition. */
   acks: PartitionAck[];
   /**
-   * The records of the partitions whose entry in `acks` has an error, in request order. Brokers
-   * before version 0.3.0 do not set it.
+   * The records that were not acknowledged, in request order. The entry for their partition in
+   * `acks` has the error. Brokers before version 0.3.0 do not set this field.
    */
   failedRecords: FailedRecord[];
 }
@@ -1837,12 +1844,13 @@ export const InitProducerResponse: MessageFns<InitProducerResponse> = {
 export type ProducerServiceService = typeof ProducerServiceService;
 export const ProducerServiceService = {
   /**
-   * Partitions records and appends them with `ACKS_ALL`. It succeeds only if all are stored, and
-   * waits for new leaders during a failover.
+   * Assigns records to partitions, and appends them with `ACKS_ALL`. The call succeeds only if all
+   * records are stored, and waits for new leaders during a failover.
    *
-   * A request with a cursor may be repeated, unchanged and on any broker, and stores each record
-   * once. Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`. If you
-   * give up on a request, some of its records may be stored: start again without a cursor.
+   * A request with a cursor may be repeated unchanged, on any broker. Each record is still stored
+   * only once. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+   * `google.rpc.RetryInfo`. If you give up on a request, some of its records may be stored: start
+   * again without a cursor.
    */
   produceRecords: {
     path: "/headwater.v1.ProducerService/ProduceRecords" as const,
@@ -1857,8 +1865,9 @@ export const ProducerServiceService = {
   },
   /**
    * Appends records or one encoded batch, and responds as `acks` specifies. If the records go to
-   * one partition, its failure is the call's status. If they go to several, the status is OK and
-   * each failure is in `acks`. Prefer `ProduceRecords`, which has no partial success.
+   * one partition, a failure there becomes the call's status. If they go to several partitions, the
+   * status is OK and each failure is in `acks`. Prefer `ProduceRecords`, which has no partial
+   * success.
    */
   produce: {
     path: "/headwater.v1.ProducerService/Produce" as const,
@@ -1898,18 +1907,20 @@ export const ProducerServiceService = {
 
 export interface ProducerServiceServer extends UntypedServiceImplementation {
   /**
-   * Partitions records and appends them with `ACKS_ALL`. It succeeds only if all are stored, and
-   * waits for new leaders during a failover.
+   * Assigns records to partitions, and appends them with `ACKS_ALL`. The call succeeds only if all
+   * records are stored, and waits for new leaders during a failover.
    *
-   * A request with a cursor may be repeated, unchanged and on any broker, and stores each record
-   * once. Repeat it after a timeout, `UNAVAILABLE`, or any status with `google.rpc.RetryInfo`. If you
-   * give up on a request, some of its records may be stored: start again without a cursor.
+   * A request with a cursor may be repeated unchanged, on any broker. Each record is still stored
+   * only once. Repeat a request after a timeout, `UNAVAILABLE`, or any status with
+   * `google.rpc.RetryInfo`. If you give up on a request, some of its records may be stored: start
+   * again without a cursor.
    */
   produceRecords: handleUnaryCall<ProduceRecordsRequest, ProduceRecordsResponse>;
   /**
    * Appends records or one encoded batch, and responds as `acks` specifies. If the records go to
-   * one partition, its failure is the call's status. If they go to several, the status is OK and
-   * each failure is in `acks`. Prefer `ProduceRecords`, which has no partial success.
+   * one partition, a failure there becomes the call's status. If they go to several partitions, the
+   * status is OK and each failure is in `acks`. Prefer `ProduceRecords`, which has no partial
+   * success.
    */
   produce: handleUnaryCall<ProduceRequest, ProduceResponse>;
   /**

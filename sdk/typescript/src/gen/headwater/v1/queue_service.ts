@@ -17,8 +17,8 @@ export const DeliveryOutcome = {
   /** ACCEPT - The record is done. */
   ACCEPT: 1,
   /**
-   * RELEASE - The delivery has failed. The record is delivered again after a delay, or becomes a dead letter at
-   * the delivery limit.
+   * RELEASE - The delivery has failed. The record is delivered again after a delay. If it has reached the
+   * delivery limit, it becomes a dead letter instead.
    */
   RELEASE: 2,
   /** REJECT - The record becomes a dead letter. */
@@ -41,36 +41,43 @@ export namespace DeliveryOutcome {
 }
 
 /**
- * The settings of a queue. Responses have every field. The defaults below apply to a queue that
- * `DeclareQueue` creates. One that a Kafka client creates has Kafka's defaults.
+ * The settings of a queue. In a response, every field is set. The defaults below apply to a queue
+ * that `DeclareQueue` creates. A queue that a Kafka client creates has Kafka's defaults.
  */
 export interface QueueSettings {
   /** The time for which a delivery or a renewal locks a record, from 1 second to 1 hour. Defaults to 30 seconds. */
   lockDurationMs?:
     | number
     | undefined;
-  /** The number of deliveries after which a record has failed, from 2 to 100. Defaults to 5. */
+  /**
+   * The maximum number of deliveries of a record, from 2 to 100. If the last one fails, the record
+   * becomes a dead letter. Defaults to 5.
+   */
   deliveryLimit?:
     | number
     | undefined;
-  /** The limit of locked, delayed and failed records per partition, from 100 to 10,000. Defaults to 2,000. */
+  /**
+   * The maximum number of records per partition that are locked, wait for a retry, or wait to be
+   * written as dead letters. From 100 to 10,000. Defaults to 2,000.
+   */
   maxUnfinished?:
     | number
     | undefined;
   /**
-   * The delay after a record's first failed delivery, which doubles with each further one. At most
-   * 24 hours. Defaults to 1 second.
+   * The delay before a record is delivered again after its first failure. The delay doubles with
+   * each further failure. At most 24 hours. Defaults to 1 second.
    */
   backoffMs?:
     | number
     | undefined;
-  /** The delay stops doubling here. At most 24 hours. Defaults to 5 minutes. */
+  /** The maximum delay between deliveries, up to 24 hours. Defaults to 5 minutes. */
   maxBackoffMs?:
     | number
     | undefined;
   /**
-   * The topic for failed records, as `name` or `namespace/name`. If it is empty, they are discarded.
-   * Defaults to `<queue>.dlq` in the queue's namespace. `DeclareQueue` creates a missing topic.
+   * The topic for failed records, as `name` or `namespace/name`. If the name is empty, failed
+   * records are discarded. Defaults to `<queue>.dlq` in the queue's namespace. `DeclareQueue`
+   * creates a missing topic.
    */
   deadLetterTopic?:
     | string
@@ -79,11 +86,14 @@ export interface QueueSettings {
   copyRecords?:
     | boolean
     | undefined;
-  /** The records of transactions that are delivered. Defaults to the committed ones. */
+  /**
+   * Selects whether the records of open and aborted transactions are delivered too. By default,
+   * they are not.
+   */
   isolation: Isolation;
   /**
-   * The start in a topic that is new to the queue: `earliest`, `latest`, or an ISO 8601 duration as in
-   * `by_duration:PT1H`. Defaults to `earliest`.
+   * Where the queue starts to read a topic that is added to it: `earliest`, `latest`, or an ISO
+   * 8601 duration as in `by_duration:PT1H`. Defaults to `earliest`.
    */
   start?: string | undefined;
 }
@@ -92,21 +102,24 @@ export interface QueueSettings {
 export interface Queue {
   /** The queue's namespace. */
   namespace: string;
-  /** The name, which no consumer group of the namespace has. */
+  /** The queue's name. A queue and a consumer group in one namespace cannot share a name. */
   name: string;
-  /** The topics that the caller may describe, as `namespace/name`. */
+  /**
+   * The queue's topics, as `namespace/name`. Omits those that the caller has no permission to
+   * describe.
+   */
   topics: string[];
   /** The settings in effect. */
   settings:
     | QueueSettings
     | undefined;
-  /** The number of Kafka clients. Other workers are not members. */
+  /** The number of Kafka clients that consume the queue. Workers that use gRPC are not counted. */
   members: number;
-  /** The sum of the partitions' backlogs. Unset if one is unknown. */
+  /** The sum of the partitions' backlogs. Unset if any partition's backlog is unknown. */
   backlog?:
     | bigint
     | undefined;
-  /** The partitions that have a start offset. */
+  /** The partitions in which the queue has a start offset. */
   partitions: QueuePartition[];
 }
 
@@ -118,7 +131,10 @@ export interface QueuePartition {
   partition: number;
   /** All records below this offset are done. */
   startOffset: bigint;
-  /** The offsets that are not done, including the three kinds below. Unset if the leader does not respond. */
+  /**
+   * The number of offsets that are not done, including those in `locked`, `delayed` and
+   * `pending_dead_letters`. Unset if the leader does not respond.
+   */
   backlog?:
     | bigint
     | undefined;
@@ -126,7 +142,7 @@ export interface QueuePartition {
   locked: bigint;
   /** The records that wait for their next delivery. */
   delayed: bigint;
-  /** The failed records that wait for their dead letters. */
+  /** The failed records whose dead letters are not written yet. */
   pendingDeadLetters: bigint;
   /** The reason that dead letters cannot be written, if any. */
   deadLetterError: string;
@@ -141,15 +157,15 @@ export interface DeclareQueueRequest {
   /** The queue's name. */
   queue: string;
   /**
-   * Existing topics to add, each as `name` or `namespace/name`. Without any, the queue must exist.
-   * `GroupService.DeleteOffsets` removes a topic.
+   * Existing topics to add, each as `name` or `namespace/name`. If the list is empty, the queue
+   * must already exist. `GroupService.DeleteOffsets` removes a topic.
    */
   topics: string[];
-  /** Unset fields keep their values. */
+  /** The settings to change. Unset fields keep their values, unless `replace_settings` is true. */
   settings:
     | QueueSettings
     | undefined;
-  /** Unset fields return to their defaults instead. */
+  /** If true, the fields that are unset in `settings` return to their defaults. */
   replaceSettings: boolean;
 }
 
@@ -211,7 +227,10 @@ export interface Delivery {
   record:
     | Record
     | undefined;
-  /** 1 for the first delivery. One that a coordinator's failover interrupts is not counted. */
+  /**
+   * The number of times that the record has been delivered, starting at 1. A delivery is not
+   * counted if a failover of the coordinator has interrupted it.
+   */
   deliveryCount: number;
   /** Identifies this delivery in `Acknowledge`. It is valid only for the same queue and user. */
   receipt: Buffer;
@@ -243,12 +262,13 @@ export interface PullResponse {
   deliveries: Delivery[];
   /** The time for which the records are locked. */
   lockDurationMs: number;
-  /** Partitions that cannot be read now. The others continue. */
+  /** Errors of partitions that cannot be read now. The other partitions are still delivered. */
   warnings: Error[];
   /**
-   * True if these records have failed so often that one may crash its worker. To keep a crash from
-   * failing other records, wait until those are finished and acknowledged, then process and
-   * acknowledge these one at a time, and only then take more. Brokers before version 0.3.0 do not set it.
+   * True if these records have failed so often that one of them may be crashing its worker. A crash
+   * would also fail every other record that the worker holds. So first finish and acknowledge all
+   * other records. Then process and acknowledge the records of this response one at a time, and
+   * only then ask for more. Brokers before version 0.3.0 do not set this field.
    */
   runAlone: boolean;
 }
@@ -261,21 +281,24 @@ export interface ReceiveRequest {
   queue: string;
   /** The number of further records that the broker may deliver. At most 10,000 may be outstanding. */
   credit: number;
-  /** Withdraws all credit for good. The broker confirms it with `drained`, and keeps the stream and its locks. */
+  /**
+   * If true, withdraws all credit, and the stream delivers no further records. The broker confirms
+   * this with `drained`. The stream stays open, and its locks stay valid.
+   */
   drain: boolean;
 }
 
 /** A broker's message on a `Receive` stream. The first confirms the stream, and has no deliveries. */
 export interface ReceiveResponse {
-  /** Each takes one credit. */
+  /** The delivered records. Each uses one unit of credit. */
   deliveries: Delivery[];
   /** The time for which the records are locked. */
   lockDurationMs: number;
-  /** Partitions that cannot be read now. The others continue. */
+  /** Errors of partitions that cannot be read now. The other partitions are still delivered. */
   warnings: Error[];
-  /** No further deliveries follow. */
+  /** Confirms `ReceiveRequest.drain`: no further deliveries follow on this stream. */
   drained: boolean;
-  /** As in `PullResponse`. */
+  /** The same as `PullResponse.run_alone`. */
   runAlone: boolean;
 }
 
@@ -285,11 +308,17 @@ export interface Acknowledgement {
   receipt: Buffer;
   /** The worker's decision. */
   outcome: DeliveryOutcome;
-  /** For a release, replaces the queue's backoff. At most 24 hours. */
+  /**
+   * With `DELIVERY_OUTCOME_RELEASE`, the delay before the next delivery, instead of the queue's
+   * backoff. At most 24 hours.
+   */
   delayMs?:
     | number
     | undefined;
-  /** For a release or a rejection, the message of the dead letter. It is truncated to 256 bytes. */
+  /**
+   * The reason for a release or a rejection. If the record becomes a dead letter, this is stored as
+   * its message. It is truncated to 256 bytes.
+   */
   reason: string;
 }
 
@@ -303,17 +332,20 @@ export interface AcknowledgeRequest {
   acknowledgements: Acknowledgement[];
 }
 
-/** An acknowledgement that has changed nothing. */
+/** An acknowledgement that has failed, and so has changed nothing. */
 export interface AcknowledgementFailure {
   /** The position in the request. */
   index: number;
-  /** `RECORD_NOT_LOCKED` if the delivery has ended, also by an earlier attempt of this request. */
+  /**
+   * The error. Its reason is `RECORD_NOT_LOCKED` if the delivery has already ended. That includes
+   * the case that this request is a retry, and an earlier attempt has succeeded.
+   */
   error: Error | undefined;
 }
 
 /** Response for `Acknowledge`. */
 export interface AcknowledgeResponse {
-  /** All other acknowledgements have taken effect. */
+  /** The acknowledgements that have failed. All others have taken effect. */
   failures: AcknowledgementFailure[];
   /** The time for which renewed records are locked. */
   lockDurationMs: number;
@@ -328,15 +360,17 @@ export interface RedriveRequest {
   /** The maximum number of records to append. If 0, the broker chooses. */
   maxRecords: number;
   /**
-   * The `next_page_token` of the previous response. It excludes the dead letters that were written
-   * after the first call, so that a record that fails again does not loop.
+   * The `next_page_token` of the previous response. With the token, the call ignores dead letters
+   * that were written after the first call. So a record that fails again is not redriven in an
+   * endless loop.
    */
   pageToken: string;
   /** Counts the records, and changes nothing. */
   dryRun: boolean;
   /**
-   * Skips the dead letters whose topic is not in the queue, or whose record is too large or cannot be
-   * read. No later call returns to them. Otherwise the first of them fails the call.
+   * A dead letter cannot be redriven if its topic is not in the queue, or if its record is too
+   * large or unreadable. If true, such dead letters are skipped permanently. If false, the call
+   * fails at the first of them.
    */
   skipFailed: boolean;
 }
@@ -345,9 +379,12 @@ export interface RedriveRequest {
 export interface RedriveResponse {
   /** The number of records that this call has appended. */
   redriven: bigint;
-  /** The number of the queue's dead letters whose record no longer exists, and those of `skip_failed`. */
+  /**
+   * The number of dead letters that were skipped, because their record no longer exists or because
+   * of `skip_failed`.
+   */
   skipped: bigint;
-  /** Empty once all are handled. */
+  /** The token for the next call. Empty once all dead letters are handled. */
   nextPageToken: string;
 }
 
@@ -2356,8 +2393,9 @@ export const RedriveResponse: MessageFns<RedriveResponse> = {
  * Delivers the records of a queue's topics to any number of workers, at least once and in no order.
  * Each delivery locks its record until the worker acknowledges it, or the lock expires.
  *
- * A queue is a group, which Kafka clients use as a share group if it is in the default namespace.
- * `GroupService.ResetOffsets` moves its start offsets. Any broker serves every call.
+ * A queue is a kind of group, so `GroupService.ResetOffsets` moves its start offsets. If the queue
+ * is in the default namespace, Kafka clients can use it as a share group. Any broker serves every
+ * call.
  */
 export type QueueServiceService = typeof QueueServiceService;
 export const QueueServiceService = {
@@ -2392,7 +2430,10 @@ export const QueueServiceService = {
     responseSerialize: (value: ListQueuesResponse): Buffer => Buffer.from(ListQueuesResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListQueuesResponse => ListQueuesResponse.decode(value),
   },
-  /** Deletes a queue with its state and settings, but no topic. Fails if Kafka clients are members. */
+  /**
+   * Deletes a queue with its state and settings. Its topics stay. Fails while a Kafka client is a
+   * member of the queue.
+   */
   deleteQueue: {
     path: "/headwater.v1.QueueService/DeleteQueue" as const,
     requestStream: false as const,
@@ -2413,8 +2454,9 @@ export const QueueServiceService = {
     responseDeserialize: (value: Buffer): PullResponse => PullResponse.decode(value),
   },
   /**
-   * Delivers records while the worker has credit. A worker that ends the stream releases its locks.
-   * If the broker ends it, they last, and any broker takes their acknowledgements.
+   * Delivers records while the worker has credit. If the worker ends the stream, its locks are
+   * released. If the broker ends the stream, the locks remain, and the worker can acknowledge the
+   * records at any broker.
    */
   receive: {
     path: "/headwater.v1.QueueService/Receive" as const,
@@ -2425,7 +2467,10 @@ export const QueueServiceService = {
     responseSerialize: (value: ReceiveResponse): Buffer => Buffer.from(ReceiveResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ReceiveResponse => ReceiveResponse.decode(value),
   },
-  /** Ends or renews deliveries. It responds once the outcomes are replicated. */
+  /**
+   * Reports the outcomes of deliveries, or renews their locks. The broker responds once the
+   * outcomes are replicated.
+   */
   acknowledge: {
     path: "/headwater.v1.QueueService/Acknowledge" as const,
     requestStream: false as const,
@@ -2436,8 +2481,9 @@ export const QueueServiceService = {
     responseDeserialize: (value: Buffer): AcknowledgeResponse => AcknowledgeResponse.decode(value),
   },
   /**
-   * Appends the queue's dead letters to their topics again, where other groups see them too. Each
-   * call continues after the previous one. A call that fails may repeat records.
+   * Appends the queue's dead letters to their original topics again. Other groups that read those
+   * topics also see the appended records. Each call starts at the dead letter where the previous
+   * call stopped. If a call fails, the next call may append some records a second time.
    */
   redrive: {
     path: "/headwater.v1.QueueService/Redrive" as const,
@@ -2457,20 +2503,28 @@ export interface QueueServiceServer extends UntypedServiceImplementation {
   getQueue: handleUnaryCall<GetQueueRequest, GetQueueResponse>;
   /** Lists queues in name order, with pagination. */
   listQueues: handleUnaryCall<ListQueuesRequest, ListQueuesResponse>;
-  /** Deletes a queue with its state and settings, but no topic. Fails if Kafka clients are members. */
+  /**
+   * Deletes a queue with its state and settings. Its topics stay. Fails while a Kafka client is a
+   * member of the queue.
+   */
   deleteQueue: handleUnaryCall<DeleteQueueRequest, DeleteQueueResponse>;
   /** Locks and returns available records. */
   pull: handleUnaryCall<PullRequest, PullResponse>;
   /**
-   * Delivers records while the worker has credit. A worker that ends the stream releases its locks.
-   * If the broker ends it, they last, and any broker takes their acknowledgements.
+   * Delivers records while the worker has credit. If the worker ends the stream, its locks are
+   * released. If the broker ends the stream, the locks remain, and the worker can acknowledge the
+   * records at any broker.
    */
   receive: handleBidiStreamingCall<ReceiveRequest, ReceiveResponse>;
-  /** Ends or renews deliveries. It responds once the outcomes are replicated. */
+  /**
+   * Reports the outcomes of deliveries, or renews their locks. The broker responds once the
+   * outcomes are replicated.
+   */
   acknowledge: handleUnaryCall<AcknowledgeRequest, AcknowledgeResponse>;
   /**
-   * Appends the queue's dead letters to their topics again, where other groups see them too. Each
-   * call continues after the previous one. A call that fails may repeat records.
+   * Appends the queue's dead letters to their original topics again. Other groups that read those
+   * topics also see the appended records. Each call starts at the dead letter where the previous
+   * call stopped. If a call fails, the next call may append some records a second time.
    */
   redrive: handleUnaryCall<RedriveRequest, RedriveResponse>;
 }

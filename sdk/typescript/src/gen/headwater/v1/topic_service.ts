@@ -20,13 +20,16 @@ export const protobufPackage = "headwater.v1";
 
 export const protobufFileName = "headwater/v1/topic_service.proto";
 
-/** The path of records from a leader to its followers in other racks. */
+/** How a leader sends records to its followers in other racks. */
 export const ReplicationTransport = {
   /** UNSPECIFIED - The default, which is direct. */
   UNSPECIFIED: 0,
-  /** DIRECT - The connections between the brokers. */
+  /** DIRECT - Over the connections between the brokers. */
   DIRECT: 1,
-  /** BUCKET - The tier's bucket, while it works and is cheaper. Commits take longer. */
+  /**
+   * BUCKET - Through the bucket of tiered storage, as long as the bucket works and costs less than the
+   * direct connections. Commits take longer.
+   */
   BUCKET: 2,
 } as const;
 
@@ -166,10 +169,10 @@ export interface TopicConfig {
 
 /**
  * The topic settings that were added after `TopicConfig`. An unset field means the default. In an
- * update mask, their paths also start with `config.`.
+ * update mask, the paths of these settings start with `config.`, like those of `TopicConfig`.
  */
 export interface ExtendedTopicConfig {
-  /** The path of records from a leader to its followers in other racks. Needs feature level 13. */
+  /** How a leader sends records to its followers in other racks. Needs feature level 13. */
   replicationTransport?: ReplicationTransport | undefined;
 }
 
@@ -184,7 +187,7 @@ export interface CreateTopicRequest {
     | undefined;
   /** If true, validates the request without creating the topic. */
   validateOnly: boolean;
-  /** Further settings. Older brokers ignore them. */
+  /** The settings that `topic.config` cannot hold. Older brokers ignore them. */
   extendedConfig: ExtendedTopicConfig | undefined;
 }
 
@@ -194,7 +197,10 @@ export interface CreateTopicResponse {
   topic:
     | Topic
     | undefined;
-  /** The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers. */
+  /**
+   * The extended settings that were set explicitly. Unset if `topic.config` is unset, or if the
+   * broker is too old.
+   */
   extendedConfig: ExtendedTopicConfig | undefined;
 }
 
@@ -210,7 +216,10 @@ export interface GetTopicResponse {
   topic:
     | Topic
     | undefined;
-  /** The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers. */
+  /**
+   * The extended settings that were set explicitly. Unset if `topic.config` is unset, or if the
+   * broker is too old.
+   */
   extendedConfig:
     | ExtendedTopicConfig
     | undefined;
@@ -251,8 +260,8 @@ export interface ListTopicsResponse {
   /** The token for the next page. Empty on the last page. */
   nextPageToken: string;
   /**
-   * The further settings that were set explicitly, by topic name. Omits the topics whose `config` is
-   * unset. Empty from older brokers.
+   * The extended settings that were set explicitly, by topic name. Omits the topics whose `config`
+   * is unset. Empty if the broker is too old.
    */
   extendedConfigs: { [key: string]: ExtendedTopicConfig };
 }
@@ -281,7 +290,10 @@ export interface UpdateTopicRequest {
     | undefined;
   /** If true, validates the request without changing the topic. */
   validateOnly: boolean;
-  /** The new values of further settings. The path `config` covers them only if this is set. */
+  /**
+   * The new values of the extended settings. The path `config` in `update_mask` includes the
+   * extended settings only if this field is set.
+   */
   extendedConfig: ExtendedTopicConfig | undefined;
 }
 
@@ -291,7 +303,10 @@ export interface UpdateTopicResponse {
   topic:
     | Topic
     | undefined;
-  /** The further settings that were set explicitly. Unset if `topic.config` is, and from older brokers. */
+  /**
+   * The extended settings that were set explicitly. Unset if `topic.config` is unset, or if the
+   * broker is too old.
+   */
   extendedConfig: ExtendedTopicConfig | undefined;
 }
 
@@ -313,7 +328,7 @@ export interface PreviewRetentionResponse {
   partitions: PartitionRetention[];
 }
 
-/** The effect of a retention on one partition. */
+/** The effect that the requested retention limits would have on one partition. */
 export interface PartitionRetention {
   /** The partition index. */
   partition: number;

@@ -156,7 +156,7 @@ export namespace Bound {
 export const Isolation = {
   /** UNSPECIFIED - The same as ISOLATION_COMMITTED. */
   UNSPECIFIED: 0,
-  /** COMMITTED - Only those of committed transactions. Reads stop at the last stable offset. */
+  /** COMMITTED - The reader skips the records of aborted transactions, and stops at the last stable offset. */
   COMMITTED: 1,
   /** UNCOMMITTED - All records below the high watermark, also those of open and aborted transactions. */
   UNCOMMITTED: 2,
