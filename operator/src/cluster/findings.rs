@@ -84,8 +84,9 @@ fn finding_key(finding: &Finding) -> (Severity, bool, &str, &str) {
 
 /// Returns the findings to write to the status: `old` if `current` has the same severities, reasons
 /// and subjects, otherwise `current`. Messages contain durations and byte counts, so keeping their
-/// text up to date would rewrite the status constantly. The text of a loss is kept up to date,
-/// because it changes only with a new loss, which the old remedy does not clear.
+/// text up to date would rewrite the status constantly. A finding about lost records is the
+/// exception: its remedy is a command that clears only the losses up to a given revision. After a
+/// further loss, the status must therefore show the new command.
 pub(super) fn findings_to_publish(old: &[Finding], current: Vec<Finding>) -> Vec<Finding> {
     let is_same = |(old, new): (&Finding, &Finding)| {
         finding_key(old) == finding_key(new) && (old.reason != "DATA_LOSS_POSSIBLE" || old == new)

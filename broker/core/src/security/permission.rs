@@ -231,8 +231,8 @@ impl<'a> Target<'a> {
             .into_iter()
             .flat_map(move |(namespace, name)| {
                 let by_name = starting_at(false, name).take_while(move |(it, _)| it.name == name);
-                // A prefix rule of the default namespace applies to another namespace's topic only
-                // if the prefix contains a dot, as `shop.` does.
+                // Kafka clients know the topic `shop/orders` as `shop.orders`. A prefix rule of the
+                // default namespace matches that name only if the prefix has a dot, as `shop.` does.
                 let by_prefix = starting_at(true, "").filter(move |(it, _)| {
                     name.starts_with(&it.name)
                         && (namespace != self.default_namespace || it.name.contains('.'))

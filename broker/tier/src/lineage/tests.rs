@@ -7,7 +7,8 @@ fn id(index: usize) -> Uuid {
     Uuid::from_u128(index as u128)
 }
 
-/// The search of a `Cluster` resource whose Kubernetes manifest has no `restoreFrom`.
+/// Returns the query with which the operator looks in the bucket for an earlier cluster of this name,
+/// if the `Cluster` resource has no `restoreFrom`.
 fn manifest(name: &str) -> Search {
     Search {
         new_cluster: Uuid::max(),

@@ -55,9 +55,10 @@ pub struct OffsetPlan {
     /// The offsets that were lowered, because they were past the end of their partition.
     pub lowered_offsets: Vec<LoweredOffset>,
     pub repeated_records: Vec<RepeatedRecords>,
-    /// The groups that may skip input whose output was lost. Either their backup has no log ends to
-    /// check, or [`OffsetChoice::Newest`] chose the backup although some records below its log ends
-    /// are missing.
+    /// The groups that may not process records again although the results of processing them are
+    /// lost. A backup of offsets normally lists where each log ended at that time, which shows whether
+    /// those results have survived. These groups' backup has no such list, or
+    /// [`OffsetChoice::Newest`] chose the backup although records are missing.
     pub unchecked_groups: Vec<String>,
     /// The backups that could not be read. An older backup was used in place of each.
     pub unreadable_objects: Vec<UnreadableObject>,

@@ -36,8 +36,8 @@ pub(super) struct Expected {
     /// For a restore to a point in time, the latest timestamp that each partition's last batch may
     /// have. A partition has no entry if the restore has reported that it includes later records.
     pub(super) until_ms: BTreeMap<PartitionKey, i64>,
-    /// Sets of offsets that the groups must reach. Each text, for failure messages, names the place
-    /// that holds the set.
+    /// The offsets that the groups must have at least. Each set comes with the name of its source,
+    /// such as "a restore", for failure messages.
     pub(super) offsets: Vec<(Offsets, &'static str)>,
 }
 

@@ -191,8 +191,9 @@ impl Image {
 }
 
 impl Partition {
-    /// Raises the limit by the margin of a pending loss. A restore or a recovery starts from an old
-    /// image, so a leader may have recorded that gap since, and written beyond it.
+    /// Treats a gap that this image still awaits as recorded, by adding its margin to the offset limit.
+    /// A restore or a recovery starts from an old image. A leader may have recorded the gap after that
+    /// image was taken, and may then have written beyond the gap.
     pub(super) fn assume_pending_gap(&mut self) {
         if let Some(bounds) = self.bounds.as_mut().map(Arc::make_mut)
             && let Some(loss) = &mut bounds.pending_loss
