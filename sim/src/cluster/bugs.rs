@@ -112,7 +112,7 @@ pub const SIMULATED: &[(Bug, Profile, u64)] = &[
     (Bug::ConflictingLogLeads, Losses, 1),
     (Bug::LossLeavesNoGap, Losses, 1),
     (Bug::FollowerIgnoresLoss, Losses, 1),
-    (Bug::CommitIgnoresLoss, Losses, 1),
+    (Bug::CommitIgnoresLoss, Losses, 10),
     (Bug::DeletionUnrecorded, Losses, 1),
 ];
 

@@ -7,7 +7,7 @@ use crate::ids::{PartitionIdx, TopicId};
 use crate::metadata::{GAPS_LEVEL, GroupSettings, Image, RECOVERY_LEVEL};
 use crate::names::{GroupKey, TopicName};
 use crate::shared_map::SharedMap;
-use crate::transaction::Participant;
+use crate::transaction::{LossEpochs, Participant};
 
 /// A topic's id and partition count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -97,13 +97,6 @@ impl Topology {
         }
     }
 
-    /// Returns the leader epoch of the participant's last loss, or 0 if it has had none. Returns
-    /// `None` below feature level 14.
-    pub(crate) fn loss_epoch(&self, participant: Participant) -> Option<LeaderEpoch> {
-        let epoch = self.loss_epochs.get(&participant).copied();
-        (!self.is_below_gaps_level).then_some(epoch.unwrap_or_default())
-    }
-
     pub fn topics(&self) -> impl Iterator<Item = (&TopicName, &TopicInfo)> {
         self.topics.iter()
     }
@@ -122,6 +115,13 @@ impl Topology {
         let name = self.name(TopicId(key.topic))?;
         let exists = key.index < self.topic(name)?.partition_count;
         exists.then_some((name, PartitionIdx(key.index)))
+    }
+}
+
+impl LossEpochs for Topology {
+    fn loss_epoch(&self, participant: Participant) -> Option<LeaderEpoch> {
+        let epoch = self.loss_epochs.get(&participant).copied();
+        (!self.is_below_gaps_level).then_some(epoch.unwrap_or_default())
     }
 }
 

@@ -156,7 +156,7 @@ impl Coordinator {
             context: self.context,
             config: self.config.for_transactions(),
             tenants: &self.shared_memory.tenants,
-            topology: self.groups.topology(),
+            losses: self.groups.topology(),
         }
     }
 

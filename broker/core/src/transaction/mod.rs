@@ -18,7 +18,7 @@ pub use call::{Call, CallResult, CallTarget};
 #[cfg(test)]
 pub(crate) use coordinator::IdState;
 pub(crate) use coordinator::{
-    Change, Config, Output, Rejection, State, TransactionCoordinator, decode, encode,
+    Change, Config, LossEpochs, Output, Rejection, State, TransactionCoordinator, decode, encode,
 };
 pub use error::TransactionError;
 pub use headwater_record::TransactionOutcome;

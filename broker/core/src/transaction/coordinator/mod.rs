@@ -9,14 +9,15 @@ mod record;
 mod requests;
 mod state;
 
+use headwater_record::LeaderEpoch;
+
 pub(crate) use self::change::Change;
 #[cfg(test)]
 pub(crate) use self::change::IdState;
 pub(crate) use self::record::{decode, encode};
 pub(crate) use self::state::State;
-use super::{Call, Response, TransactionError};
+use super::{Call, Participant, Response, TransactionError};
 use crate::coordinator::Writer;
-use crate::group::Topology;
 use crate::security::TenantCache;
 use crate::step::{StepContext, Ticket};
 
@@ -28,7 +29,14 @@ pub(crate) struct TransactionCoordinator<'a> {
     pub(crate) context: StepContext,
     pub(crate) config: Config,
     pub(crate) tenants: &'a TenantCache,
-    pub(crate) topology: &'a Topology,
+    pub(crate) losses: &'a dyn LossEpochs,
+}
+
+/// The coordinator's view of which partitions have lost records.
+pub(crate) trait LossEpochs {
+    /// Returns the leader epoch of the participant's last loss, or 0 if it has had none. Returns
+    /// `None` below feature level 14.
+    fn loss_epoch(&self, participant: Participant) -> Option<LeaderEpoch>;
 }
 
 pub(crate) struct Config {

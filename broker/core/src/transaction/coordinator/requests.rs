@@ -221,7 +221,7 @@ impl TransactionCoordinator<'_> {
         let missing = participants
             .iter()
             .filter(|it| !state.participants.contains_key(it));
-        let with_loss_epoch = |it: &Participant| (*it, self.topology.loss_epoch(*it));
+        let with_loss_epoch = |it: &Participant| (*it, self.losses.loss_epoch(*it));
         let missing: Participants = missing.map(with_loss_epoch).collect();
         let open = match state.phase {
             Phase::Open(serial) if missing.is_empty() => {
@@ -329,7 +329,7 @@ impl TransactionCoordinator<'_> {
     /// transaction.
     fn has_participant_lost_records(&self, state: &IdState) -> bool {
         let has_lost = state.participants.iter().any(|(participant, when_added)| {
-            when_added.is_some() && self.topology.loss_epoch(*participant) > *when_added
+            when_added.is_some() && self.losses.loss_epoch(*participant) > *when_added
         });
         planted::substitute(Bug::CommitIgnoresLoss, has_lost, false)
     }
