@@ -35,7 +35,10 @@ impl History {
         );
         let next = sequence + header.record_count as i32;
         self.sequences.insert((id, producer.epoch), next);
-        self.producers_since_loss.insert(id);
+        // A leader also commits the uncommitted batches that it has kept from before the loss.
+        if header.leader_epoch >= self.loss_epoch.max(self.first_epoch) {
+            self.producers_since_loss.insert(id);
+        }
     }
 
     /// Whether the batch that follows the producer's last one in the history may be gone.
