@@ -88,20 +88,26 @@ pub const VERSION_BYTES_MAX: usize = 64;
 pub const TIER_HEADS_PER_COMMAND_MAX: usize = 10_000;
 /// Maximum ISR changes per command. They are about as large as tier heads. Larger sets are split.
 pub const IN_SYNC_CHANGES_PER_COMMAND_MAX: usize = 10_000;
-/// Maximum reservations of offsets per command, about 200 bytes each. Larger sets are split.
+/// Maximum number of reservations (a leader's requests for more offsets) in one command. Each takes
+/// about 200 bytes. Larger sets are split.
 pub const RESERVATIONS_PER_COMMAND_MAX: usize = 10_000;
-/// A leader reserves at least this many offsets at a time.
+/// A leader appends only at offsets that it has reserved with the quorum. It reserves at least this
+/// many at a time.
 pub const RESERVED_OFFSETS_MIN: u64 = 1 << 20;
-/// A leader reserves at most this many offsets ahead of its traffic. A mirror can skip billions of
-/// offsets with one batch, which would otherwise count as traffic.
+/// A leader sizes each reservation of offsets by how fast its log end has advanced, up to this many
+/// offsets. The cap is needed because a mirror can advance the log end by billions of offsets with
+/// one batch.
 pub const RESERVED_OFFSETS_MAX: u64 = 1 << 30;
-/// A leader reserves the offsets that its traffic needs in this time, and renews after half of them.
+/// A leader reserves enough offsets for this long at its current write rate. It reserves again when
+/// half of those offsets are used.
 pub const RESERVED_TRAFFIC_MS: u64 = 60_000;
 /// An append fails if the quorum has not granted its offsets within this time.
 pub const RESERVATION_WAIT_MS_MAX: u64 = 5_000;
 /// The metadata keeps this many leader epochs of each partition's log.
 pub const RECORDED_EPOCHS_MAX: usize = 8;
-/// The metadata keeps this many gaps of each partition. Older ones count as lag again.
+/// A gap is a range of offsets that was skipped after a loss of records. The metadata keeps this
+/// many gaps of each partition, and a consumer's lag excludes their offsets. Once an older gap is
+/// dropped from the metadata, its offsets count as lag.
 pub const RECORDED_GAPS_MAX: usize = 16;
 /// Maximum partition reassignments per command. Each is smaller than a tier head. Larger sets are
 /// split.
@@ -170,8 +176,9 @@ pub const PRODUCER_ID_BLOCK_MAX: u32 = 1_000_000;
 /// Number of terms, indexes, revisions and producer ids that a quorum recovery skips, because the
 /// lost majority may have used them.
 pub const RECOVERY_GAP: u64 = 1_000_000_000;
-/// An operator can make a restore or a recovery skip up to this many offsets. The gap of each
-/// partition then takes about 24 segments.
+/// A restore or a recovery skips offsets, because the lost cluster may have used them. An operator
+/// can ask it to skip up to this many. At this maximum, the batches that stand for the skipped
+/// offsets take about 24 segments in each partition.
 pub const OFFSET_MARGIN_MAX: u64 = 100 * RECOVERY_GAP;
 /// The recovery gap for leader epochs, which have 31 bits.
 pub const RECOVERY_LEADER_EPOCH_GAP: u32 = 100_000;

@@ -33,9 +33,9 @@ pub fn led_epoch(image: &Image, broker: BrokerId, partition: PartitionIdx) -> Op
     (partition.leader == Some(broker)).then_some(partition.leader_epoch)
 }
 
-/// Whether another broker may have been the previous coordinator of a partition. Such a predecessor
-/// matters even after a planned handover: it keeps serving until it sees the handover, or until its
-/// lease ends.
+/// Whether another broker may have been the previous coordinator of a partition. Even after a
+/// planned handover, the previous coordinator keeps serving until it sees the handover or its lease
+/// ends.
 pub fn may_have_predecessor(image: &Image, partition: PartitionIdx) -> bool {
     let partition = partition_key(image, partition).and_then(|key| image.partition(key));
     image.brokers().nth(1).is_some()

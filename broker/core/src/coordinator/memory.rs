@@ -9,8 +9,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 pub struct MemoryContext {
     /// Memory used by the broker's other coordinators.
     pub other_bytes: usize,
-    /// The memory that stored state has needed. Loading stored state ignores the memory limit, so
-    /// this can exceed the limit, for example after a failover or an upgrade.
+    /// How much memory the coordinators have needed for the state that they loaded. Loading ignores
+    /// the memory limit, so this value can exceed the limit, for example after a failover or an
+    /// upgrade.
     ///
     /// It is the highest total usage of the broker's coordinators, measured each time that a
     /// coordinator has loaded or restored its state. When a coordinator stops, the value is capped

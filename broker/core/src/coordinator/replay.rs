@@ -73,8 +73,8 @@ impl ReplayContext {
 /// that place may be outdated.
 #[derive(Debug, Default)]
 pub(crate) struct Loss {
-    /// The offset at which the last gap in the log begins. Records that end at or below this offset
-    /// were written before the loss.
+    /// The offset of the last place in the log where records are missing. Records that end at or
+    /// below this offset were written before the loss.
     pub(crate) end: Offset,
     /// The offsets from the first to the last damaged record that the replay has skipped.
     pub(crate) damage: Option<Range<Offset>>,

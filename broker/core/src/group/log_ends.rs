@@ -20,8 +20,8 @@ use crate::pb::group as pb;
 pub struct PartitionEnd {
     /// The log end offset, or 0 if the log has no records.
     pub offset: Offset,
-    /// The epoch of the leader that reported `offset`. A later leader may have other records below
-    /// that offset.
+    /// The epoch of the leader that reported `offset`. A later leader's log may hold different
+    /// records below `offset`.
     pub leader_epoch: LeaderEpoch,
 }
 

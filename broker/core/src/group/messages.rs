@@ -59,9 +59,9 @@ pub enum Request {
     Delete,
 }
 
-/// A condition that keeps a member's delayed commit from overwriting its newer one. `Poll` calls
-/// need not share a connection, so they can arrive out of order. An offset that fails the condition
-/// gets [`Rejection::OffsetSuperseded`].
+/// `Poll` calls need not share a connection, so a member's commits can arrive out of order. This
+/// condition keeps a delayed commit from overwriting a newer commit. An offset that fails the
+/// condition gets [`Rejection::OffsetSuperseded`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CommitCondition {
     Always,

@@ -13,10 +13,10 @@ use super::state::CommittedOffset;
 use crate::ids::Revision;
 use crate::names::GroupKey;
 
-/// The [`CommitMirrored::serial`] that a restore gives to mirrored offsets. A mirror replaces an
-/// offset only if the stored serial is not higher than its own. Serials are metadata revisions, and
-/// a restore may set the revision back. So restored offsets get the lowest serial, which lets the
-/// mirror replace them.
+/// Each mirrored offset is stored with a [`CommitMirrored::serial`], the metadata revision at which
+/// it was copied. A mirror replaces an offset only if the stored serial is not higher than the
+/// mirror's serial. A restore may set the revision back, so it gives restored offsets this lowest
+/// serial, which lets the mirror replace them.
 pub(super) const LOWEST_SERIAL: NonZeroU64 = NonZeroU64::MIN;
 
 /// One group's part of a mirror's checkpoint, which copies the source's committed offsets. The

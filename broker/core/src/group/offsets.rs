@@ -181,9 +181,9 @@ impl GroupCoordinator<'_> {
     /// Returns the topic's partition count when the group first used it, or the current count if
     /// the topic is new to the group.
     fn initial_partitions(&self, key: &GroupKey, topic: TopicId) -> u32 {
-        // A queue reads a partition that was added after it subscribed from the log start, and
-        // applies its reset policy only to the initial partitions. A backup does not store which
-        // partitions were initial. So treat all as added later, because the reset policy `latest`
+        // A queue applies its reset policy only to the partitions that existed when it subscribed.
+        // It reads later partitions from the log start. A backup does not store which partitions
+        // are later ones. So treat all partitions as later ones, because the reset policy `latest`
         // would skip the records of a partition that really was added later.
         if self.memory.context.is_restoring && self.is_queue(key) {
             return 0;

@@ -242,8 +242,9 @@ impl PollCall {
 
     fn on_joined(&mut self, join_epoch: GroupEpoch) -> Phase {
         self.join_count += 1;
-        // A join normally gets a higher epoch than the cursor has. If not, the coordinator's log
-        // has lost records and epochs repeat, so discard the cursor's assignment.
+        // A join normally gets a higher epoch than the cursor has. If it does not, the
+        // coordinator's log has lost records and the coordinator is issuing old epochs again. The
+        // cursor's assignment is then invalid, so discard it.
         if self.cursor.epoch >= join_epoch {
             (self.cursor.epoch, self.confirmed_epoch) = Default::default();
             self.cursor.positions.clear();
@@ -283,8 +284,9 @@ impl PollCall {
         let mut starts = Vec::new();
         for (key, progress) in offsets {
             match progress.without_sentinel() {
-                // Mark the offset as uncommitted, so that the next call commits it again, as this
-                // member's first commit in the partition.
+                // The group already has this offset, but this member has not committed it.
+                // `Advanced` marks a position as uncommitted, so the next call commits the offset
+                // even if no records were read.
                 Progress::Committed(it) => self.cursor.set(key, Position::Advanced(it.offset)),
                 Progress::NoOffset => starts.push((key, Start::Requested)),
                 Progress::NewPartition => starts.push((key, Start::Earliest)),

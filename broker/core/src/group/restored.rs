@@ -25,8 +25,8 @@ pub struct RestoredOffsets {
     /// The revision of the recovered metadata. If the broker starts with older metadata, the
     /// recovery was abandoned, and these offsets do not apply.
     pub revision: Revision,
-    /// Whether stored offsets that are not in `groups` are moved back to the log start, because the
-    /// output that their groups produced may be lost.
+    /// Whether to move the stored offsets that `groups` does not list back to the log start. Their
+    /// groups then process the input again, because the output that they produced may be lost.
     pub rewinds_others: bool,
 }
 

@@ -43,8 +43,8 @@ pub struct CommittedOffset {
     pub metadata: Box<str>,
     /// A negative number that a Kafka client committed, such as -2 for the log start. `offset` is then 0.
     pub sentinel: Option<NonZeroI64>,
-    /// If a mirror copied this offset from its source, the serial number of that checkpoint. `None`
-    /// for a client's commit.
+    /// If a mirror copied this offset from its source, the metadata revision at which that round of
+    /// copying (the checkpoint) started. `None` for a client's commit.
     pub checkpoint: Option<NonZeroU64>,
 }
 
@@ -381,9 +381,9 @@ impl Group {
     pub(super) fn changes(&self) -> Vec<Change> {
         let mut changes = vec![Change::group(self.kind, self.epoch, self.empty_since_ms)];
         for (&topic, state) in &self.topics {
-            // A queue's state for a partition includes the partition's offset, so do not also write
-            // that offset as a record of its own. Replaying such a record drops the queue state,
-            // which would be lost if the log ended before the record with the queue state.
+            // A queue's state record for a partition includes the partition's offset, so write no
+            // separate offset record. Replaying an offset record drops the queue's state in that
+            // partition. If the log then ended before the state record, the state would be lost.
             let offsets: Vec<_> = state
                 .offsets
                 .iter()

@@ -108,8 +108,9 @@ impl TopicPattern {
         compiled.map_err(|reason| SubscriptionError::InvalidPattern { reason })
     }
 
-    /// A coordinator of version 0.1 cannot compile some patterns, and would match no topic with
-    /// them. Rejects such a pattern as long as the feature level allows brokers of that version.
+    /// Rejects a pattern that version 0.1 cannot compile, as long as the feature level allows
+    /// brokers of that version. A coordinator on such a broker would match no topic with the
+    /// pattern.
     pub fn check_feature_level(self, level: u32) -> Result<TopicPattern, SubscriptionError> {
         if level < RECOVERY_LEVEL && compile_native(self.expression()).is_err() {
             return Err(SubscriptionError::NeedsFeatureLevel { level });

@@ -27,9 +27,11 @@ pub struct Topology {
     /// times at which topics became unused.
     pub(super) is_below_recovery_level: bool,
     pub(super) group_settings: SharedMap<GroupKey, GroupSettings>,
-    /// Whether the feature level is below 14. Records must then omit loss epochs.
+    /// Whether the feature level is below 14. The coordinator's records must then omit loss epochs
+    /// (the leader epoch in which a partition last lost committed records).
     pub(crate) is_below_gaps_level: bool,
-    /// Has only the partitions that have lost records, including those of the groups topic.
+    /// The leader epoch in which each partition last lost committed records. Partitions without a
+    /// loss have no entry. The partitions of the groups topic are covered too.
     pub(crate) loss_epochs: SharedMap<Participant, LeaderEpoch>,
 }
 

@@ -126,7 +126,8 @@ impl Finding {
         finding
     }
 
-    /// A finding for a loss below `GAPS_LEVEL`, where the metadata cannot record it.
+    /// Returns the finding for a possible loss of records while the feature level is below
+    /// `GAPS_LEVEL`. At those levels, the metadata cannot record the loss.
     pub fn unrecorded_loss(subject: impl Into<String>, message: impl Into<String>) -> Finding {
         Finding::new(FindingReason::DataLossPossible, subject, message)
             .with_remedy("use durability `fsync` to prevent this; a restart clears this finding")

@@ -1,16 +1,18 @@
-//! Reports the findings that the metadata has recorded, see [`RecordedFinding`].
+//! Reports past events that the metadata has recorded, such as losses of records. See
+//! [`RecordedFinding`].
 //!
-//! One power failure can affect every partition. A report therefore has a single finding for all
-//! events of a kind, which leaves room for other findings.
+//! One power failure can affect every partition. A health report therefore merges all events of a
+//! kind into one finding, so that they do not crowd out other findings.
 
 use super::{Finding, FindingReason as Reason};
 use crate::ids::TopicId;
 use crate::metadata::{EventKind, Image, RecordedFinding};
 
-/// Part of the remedy of each recorded finding, and of no other.
+/// The command that clears the findings about past events. Only the remedies of those findings
+/// contain it, so it also identifies them.
 pub(super) const CLEAR_COMMAND: &str = "headwater cluster clear-findings --revision";
 
-/// Maximum number of partitions whose offsets a finding states.
+/// A finding lists the affected offsets of at most this many partitions.
 const PARTITIONS_NAMED_MAX: usize = 8;
 
 impl From<EventKind> for Reason {
@@ -21,8 +23,8 @@ impl From<EventKind> for Reason {
     }
 }
 
-/// Returns the finding for the losses that have not been cleared. `format_time` takes Unix
-/// milliseconds.
+/// Returns one finding for all losses of records that no administrator has cleared yet.
+/// `format_time` takes Unix milliseconds.
 pub fn loss_finding(image: &Image, format_time: fn(i64) -> String) -> Option<Finding> {
     let mut losses = image.recorded_findings(None);
     losses.retain(|finding| finding.key.kind == EventKind::Loss);

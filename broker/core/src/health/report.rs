@@ -51,8 +51,9 @@ impl ReportedFinding {
         self.reason == reason.name()
     }
 
-    /// Whether every broker derives this finding from its metadata. The reason of a recorded finding
-    /// does not show that, because a broker may also raise it for its own disk.
+    /// Whether every broker derives this finding from its metadata. A finding about a recorded past
+    /// event is recognised by the command in its remedy. Its reason is ambiguous, because a broker
+    /// may report the same reason for its own disk.
     fn is_from_metadata(&self) -> bool {
         FROM_METADATA.iter().any(|it| self.has_reason(*it)) || self.remedy.contains(CLEAR_COMMAND)
     }

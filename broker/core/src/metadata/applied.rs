@@ -89,7 +89,8 @@ pub enum Applied {
     GroupSettingsChanged,
     /// A mirror, a topic's link to its source, or a topic's read-only flag has changed.
     MirrorChanged,
-    /// The offset bounds of partitions have changed, or leaders that lack records were replaced.
+    /// A `ReserveOffsets` command has changed the offset bounds of partitions, or has demoted a
+    /// leader that reported missing committed records.
     OffsetsReserved,
     FindingsCleared,
 }

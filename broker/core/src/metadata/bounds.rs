@@ -1,8 +1,8 @@
-//! The offsets that a partition's leaders may have used, and the gaps that losses have left.
+//! Tracks which offsets a partition's leaders may have used, so that no offset is used twice.
 //!
-//! A leader appends only below a limit that the quorum has granted. After a loss, the next leader
-//! continues at that limit, so no offset is used twice.
-//! `docs/internals/adr/0062-a-loss-leaves-a-gap.md` has all rules.
+//! A leader appends only below an offset limit that the quorum has granted. After a loss of
+//! committed records, the next leader continues at that limit. The offsets that it skips are called
+//! a gap. `docs/internals/adr/0062-a-loss-leaves-a-gap.md` has all rules.
 
 use std::ops::Range;
 
@@ -12,31 +12,38 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use crate::ids::BrokerId;
 
-/// The state of one partition. The default is that of a new partition.
+/// The offsets that one partition's leaders may have used, skipped or deleted. The default value
+/// describes a new partition.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct OffsetBounds {
     /// No leader has appended at or above this offset.
     pub limit: Offset,
-    /// The last epochs of the log from which records are committed. A leader replaces them before it
-    /// appends, and before it commits a record that they do not cover. Empty if they are unknown.
+    /// The most recent leader epochs, with their start offsets, of the log that holds the committed
+    /// records. Empty if the epochs are unknown. A leader must record its own log's epochs here
+    /// before it appends, and before it commits a record that the recorded epochs do not cover.
     pub epochs: Epochs,
-    /// Set from a loss until a leader has reported where its log ends.
+    /// Set when the partition may have lost committed records. Cleared once a leader has reported
+    /// where its log ends.
     pub pending_loss: Option<PendingLoss>,
-    /// In ascending order, and never adjacent.
+    /// The ranges of offsets that were skipped after losses. They are in ascending order, and never
+    /// adjacent.
     pub gaps: Vec<Gap>,
     /// The records below this offset were deleted on request.
     pub deleted_end: Offset,
 }
 
-/// A loss whose gap is not recorded yet.
+/// A loss of records after which no leader has reported its log end yet. The range of offsets to
+/// skip (the gap) starts at that log end, so it is still unknown.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct PendingLoss {
-    /// Extends the gap beyond the limit. It is 0 unless leaders may have passed the limit: the
-    /// metadata is an old copy after a restore or a recovery, or no leader has reserved yet.
+    /// The number of offsets to skip beyond `OffsetBounds::limit`. It is 0 unless leaders may have
+    /// appended beyond that limit. They may have done so if a restore or a recovery started from
+    /// old metadata, or if no leader has reserved offsets yet.
     pub margin: u64,
 }
 
-/// A range of offsets that holds only fillers. Lost records may have had some of them.
+/// A range of offsets that was skipped after a loss, because the lost records may have used some of
+/// them. The log covers the range with fillers: batches that take up offsets but hold no data.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Gap {
     /// The epoch in which the gap was recorded.
@@ -46,7 +53,8 @@ pub struct Gap {
 }
 
 impl OffsetBounds {
-    /// Returns the end of the last gap. A leader whose log ends earlier must append fillers first.
+    /// Returns the end of the last gap. If a leader's log ends below it, the leader must cover the
+    /// missing offsets with filler batches before it appends records.
     pub fn gap_end(&self) -> Offset {
         self.gaps.last().map(|gap| gap.end).unwrap_or_default()
     }
@@ -56,11 +64,12 @@ impl OffsetBounds {
         count_outside(offsets, self.gaps.iter().map(|gap| gap.start..gap.end))
     }
 
-    /// Returns the offset up to which a log follows the recorded epochs (KIP-279). Beyond it, another
-    /// leader may have committed other records.
+    /// Returns the offset up to which a replica's log agrees with the epochs in the metadata
+    /// (KIP-279). Beyond that offset, another leader may have committed different records.
     ///
-    /// The log has the epochs `log_epochs` and ends at `end`. If it shares no epoch with the recorded
-    /// ones, it counts only up to `committed`, the offset that its replica knows to be committed.
+    /// The log has the epochs `log_epochs` and ends at `end`. If it shares no epoch with the
+    /// metadata, it agrees only up to `committed`, the offset that the replica knows to be
+    /// committed.
     pub fn agreed_end(&self, log_epochs: &Epochs, end: Offset, committed: Offset) -> Offset {
         let recorded = self.epochs.entries();
         if planted::substitute(Bug::ConflictingLogLeads, recorded.is_empty(), true) {
@@ -72,8 +81,10 @@ impl OffsetBounds {
             (found == epoch).then_some(own_end.min(recorded_end))
         };
         let agreed = recorded.iter().rev().find_map(common_end);
-        // The replica has missed the losses that were recorded after its last epoch. Their gaps have
-        // replaced records that it may still regard as committed.
+        // If a gap was recorded in a later epoch than the log's last one, the replica has missed
+        // that loss. The replica may still hold records at the gap's offsets and regard them as
+        // committed, but the partition has given them up. So the log agrees only up to the first
+        // such gap.
         let is_missed = |gap: &&Gap| log_epochs.last() < Some(gap.leader_epoch);
         let missed_start = self
             .gaps
@@ -100,21 +111,22 @@ pub struct ReserveOffsets {
     pub reservations: Vec<Reservation>,
 }
 
-/// A leader's report on its log, with the number of further offsets that it needs.
+/// A leader's request for more offsets to append at. It also reports the state of the leader's log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Reservation {
     pub partition: PartitionKey,
     pub leader_epoch: LeaderEpoch,
     /// The log's last epochs. The last one is `leader_epoch`, even if it has no records yet.
     pub epochs: Epochs,
-    /// The log end. If a loss is pending, its gap starts here.
+    /// The log end. If the partition has a pending loss, the skipped offsets (the gap) start here.
     pub end: Offset,
-    /// The number of offsets that the leader needs beyond `end` and beyond the gap.
+    /// The number of offsets that the leader asks for. They are counted from `end`, or from the end
+    /// of the last gap if that is higher.
     pub count: u64,
     /// See [`OffsetBounds::deleted_end`].
     pub deleted_end: Offset,
-    /// Whether the log ends below an offset that was committed. The leader then reserves nothing. It
-    /// is treated like a broker that has lost writes in a restart.
+    /// Whether the leader's log ends below an offset that was committed. If so, the quorum grants
+    /// no offsets, and treats the leader like a broker that has lost writes in a restart.
     pub lacks_committed: bool,
     /// The leader's wall clock, in Unix milliseconds.
     pub time_ms: i64,

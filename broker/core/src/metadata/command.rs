@@ -181,11 +181,12 @@ pub enum Command {
         id: TopicId,
         is_read_only: bool,
     },
-    /// Raises the offset limits of partitions that the broker leads, and records their logs' epochs,
-    /// their deletions and the gaps of pending losses. An item with an outdated leader epoch is
-    /// ignored. Idempotent.
+    /// Grants a broker more offsets to append at, in partitions that it leads. Also records each
+    /// log's leader epochs, the offset below which records were deleted, and the offsets to skip
+    /// after a loss of records. An item with an outdated leader epoch is ignored. Idempotent.
     ReserveOffsets(ReserveOffsets),
-    /// Removes the recorded findings that an administrator has seen. Idempotent.
+    /// Removes the findings about past events, such as losses of records, that an administrator has
+    /// seen. Idempotent.
     ClearFindings(ClearFindings),
 }
 

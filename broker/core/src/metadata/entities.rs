@@ -242,14 +242,16 @@ pub struct Partition {
     pub epoch: u32,
     /// The committed tier head, or `None` if nothing was ever tiered.
     pub tier: Option<TierHead>,
-    /// `None` if the partition was created below feature level 14, until its first reservation or
-    /// its first loss at that level.
+    /// The offsets that the partition's leaders may have used. A partition that was created below
+    /// feature level 14 has `None`, until a leader first reserves offsets or the partition loses
+    /// records at level 14 or above.
     pub bounds: Option<Arc<OffsetBounds>>,
 }
 
 impl Partition {
-    /// Returns how far a replica's log counts in an election with a loss: up to the offset to which
-    /// it would truncate as the leader. `None` if the metadata has no epochs to compare it with.
+    /// Returns the log end by which a replica is ranked in an election that may lose records. If
+    /// elected, the replica would truncate the records that disagree with the leader epochs in the
+    /// metadata, so those records do not count. Returns `None` if the metadata has no epochs.
     pub fn agreed_end(&self, view: &LogView, commit_mark: Offset) -> Option<LogEnd> {
         let bounds = self
             .bounds
@@ -262,8 +264,8 @@ impl Partition {
         })
     }
 
-    /// Returns the number of `offsets` that a reader has to pass, without the gaps that losses have
-    /// left.
+    /// Returns the number of `offsets`, not counting those in gaps (the ranges that were skipped
+    /// after losses of records).
     pub fn count_outside_gaps(&self, offsets: Range<Offset>) -> u64 {
         match &self.bounds {
             Some(bounds) => bounds.count_outside_gaps(offsets),
@@ -271,7 +273,7 @@ impl Partition {
         }
     }
 
-    /// Returns the gaps that losses have left, in ascending order.
+    /// Returns the ranges of offsets that were skipped after losses of records, in ascending order.
     pub fn gaps(&self) -> impl Iterator<Item = Range<Offset>> {
         let gaps = self.bounds.iter().flat_map(|bounds| &bounds.gaps);
         gaps.map(|gap| gap.start..gap.end)

@@ -1,8 +1,9 @@
-//! Findings about past events. The present state does not show such an event, so the metadata
-//! records it until an administrator clears it.
+//! Findings about past events, such as a loss of records. The cluster's present state does not show
+//! such an event, so the metadata records it until an administrator clears it.
 //!
-//! A partition has at most one finding of each kind, into which later events merge. A topic's
-//! findings are removed with it. Their number is therefore bounded by that of the partitions.
+//! A partition has at most one finding of each kind, and later events merge into that finding.
+//! Deleting a topic removes its findings. So the number of partitions bounds the number of
+//! findings.
 
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
@@ -21,7 +22,7 @@ impl EventKind {
     pub(super) const MIN: EventKind = EventKind::Loss;
 }
 
-/// Identifies a [`RecordedFinding`]. The keys of a topic are adjacent.
+/// Identifies a [`RecordedFinding`]. The keys of one topic sort next to each other.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct FindingKey {
     pub partition: PartitionKey,
@@ -34,15 +35,15 @@ pub struct RecordedFinding {
     pub key: FindingKey,
     /// The lowest offset that an event has affected.
     pub start: Offset,
-    /// The end of the affected offsets, or `None` if it is unknown. Offsets between two events may
-    /// be unaffected.
+    /// The end of the affected offsets, or `None` if it is unknown. If several events were merged,
+    /// the range from `start` to `end` may include unaffected offsets.
     pub end: Option<Offset>,
     pub event_count: u64,
     /// The wall clock of the broker that reported the first event, in Unix milliseconds.
     pub first_time_ms: i64,
-    /// The same for the last event.
+    /// The wall clock of the broker that reported the last event, in Unix milliseconds.
     pub last_time_ms: i64,
-    /// The image's revision at the last event.
+    /// The metadata revision at which the last event was recorded.
     pub revision: Revision,
 }
 
@@ -62,7 +63,8 @@ impl RecordedFinding {
 /// See [`super::Command::ClearFindings`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ClearFindings {
-    /// The last revision that the administrator has seen. A finding with a later event stays.
+    /// The last metadata revision that the administrator has seen. A finding is kept if one of its
+    /// events was recorded at a later revision.
     pub revision: Revision,
     /// `None` selects all topics.
     pub topic: Option<TopicId>,

@@ -19,9 +19,10 @@ pub struct LogCopy {
     /// The log's end offset, with the leader epoch of its last record. The log may know a later
     /// epoch: a deposed leader may have started one without writing any record in it.
     pub end: LogEnd,
-    /// The first offset of that epoch.
+    /// The first offset of the leader epoch in `end`.
     pub epoch_start: Offset,
-    /// The end of the last record that this replica knows to be committed (see its commit mark).
+    /// The end of the last record that this replica knows to be committed, according to the highest
+    /// high watermark that it has seen.
     pub committed: Option<LogEnd>,
     pub is_intact: bool,
 }
@@ -31,7 +32,9 @@ impl LogCopy {
         let Some(end) = partition.agreed_end(view, commit_mark) else {
             return LogCopy::without_recorded_epochs(view, commit_mark);
         };
-        // All agreed ends lie on one log, so the offset alone orders them.
+        // `end` covers only the part of the log that agrees with the metadata's leader epochs.
+        // Those parts of all replicas are prefixes of one log, so their end offsets alone rank
+        // them.
         LogCopy {
             end,
             epoch_start: Offset::ZERO,

@@ -1,5 +1,6 @@
-//! Chooses the partition of records without a key. It avoids partitions without a leader. For a
-//! rack-aware producer, it prefers those whose leader is in that rack (KIP-1123, ADR 58).
+//! Chooses the partition of records without a key, avoiding partitions without a leader. If the
+//! producer names its rack, partitions whose leader is in that rack are preferred (KIP-1123, ADR
+//! 58).
 
 use crate::ids::BrokerId;
 use crate::metadata::{Image, Partition, Topic};

@@ -11,16 +11,17 @@ use crate::limits::COMMIT_MARK_INTERVAL_MS;
 /// that the disk has lost some. A restarted leader does not serve reads based on it, because the
 /// leader's disk may have been restored from an old copy.
 ///
-/// The mark's epoch shows whether the log has applied the partition's last loss: it is written
-/// again once a leader of that loss or of a later epoch has confirmed the log.
+/// The mark also stores a leader epoch. After the partition has lost records, the mark is written
+/// with a new epoch once a leader from after the loss has confirmed this log. So an epoch from
+/// before the loss means that the log may still hold records that the partition has given up.
 #[derive(Debug)]
 pub(super) struct CommitTracker {
     mark: CommitMark,
-    /// The mark as last written, or as it was found.
+    /// The mark on disk: the value last written, or else the value read when the log was opened.
     persisted: CommitMark,
     last_persisted_at_ms: Option<u64>,
-    /// Whether the partition has lost records since the mark was last raised. The mark then protects
-    /// no record.
+    /// Whether the partition has lost records since the mark was last raised. Records below the
+    /// mark may be among the lost ones, so the mark then does not prevent a truncation.
     is_outdated: bool,
     /// Whether the persisted mark is invalid, and must be replaced even by a lower or equal one.
     must_persist: bool,
@@ -63,22 +64,25 @@ impl CommitTracker {
         self.mark.end
     }
 
-    /// Whether the disk has lost committed records, although no loss is recorded since their commit.
-    /// That happens if a volume drops unsynced writes while its host keeps running.
+    /// Whether the persisted mark is beyond `log_end`, and no recorded loss explains that. The disk
+    /// has then lost committed records unnoticed, as when a volume drops unsynced writes while its
+    /// host keeps running.
     pub(super) fn exceeds(&self, log_end: Offset) -> bool {
         !self.must_persist && !self.is_outdated && self.persisted.end > log_end
     }
 
-    /// Moves a follower's mark to a new leader epoch. Returns `true` instead if the partition has lost
-    /// records since the mark's epoch, which outdates the mark until it is next raised.
+    /// Sets the epoch of a follower's mark. Returns whether the mark is outdated, which means that
+    /// the partition has lost records since the mark was last raised. It stays outdated until it is
+    /// raised again.
     pub(super) fn follow(&mut self, epoch: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
         self.is_outdated |= self.mark.epoch < loss_epoch;
         self.mark.epoch = epoch;
         self.is_outdated
     }
 
-    /// Moves a leader's mark to its epoch. The leader's log is the source for all replicas, so it
-    /// needs no confirmation after a loss.
+    /// Sets the epoch of a leader's mark. After a loss of records, a follower's mark is outdated
+    /// until a leader confirms its log. A leader's mark is valid at once, because all replicas copy
+    /// the leader's log.
     pub(super) fn lead(&mut self, epoch: LeaderEpoch, loss_epoch: LeaderEpoch) {
         self.must_persist |= self.is_outdated || self.mark.epoch < loss_epoch;
         self.is_outdated = false;
@@ -103,15 +107,16 @@ impl CommitTracker {
         self.is_outdated = false;
     }
 
-    /// Lowers the mark, and the persisted one, to the end of a log whose later records are given up.
+    /// Lowers the mark to `log_end`, because the records beyond that offset are given up. If the
+    /// mark on disk is higher, it must be written again.
     pub(super) fn lower(&mut self, log_end: Offset) {
         self.mark.end = self.mark.end.min(log_end);
         self.must_persist |= self.persisted.end > log_end;
     }
 
-    /// Whether the mark must be written. A new epoch alone needs no write, unless it follows a loss.
-    /// With an old epoch on disk, the mark can only be outdated more readily, and never protects
-    /// records that it should not.
+    /// Whether the mark must be written. A change of the epoch alone needs no write, unless the
+    /// partition has lost records. An old epoch on disk is safe: at worst, the mark is treated as
+    /// outdated after a restart. It never blocks the truncation of lost records.
     pub(super) fn is_dirty(&self) -> bool {
         !self.is_outdated && (self.must_persist || self.mark.end > self.persisted.end)
     }

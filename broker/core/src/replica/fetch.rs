@@ -27,9 +27,9 @@ pub struct Fetch {
     /// Set if the follower refused to truncate to this offset, because it holds committed records
     /// at or after the offset.
     pub rejected_truncation: Option<Offset>,
-    /// Whether the follower fetches only to confirm that the leader holds its records. Such a
-    /// follower is no longer a replica, or may have to discard records because the partition has
-    /// lost committed ones.
+    /// Whether the follower fetches only to confirm that the leader holds the follower's records. A
+    /// follower does so if it is no longer a replica. It also does so if the partition has lost
+    /// committed records, and the follower may have to discard its copies of them.
     pub is_leaving: bool,
     /// The follower lets tombstones below this offset be removed.
     pub local_tombstone_removal_offset: Offset,

@@ -25,8 +25,8 @@ pub(super) struct Follower {
     pub(super) epoch: LeaderEpoch,
     /// The broker was removed from the partition's replicas and appends nothing more.
     is_leaving: bool,
-    /// Whether the log is from before the partition's last loss, and no leader has confirmed it
-    /// since. See [`loss`].
+    /// Whether this log may still hold records that the partition has lost: the log predates the
+    /// last loss, and no leader has confirmed it since. See [`loss`].
     must_apply_loss: bool,
     pub(super) log_match: LogMatch,
     /// A truncation that has yet to run. Until it has, the follower neither fetches nor appends.
@@ -76,8 +76,9 @@ impl Follower {
             leader_epoch: self.epoch,
             fetch_offset: local.log.end(),
             last_epoch: local.log.last_epoch(),
-            // Report nothing as stored if the replica is leaving, or has yet to apply a loss. Its
-            // records may be about to be deleted, so the leader must not count them towards a commit.
+            // Report nothing as stored if the replica is leaving, or if its log is unchecked since
+            // the partition lost records. In both cases its records may be about to be deleted, so
+            // the leader must not count them towards a commit.
             stored_end: if self.is_leaving || self.must_apply_loss {
                 Offset::ZERO
             } else {
@@ -85,8 +86,9 @@ impl Follower {
             },
             log_start: Some(local.durable_log_start),
             rejected_truncation,
-            // A follower that has yet to apply a loss also sets `is_leaving`. A leader of any version
-            // then responds to the fetch, but does not resign in favour of this follower.
+            // A follower also sets `is_leaving` while its log is unchecked since the partition lost
+            // records. A leader of any version responds to such a fetch, but does not resign in
+            // favour of the follower.
             is_leaving: self.is_leaving || self.must_apply_loss,
             local_tombstone_removal_offset: local.local_tombstone_removal_offset,
         })
@@ -232,7 +234,9 @@ impl Follower {
             Ok(_) if self.is_leaving && diverged.epoch.is_none() => {
                 self.log_match = LogMatch::Confirmed;
             }
-            // A reset would keep the log start, which may come from a deletion of lost records.
+            // The leader knows none of this log's epochs, so the log would normally be reset. But a
+            // reset keeps the log start, and a deletion of records that the partition has since
+            // lost may have advanced that start. So discard the log and copy it again.
             Ok(_) if self.must_apply_loss && diverged.epoch.is_none() => {
                 self.log_match = LogMatch::MustCopyAgain;
             }

@@ -62,7 +62,8 @@ pub(super) struct Leader {
     /// no records in the meantime.
     resign_in_favor_of: Option<Peer>,
     reservations: Reservations,
-    /// Set if the log could not be truncated after a loss, so that the recovery goes on without that.
+    /// Set if the truncation of conflicting records after a loss was impossible. The leader then
+    /// keeps those records, and continues its recovery.
     keeps_conflict: bool,
     /// Appends that wait until the current epoch is durable in the epochs file, and until the quorum
     /// has granted their offsets.
@@ -111,8 +112,9 @@ impl Leader {
         successors: Option<Vec<BrokerId>>,
     ) {
         assert!(self.epoch <= epoch, "leader epochs never go back");
-        // While the log conflicts with the tier, do not record the new epoch in the commit mark. If
-        // this leadership ends before the log is reset, the next election must still detect the
+        // The commit mark (the persisted high watermark) stores an epoch, which shows whether the
+        // log was checked after a loss. Keep the old epoch while the log conflicts with the tier.
+        // If this leadership ends before the log is reset, the next election must still detect the
         // conflict.
         if !local.conflicts_with_tier {
             local.committed.lead(epoch, local.loss_epoch);
@@ -125,8 +127,9 @@ impl Leader {
         let others = followers.iter().map(|peer| peer.broker);
         self.removal_offsets
             .reset(in_sync, others.chain(absent.iter().copied()));
-        // After an unclean election, this log never gets the later records that were compacted
-        // elsewhere.
+        // Compacted batches in this log may rely on later records that only the old leader had.
+        // After an unclean election those records never arrive, so make compaction forget the
+        // offsets beyond the log end.
         local.log.rewind_compaction(local.log.end());
         if partition_epoch != self.in_sync.partition_epoch() {
             self.resign_in_favor_of = None;

@@ -39,8 +39,8 @@ pub(super) struct LocalLog {
     pub(super) tier_range: Range<Offset>,
     /// The tier is compacted below this offset.
     pub(super) tier_first_dirty_offset: Offset,
-    /// The local copies below this offset must be dropped, because only the tier knows the outcomes
-    /// of their transactions.
+    /// The local copies of tiered records below this offset must be dropped. Their transaction
+    /// markers may be lost, so only the tier knows whether the records were committed or aborted.
     pub(super) superseded_end: Offset,
     /// The last leader epoch that started with a loss of committed records.
     pub(super) loss_epoch: LeaderEpoch,
@@ -98,8 +98,8 @@ impl LocalLog {
         self.log.commit_markers(self.high_watermark);
     }
 
-    /// Lowers the high watermark and the commit mark to the log end. That changes them only if the
-    /// log has given up committed records after a loss.
+    /// Lowers the high watermark and its persisted copy (the commit mark) to the log end. They
+    /// exceed the log end only if committed records were lost or truncated after a loss.
     pub(super) fn lower_commit_to_end(&mut self) {
         self.high_watermark = self.high_watermark.min(self.log.end());
         self.committed.lower(self.log.end());
@@ -107,8 +107,9 @@ impl LocalLog {
 
     pub(super) fn last_stable_offset(&self) -> Offset {
         let offset = self.log.last_stable_offset(self.high_watermark);
-        // Superseded copies may show the wrong outcome of a transaction, but can be dropped only
-        // once they are synced. Keep readers away from them until then.
+        // The local copies of tiered records below `superseded_end` may show the wrong outcome of a
+        // transaction. They can be dropped only once they are synced, so keep readers away from
+        // them until then.
         if self.log.local_start() < self.superseded_end {
             offset.min(self.log.local_start())
         } else {

@@ -63,8 +63,8 @@ pub enum DuplicateMatch {
 pub enum TransactionRole {
     /// The batch has records of this transaction.
     Records(TransactionRef),
-    /// The batch is a transaction marker from a coordinator, with the receipt for the producer's
-    /// previous marker.
+    /// The batch is a transaction marker from a coordinator. The receipt tells where the producer's
+    /// previous marker was stored, so that the leader can detect the loss of that marker.
     Marker(Option<Receipt>),
     /// The batch is a marker for a transaction that no coordinator owns. The marker is rejected if
     /// the transaction has meanwhile gained a batch beyond this offset.
@@ -76,8 +76,9 @@ pub enum TransactionRole {
 pub enum Origin {
     /// A producer or a coordinator of this cluster.
     Local,
-    /// A mirror. The batch keeps its base offset, and may be a filler or have gaps. The source has
-    /// already applied the rules on sizes, keys and timestamps.
+    /// A mirror. The batch keeps its base offset. It may lack records at some offsets, or be a
+    /// filler that only takes up offsets. The source has already applied the rules on sizes, keys
+    /// and timestamps.
     Mirror,
 }
 
@@ -144,8 +145,8 @@ pub enum Input {
     EpochStarted(LeaderEpoch),
     /// A sync job has finished: the log is durable below this offset.
     Synced(Offset),
-    /// This broker leads the partition. Repeated within a leader epoch when the partition epoch or
-    /// a replica's registration changes, or the offset bounds.
+    /// This broker leads the partition. The input is repeated within a leader epoch whenever the
+    /// partition epoch, a replica's registration or the partition's offset bounds change.
     Lead {
         /// Never decreases.
         epoch: LeaderEpoch,
@@ -230,8 +231,8 @@ pub enum Input {
     StopWrites,
 }
 
-/// The metadata that decides at which offsets a leader may append and commit. The default is that of
-/// a partition below feature level 14 that has never lost records.
+/// The metadata that decides at which offsets a leader may append and commit. The default value
+/// describes a partition that has never lost records, in a cluster below feature level 14.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct OffsetRules {
     /// See [`Input::Follow`].
@@ -288,7 +289,8 @@ pub enum Output {
     NeedTruncate,
     /// Propose this ISR to the metadata. Repeated until a new [`Input::Lead`] arrives.
     AlterIsr(IsrProposal),
-    /// Propose this reservation to the metadata. Repeated until an [`Input::Lead`] shows its effect.
+    /// Propose this request for offsets to the quorum. The replica repeats the output until an
+    /// [`Input::Lead`] shows that the request was applied.
     Reserve(Reservation),
     /// Send this call, and report its result with [`Input::CallCompleted`].
     Call(Call),
@@ -309,8 +311,8 @@ pub enum Outcome {
     },
     /// The log start is durable on all in-sync replicas.
     StartMoved(Offset),
-    /// The marker is stored at `offset`. A repeated marker gets no receipt if its first copy is
-    /// already deleted.
+    /// The marker is stored at `offset`. The receipt tells the coordinator the marker's position.
+    /// It is `None` if the marker is a repeat and the original is already deleted from the log.
     Marked {
         offset: Offset,
         receipt: Option<Receipt>,

@@ -208,8 +208,9 @@ impl Replica {
                     let epochs = (epoch, partition_epoch);
                     leader.update_role(local, context, epochs, replicas, successors);
                     if leader.must_truncate(local) {
-                        // This replica may not have learned of the leaders since its last epoch. Its
-                        // waiting appends must not succeed once fillers are committed at their offsets.
+                        // The truncation may remove the records of appends that wait for a commit.
+                        // Filler batches then take their offsets, and the commit of the fillers
+                        // would make those appends succeed. So fail the appends now.
                         leader.fail_pending(&Rejection::NotLeader, outputs);
                         outputs.push(Output::NeedTruncate);
                     }
@@ -354,7 +355,8 @@ impl Replica {
             // that compaction has relied on. Cancel the running pass, because its result could
             // raise that end after a truncation has been checked against it.
             log.cancel_pass();
-            // An electable replica has led or followed since the loss.
+            // A replica that can be elected has led or followed since the loss, so it keeps its
+            // log. Compaction only has to forget the offsets beyond the log end.
             if is_electable {
                 log.rewind_compaction(log.end());
             }
@@ -430,8 +432,9 @@ impl Replica {
         }
     }
 
-    /// Whether this replica leads, but may still have to truncate its log after a loss or to give
-    /// way to another replica. Followers must not copy such a log.
+    /// Whether this replica leads, but its log is not settled yet. After a loss of records, it may
+    /// still have to truncate the log, or hand the leadership to a replica with more records.
+    /// Followers must not copy such a log.
     pub fn is_recovering(&self) -> bool {
         self.role.is_recovering(&self.local)
     }

@@ -138,11 +138,12 @@ impl LocalLog {
             self.log.last_epoch() < Some(election.tier_epoch) && committed.is_some_and(may_differ);
     }
 
-    /// Marks the local copies of the tiered records from before the last loss as superseded, if the
-    /// log has transactions.
+    /// If the log has transactions, marks the local copies of the tiered records from before the
+    /// last loss for deletion, so that readers get those records from the tier.
     ///
-    /// The loss may have taken a commit marker after the upload had applied it. The marker that
-    /// replaces it can be an abort, which would hide the local copies of committed records.
+    /// A transaction may have been uploaded as committed, and its commit marker then lost. The
+    /// marker that replaces the lost one can be an abort, which would hide the local copies of
+    /// committed records.
     pub(super) fn supersede_copies_before_loss(&mut self) {
         let Some(last_before_loss) = self.loss_epoch.0.checked_sub(1).map(LeaderEpoch) else {
             return;
@@ -155,9 +156,10 @@ impl LocalLog {
         }
     }
 
-    /// Marks the local copies of all tiered records as superseded, if a new leader has an open
-    /// transaction among them. Uploads wait for markers, so that transaction has lost its marker.
-    /// Below feature level 14, the metadata does not record the loss of a partition's only replica.
+    /// Marks the local copies of all tiered records for deletion, if a new leader finds an open
+    /// transaction among them. Records are uploaded only after their transaction's marker, so that
+    /// marker must have been lost. This check is needed below feature level 14, where the metadata
+    /// does not record that a partition's only replica has lost records.
     pub(super) fn supersede_open_transactions(&mut self) {
         let oldest_open = self.log.transactions().oldest_first().next();
         if oldest_open.is_some_and(|open| open.first_offset < self.tier_range.end) {

@@ -98,8 +98,9 @@ impl Security {
     /// Returns the owner to record for the changes that an identity makes.
     ///
     /// The owner is anonymous if an anonymous client set the identity's password or granted its
-    /// permission. Otherwise such a client could create an administrator, and use it to create a
-    /// second one, which would survive when logins become required.
+    /// permission. Without this rule, an anonymous client could create an administrator, and log in
+    /// as that administrator to create a second one. The second administrator would keep its rights
+    /// when logins become required.
     pub fn owner_of_changes(&self, identity: &Identity, action: Action) -> Owner {
         let password = self
             .account(&identity.name)

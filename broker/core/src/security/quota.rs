@@ -20,8 +20,8 @@ impl Security {
         self.quota_among(subject, [], kind)
     }
 
-    /// A caller can have several names (`subjects`). Returns the quota of one of them, `subject`.
-    /// The default quota of `*` applies only if none of the names has its own.
+    /// Returns the quota of `subject`, which is one of a caller's several names (`subjects`). The
+    /// default quota of `*` applies only if none of these names has a quota of its own.
     pub fn quota_among<'a>(
         &self,
         subject: &PrincipalName,

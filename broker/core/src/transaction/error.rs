@@ -23,7 +23,8 @@ pub enum TransactionError {
         "the transaction was aborted by its timeout or by an administrator; abort it and start another"
     )]
     Aborted,
-    /// Only the response to a commit. The producer's abort then succeeds, as a repetition.
+    /// Only a commit gets this error. The coordinator has aborted the transaction instead, so the
+    /// abort that the producer sends next counts as a retry, and succeeds.
     #[error(
         "the transaction was aborted because a partition has lost records; abort it and start another"
     )]

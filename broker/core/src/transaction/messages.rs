@@ -66,7 +66,7 @@ impl Decision {
 pub enum EndProtocol {
     /// The producer keeps its epoch.
     V1 {
-        /// The serial of the transaction to which this connection last added partitions with
+        /// The serial number of the transaction to which this connection last added partitions with
         /// [`Request::AddPartitions`]. If another transaction is open by now, the request is
         /// rejected as stale.
         serial: Option<Serial>,
@@ -130,8 +130,8 @@ pub enum Request {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Response {
     Producer(Producer),
-    /// The transaction's serial. Also the receipt for the producer's last marker in the first
-    /// partition that the request names.
+    /// The transaction's serial number, and a receipt that tells where the producer's last marker
+    /// is stored. The receipt is for the first partition that the request names.
     PartitionsAdded(Serial, Option<Receipt>),
     Done,
     /// Whether the coordinator owns the transaction, and the receipt for the producer's last marker

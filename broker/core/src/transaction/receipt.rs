@@ -1,5 +1,6 @@
-//! Receipts for markers. A partition's leader issues one for each marker, and the coordinator returns
-//! it with the producer's next transaction. A leader thus notices a marker that its log has lost.
+//! A receipt tells where a partition's leader has stored a transaction marker. The leader issues
+//! one for each marker, and the coordinator sends it back with the producer's next transaction. A
+//! leader can thus notice that its log has lost the marker.
 
 use headwater_record::{LeaderEpoch, Offset, TransactionOutcome};
 
@@ -38,8 +39,9 @@ pub struct Receipt {
 }
 
 impl Receipt {
-    /// Returns the outcome of the producer's batch at `batch`, if that precedes the marker. An outcome
-    /// that is no longer known counts as an abort.
+    /// Returns the outcome of the producer's batch at the position `batch`, or `None` unless the
+    /// batch precedes this receipt's marker. The receipt remembers only the latest consecutive
+    /// commits, so any earlier batch counts as aborted.
     pub fn outcome_of(&self, batch: Position) -> Option<TransactionOutcome> {
         let is_committed = self.commits.is_some_and(|run| {
             run.last.epoch == batch.epoch

@@ -536,7 +536,7 @@ fn a_commit_becomes_an_abort_after_a_participants_loss_and_the_producer_continue
         let transaction = harness.add_offsets(producer);
         harness.stage(&transaction, None, 5).unwrap();
         harness.set_loss_epoch(lost, 3);
-        // The participant's new leader adds it again.
+        // After the loss, the participant's new leader adds the participant again.
         harness.serial(producer, lost);
         harness.restart();
 

@@ -21,7 +21,7 @@ pub enum Position {
     At {
         /// The first available offset, or the first that was never delivered.
         offset: Offset,
-        /// The epoch of the leader to whose log the queue's offsets refer. `None` after a reset.
+        /// The queue's offsets refer to the log of this epoch's leader. `None` after a reset.
         leader_epoch: Option<LeaderEpoch>,
     },
 }

@@ -11,9 +11,9 @@ pub const REASON_BYTES_MAX: usize = 256;
 /// Each write of the partition includes them all. Beyond the limit, dead letters get the default
 /// message.
 pub const PARTITION_REASON_BYTES_MAX: usize = 128 << 10;
-/// The number of leader epochs that are stored with a partition, to detect a diverged log. If a new
-/// leader's log diverged before the oldest of them, the queue may skip the records that only this
-/// leader had.
+/// A queue stores this many recent leader epochs of each partition, to find where a new leader's
+/// log diverges from the log that the queue has read. If the logs diverged before the oldest stored
+/// epoch, the queue may skip records that only the new leader has.
 pub const RECENT_EPOCHS_MAX: usize = 8;
 /// Records per [`DeadLetterCall`](super::DeadLetterCall). After a failover, up to this many dead
 /// letters may be written twice.

@@ -86,7 +86,8 @@ pub struct Align {
     pub end: Offset,
     /// The leader's recent epochs. Ignored if `previous` equals `leader_epoch`.
     pub epochs: RecentEpochs,
-    /// The gaps that losses have left. Their offsets do not count as removed records.
+    /// The ranges of offsets that were skipped after losses of records. The queue does not count
+    /// these offsets as removed records.
     pub gaps: Vec<Range<Offset>>,
 }
 

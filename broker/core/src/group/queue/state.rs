@@ -148,7 +148,8 @@ impl Queues {
         }
     }
 
-    /// Describes each partition that has a start offset. Other kinds of group have none.
+    /// Describes each partition in which the queue has a start offset. Returns nothing if the group
+    /// is not a queue.
     pub(in crate::group) fn describe(
         &self,
         key: &GroupKey,

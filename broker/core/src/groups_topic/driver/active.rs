@@ -139,8 +139,8 @@ fn conflicts_with_predecessor(request: &Request) -> bool {
         // A producer that is not a member could read the old offsets from the previous coordinator,
         // and repeat a transaction.
         Request::CommitInTransaction(commit) => commit.member.is_none(),
-        // The previous coordinator could deliver a record again after this one has confirmed that
-        // it was accepted.
+        // Records must not be delivered yet. Otherwise a worker could accept a record here, and the
+        // previous coordinator could still deliver the same record again.
         Request::Queue(queue::Request::Acquire(_)) => true,
         _ => false,
     }

@@ -1,4 +1,5 @@
-//! Grants offsets to leaders, and turns each loss into a gap.
+//! Grants leaders the offsets at which they may append. After a loss of records, records a gap: the
+//! range of offsets that the partition skips, because the lost records may have used them.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -82,9 +83,11 @@ impl Image {
         true
     }
 
-    /// Records the finding for a loss. `gap_end` is `None` if the topic leaves no gaps.
+    /// Records a health finding for a loss of records. `gap_end` is the end of the skipped offsets,
+    /// or `None` if the topic reuses lost offsets instead of skipping them.
     fn record_loss(&mut self, reservation: &Reservation, gap_end: Option<Offset>) {
-        // Without a new gap, the leader's log has every offset that was ever granted.
+        // If no offsets are skipped beyond the leader's log end, the log has every offset that was
+        // ever granted. Nothing was lost then, so no finding is needed.
         if gap_end.is_some_and(|end| end <= reservation.end) {
             return;
         }
@@ -95,8 +98,9 @@ impl Image {
         self.record_event(key, reservation.end, gap_end, reservation.time_ms);
     }
 
-    /// Whether a loss leaves a gap in this topic. Two kinds of topics use the lost offsets again. A
-    /// mirror copies the same records to them, and no client holds an offset of the groups topic.
+    /// Whether this topic skips the offsets of lost records, which leaves a gap. Two kinds of topic
+    /// reuse the offsets instead. In a mirrored topic, the mirror copies the same records to the
+    /// same offsets again. In the groups topic, reuse is safe because no client holds an offset.
     pub fn leaves_gaps(&self, topic: &Topic) -> bool {
         self.feature_level >= GAPS_LEVEL
             && topic.unpromoted_link().is_none()
@@ -119,7 +123,8 @@ impl Image {
         )
     }
 
-    /// Returns the offset at which writing continues after a pending loss, if the log ends at `end`.
+    /// Returns the offset of the next record, if the log ends at `end`. That is `end` itself,
+    /// unless the partition has lost records and has yet to skip their offsets.
     pub fn offset_after_loss(&self, key: PartitionKey, end: Offset) -> Offset {
         let topic = self.topic_by_id(TopicId(key.topic));
         let bounds = self.partition(key).and_then(|it| it.bounds.as_deref());
@@ -143,8 +148,10 @@ impl Image {
         });
     }
 
-    /// Marks the losses that the current command has recorded as pending. Several kinds of election
-    /// record a loss, and each does so by raising the partition's loss epoch.
+    /// Finds the partitions that have lost records in the current command, and marks each loss as
+    /// pending, so that the next leader skips the lost offsets. Several kinds of election can lose
+    /// records. All of them raise the partition's `loss_epoch`, so this function compares that
+    /// field.
     pub(super) fn note_new_losses(&mut self, before: &Image) {
         if self.feature_level < GAPS_LEVEL {
             return;
@@ -171,11 +178,13 @@ impl Image {
         }
     }
 
-    /// Makes each partition continue `margin` offsets beyond its limit, after a restore or a quorum
-    /// recovery. Use it only before a metadata backend owns the image.
+    /// Makes each partition continue `margin` offsets beyond the last offset granted to its
+    /// leaders. Use it after a restore or a quorum recovery, before a metadata backend owns the
+    /// image.
     ///
-    /// Such an image may have missed the last reservations. Its epochs are dropped for the same
-    /// reason: they would truncate records that a later leader has committed.
+    /// The image is then an old copy, so leaders may have been granted more offsets than it shows.
+    /// Its recorded leader epochs may be outdated too, and are dropped. Outdated epochs would make
+    /// a replica truncate records that a later leader has committed.
     pub fn skip_offsets(&mut self, margin: u64) {
         if self.feature_level < GAPS_LEVEL {
             return;
@@ -191,9 +200,10 @@ impl Image {
 }
 
 impl Partition {
-    /// Treats a gap that this image still awaits as recorded, by adding its margin to the offset limit.
-    /// A restore or a recovery starts from an old image. A leader may have recorded the gap after that
-    /// image was taken, and may then have written beyond the gap.
+    /// A restore or a recovery starts from old metadata, which may show a pending loss. A leader
+    /// may since have skipped the offsets of that loss, including the extra `margin`, and written
+    /// beyond them. Assumes that the leader did skip them, and so moves the margin into the offset
+    /// limit.
     pub(super) fn assume_pending_gap(&mut self) {
         if let Some(bounds) = self.bounds.as_mut().map(Arc::make_mut)
             && let Some(loss) = &mut bounds.pending_loss
@@ -202,7 +212,9 @@ impl Partition {
         }
     }
 
-    /// Raises the limit to that of the same partition in another image, with its pending gap.
+    /// Raises the offset limit to at least that of `other`, the same partition in another copy of
+    /// the metadata. If `other` has a pending loss, the extra offsets that the loss skips count
+    /// too.
     pub(super) fn catch_up_limit(&mut self, other: &Partition) {
         if let Some(other) = &other.bounds {
             let bounds = Arc::make_mut(self.bounds.get_or_insert_default());
@@ -211,7 +223,8 @@ impl Partition {
         }
     }
 
-    /// Makes the next leader record a gap before it serves.
+    /// Marks a loss of records as pending. Before the next leader serves, it must skip all offsets
+    /// that were granted so far, and `margin` more.
     fn await_gap(&mut self, margin: u64) {
         let bounds = Arc::make_mut(self.bounds.get_or_insert_default());
         let loss = bounds.pending_loss.get_or_insert_default();
@@ -220,7 +233,8 @@ impl Partition {
 }
 
 impl OffsetBounds {
-    /// Records the gap from the end of the leader's log to the limit.
+    /// Records the offsets to skip after a loss: from the leader's log end to the offset limit plus
+    /// `loss.margin`.
     fn add_gap(&mut self, reservation: &Reservation, loss: PendingLoss) {
         let mut start = reservation.end;
         let end = self.limit.max(start).plus(loss.margin);
@@ -238,15 +252,17 @@ impl OffsetBounds {
         self.gaps.drain(..surplus);
     }
 
-    /// Lets a partition that leaves no gaps use the offsets from `end` on again.
+    /// Lets the partition reuse the offsets from `end` on after a loss. It is called for topics
+    /// that do not skip lost offsets.
     fn release_from(&mut self, end: Offset) {
         self.gaps.retain(|gap| gap.end <= end);
         self.deleted_end = self.deleted_end.min(end);
     }
 
-    /// Replaces the recorded epochs with a leader's. A log that was copied from a tiered one knows
-    /// only the epochs of its local records, and not where the first of them starts. So the entries
-    /// that were recorded for earlier offsets stay.
+    /// Replaces the recorded epochs with those that a leader has `reported`, but keeps the entries
+    /// for offsets before the first reported epoch. The leader may not know those entries: a
+    /// replica that was copied from a tiered log knows only the epochs of its local records, and
+    /// does not know where the first of these epochs really starts.
     fn record_epochs(&mut self, reported: &Epochs) {
         let Some(&(first_epoch, start)) = reported.entries().first() else {
             return;

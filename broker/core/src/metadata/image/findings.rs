@@ -10,7 +10,8 @@ use crate::metadata::applied::Applied;
 use crate::metadata::findings::{ClearFindings, EventKind, FindingKey, RecordedFinding};
 
 impl Image {
-    /// Returns the findings of one topic or of all, newest first. Their topics exist.
+    /// Returns the findings of `topic`, or of all topics if it is `None`, newest first. A finding
+    /// never refers to a deleted topic.
     pub fn recorded_findings(&self, topic: Option<TopicId>) -> Vec<RecordedFinding> {
         let mut findings: Vec<RecordedFinding> = match topic {
             None => self.findings.values().copied().collect(),
@@ -29,8 +30,8 @@ impl Image {
         findings
     }
 
-    /// Records an event of the current command, which has affected the offsets from `start` to
-    /// `end`. The command must require `GAPS_LEVEL`.
+    /// Records an event that the current command has caused, and that affects the offsets from
+    /// `start` to `end`. Only commands that require the feature level `GAPS_LEVEL` may call this.
     pub(super) fn record_event(
         &mut self,
         key: FindingKey,
@@ -63,7 +64,8 @@ impl Image {
         applied
     }
 
-    /// Call it whenever a topic leaves the image, which cannot be decoded otherwise.
+    /// Call this whenever a topic is removed from the image. An image fails to decode if it has a
+    /// finding for a missing topic.
     pub(super) fn remove_findings_of(&mut self, topic: TopicId) {
         for finding in self.recorded_findings(Some(topic)) {
             self.findings.remove(&finding.key);

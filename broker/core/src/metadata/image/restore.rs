@@ -214,7 +214,8 @@ fn clear_replicas(topic: &mut Topic) {
         *loss_epoch = LeaderEpoch::default();
         *epoch += 1;
         *tier = None;
-        // Only the tier decides where a restored log starts, so that a restore can undo a deletion.
+        // Forget the recorded deletion of records, which every leader would apply again. The tier
+        // alone then decides where a restored log starts, so a restore can undo a deletion.
         if let Some(bounds) = bounds {
             Arc::make_mut(bounds).deleted_end = Offset::ZERO;
         }

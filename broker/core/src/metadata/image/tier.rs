@@ -93,8 +93,9 @@ impl Image {
             .tier = Some(head);
     }
 
-    /// Clears the fields of a tier head that the cluster's feature level does not support. Older
-    /// brokers drop those fields, and all brokers must have the same image.
+    /// Clears the fields of a tier head (the metadata's summary of a partition's tiered records)
+    /// that the cluster's feature level does not support. Older brokers drop those fields, and all
+    /// brokers must have the same metadata.
     pub(super) fn storable_head(&self, mut head: TierHead) -> TierHead {
         head.record_epoch
             .take_if(|_| self.feature_level < OUTCOMES_LEVEL);

@@ -82,7 +82,9 @@ impl Reconciler {
         }
         elections.retain(|key, loss_epoch| match image.partition(*key) {
             Some(partition) if partition.loss_epoch > *loss_epoch => {
-                // From this level, the metadata records the loss with its offsets.
+                // From `GAPS_LEVEL` on, the metadata records each loss of records, and health
+                // reports show it from there. Below that level, this broker must report the loss
+                // itself.
                 if image.feature_level() < GAPS_LEVEL {
                     host.report(image, ReconcileEvent::LossPossible(*key));
                 }
@@ -93,13 +95,15 @@ impl Reconciler {
     }
 }
 
-/// Returns how far the open logs of these leaderless partitions count in their elections.
+/// Returns the log ends by which this broker's open replicas of the leaderless partitions `keys`
+/// are ranked in elections. Records that disagree with the metadata's leader epochs do not count.
 fn candidate_ends(
     host: &mut impl ReplicaHost,
     image: &Image,
     keys: &[PartitionKey],
 ) -> Vec<(PartitionKey, LogEnd)> {
-    // This call waits for all earlier ones, so the published states are current afterwards.
+    // `log_ends` waits until the host has handled all earlier calls, so the published states that
+    // are read below are current.
     let mut ends = host.log_ends(keys);
     if ends.is_empty() {
         return ends;

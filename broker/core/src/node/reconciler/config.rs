@@ -36,8 +36,9 @@ pub struct ReconcilerConfig {
     /// Divides each topic's segment size. It is 1 in the broker; the simulator needs segments that
     /// are smaller than a topic may set.
     pub segment_bytes_divisor: u64,
-    /// It is [`RESERVED_OFFSETS_MIN`](crate::limits::RESERVED_OFFSETS_MIN) in the broker. The
-    /// simulator needs less, so that its leaders use up their reservations.
+    /// The least number of offsets that a leader reserves at a time. The broker uses
+    /// [`RESERVED_OFFSETS_MIN`](crate::limits::RESERVED_OFFSETS_MIN). The simulator uses a smaller
+    /// number, so that its leaders run out of reserved offsets.
     pub reserved_offsets_min: u64,
     pub producer_memory: Arc<ProducerMemory>,
     pub tenants: TenantCache,

@@ -137,15 +137,17 @@ impl Reconciler {
         true
     }
 
-    /// Keeps the discarded logs of replicas that are being copied again after a loss. If the leader
-    /// fails before the copy is complete, they may be the last ones with the partition's records.
+    /// After a loss of records, a replica may discard its log and copy the leader's log again. This
+    /// function keeps such discarded logs on disk. If the leader fails before the copy is complete,
+    /// a discarded log may be the last copy of the partition's records.
     pub(super) fn keep_old_logs(&mut self) {
         self.trash
             .keep(|key| is_copying_after_loss(&self.image, key, self.own_id));
     }
 
-    /// Deletes the kept logs whose replicas are in sync again. Deletes all of them if the disk is
-    /// nearly full, because the copy could otherwise never complete.
+    /// Deletes each discarded log that was kept during a copy, once its replica is in sync again.
+    /// Deletes all of them if the disk is nearly full, because the copies could otherwise never
+    /// complete.
     pub(super) fn release_old_logs(&mut self) {
         if !self.trash.has_kept() {
             return;

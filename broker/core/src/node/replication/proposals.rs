@@ -1,5 +1,6 @@
-//! Batches the metadata changes that leaders propose. One command carries the changes of all waiting
-//! partitions, and only one is in flight, so a failover of many partitions causes only a few commands.
+//! Batches the metadata changes that leaders propose. One command carries the changes of all
+//! waiting partitions, and only one command is in flight at a time. A failover of many partitions
+//! thus causes only a few commands.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +26,7 @@ pub struct LeaderProposals {
 }
 
 impl LeaderProposals {
-    /// Queues a leader's change, replacing its previous one of that kind.
+    /// Queues a leader's change. It replaces any queued change of the same kind for that partition.
     pub fn push(&mut self, key: PartitionKey, proposal: LeaderProposal) {
         match proposal {
             LeaderProposal::Isr(isr) => drop(self.isr_changes.insert(key, isr)),

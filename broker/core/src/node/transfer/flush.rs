@@ -15,7 +15,8 @@ use super::packer::Packer;
 use crate::ids::BrokerId;
 use crate::node::{PublishedState, lock};
 
-/// Packs the records that were new at one tick of the [`Packer`] into transfer objects.
+/// Packs records into transfer objects. One flush handles the new records that one tick of the
+/// [`Packer`] has found.
 #[must_use = "fetches wait until the flush has ended"]
 pub struct Flush {
     packer: Arc<Packer>,

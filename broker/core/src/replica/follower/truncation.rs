@@ -43,8 +43,8 @@ pub(super) struct Truncation {
 
 /// Whether a truncation would remove records that may have been committed before the partition's
 /// last recorded loss. The commit mark (the persisted high watermark) can lag behind the commits,
-/// so it cannot show that a record was uncommitted. So after a loss has reset the mark, the removal
-/// of any record counts.
+/// so any record above it may have been committed too. If a loss has reset the mark, the result is
+/// therefore true whenever the truncation removes a record.
 pub(super) fn removes_lost_records(local: &LocalLog, diverged: &Diverged) -> bool {
     let from = first_difference(local, diverged).max(local.log.local_start());
     local.committed.is_outdated() && from < local.log.end()

@@ -88,8 +88,9 @@ impl Leader {
             .expire(local.high_watermark, context.now, wait_ms_max, outputs);
     }
 
-    /// Appends the fillers of a gap, and then the batches that have waited for the epochs file or for
-    /// their offsets. Those that must still wait are queued again.
+    /// Appends the filler batches that cover offsets skipped after a loss, if any are missing. Then
+    /// appends the batches that have waited for the epochs file, or for the quorum to grant their
+    /// offsets. Batches that must still wait are queued again.
     pub(in crate::replica) fn resume_appends(
         &mut self,
         local: &mut LocalLog,
@@ -263,7 +264,9 @@ impl Leader {
             }
             ProducerCheck::OutOfOrder { expected, got }
                 if follows_acknowledged(append) && is_ahead(got, expected) => {}
-            // The producer's previous batches may be lost, and no retry would fill their sequences.
+            // The partition has lost records since this producer's last stored batch. The missing
+            // sequences may belong to lost batches, which the producer will never resend. So treat
+            // the producer as unknown instead of reporting an out-of-order batch.
             ProducerCheck::OutOfOrder { expected, got }
                 if is_ahead(got, expected) && self.precedes_gap(local, &append.batch) =>
             {

@@ -40,7 +40,8 @@ impl Deletions {
         self.pending.is_empty()
     }
 
-    /// Returns the highest requested offset that the leader's `log_start` has reached.
+    /// Each pending request deletes the records before some offset. Returns the highest of these
+    /// offsets that is at or below `log_start`, or 0.
     pub(super) fn applied_end(&self, log_start: Offset) -> Offset {
         let requested = self.pending.iter().map(|it| it.before_offset);
         requested
@@ -70,8 +71,9 @@ impl Deletions {
         self.follower_log_starts.clear();
     }
 
-    /// Completes the requests up to `lasting_start` whose new log start the leader and all `followers`
-    /// have stored, and fails those that timed out.
+    /// Completes each request whose new log start is stored by the leader and all `followers`, and
+    /// is at or below `lasting_start`, the highest log start that no later leader can undo. Fails
+    /// the requests that have timed out.
     pub(super) fn complete(
         &mut self,
         (leader_start, lasting_start): (Offset, Offset),
@@ -111,23 +113,26 @@ impl Deletions {
 }
 
 impl Leader {
-    /// Whether the metadata records this partition's deletions. A coordinator's log is exempt: it
-    /// deletes records once a snapshot replaces them, and needs them again if that snapshot is lost.
+    /// Whether the metadata records this partition's deletions, so that every later leader applies
+    /// them. It does not for a coordinator's log. A coordinator deletes records once a snapshot
+    /// replaces them, and needs the records again if that snapshot is lost.
     pub(super) fn records_deletions(&self, local: &LocalLog) -> bool {
         let is_required =
             self.reservations.rules().must_reserve && !local.config.starts_at_snapshot;
         planted::substitute(Bug::DeletionUnrecorded, is_required, false)
     }
 
-    /// Whether a clean election could undo a deletion. Below feature level 14 only the ISR learns of
-    /// it, but replicas that have left an ISR below its minimum size may lead too.
+    /// Whether a clean election could undo a deletion. Below feature level 14, only the ISR learns
+    /// of a deletion. While the ISR is below its minimum size, a replica that has left the ISR can
+    /// still be elected, and would bring the deleted records back.
     pub(super) fn may_lose_deletion(&self, local: &LocalLog) -> bool {
         !self.reservations.rules().must_reserve
             && !local.config.starts_at_snapshot
             && self.in_sync.isr_size() < local.config.min_in_sync
     }
 
-    /// Returns the highest log start that every later leader will keep, once the ISR has stored it.
+    /// Returns the highest log start that no later leader can undo, provided that the whole ISR has
+    /// stored it.
     pub(super) fn lasting_start(&self, local: &LocalLog) -> Offset {
         if self.records_deletions(local) {
             self.reservations.deleted_end()
@@ -138,7 +143,8 @@ impl Leader {
         }
     }
 
-    /// Repeats a deletion that this replica has missed before it became the leader.
+    /// Applies the deletion of records that the metadata has recorded, if this replica missed the
+    /// deletion before it became the leader.
     pub(super) fn apply_recorded_deletion(&self, local: &mut LocalLog, outputs: &mut Vec<Output>) {
         let end = self.reservations.deleted_end();
         if end > local.pending_start && !local.is_behind_tier() && !self.is_recovering(local) {

@@ -58,8 +58,8 @@ impl Leader {
         self.write_marker(local, context, marker, previous, outputs)
     }
 
-    /// Ends the producer's earlier transaction if its marker was lost. Otherwise the marker of the
-    /// next transaction would decide the outcome of both.
+    /// Ends the producer's earlier transaction if its marker was lost. Without a replacement, the
+    /// next transaction's marker would decide the outcome of both transactions.
     pub(super) fn replace_lost_marker(
         &self,
         local: &mut LocalLog,
@@ -82,8 +82,9 @@ impl Leader {
         receipt: Option<Receipt>,
         outputs: &mut Vec<Output>,
     ) -> Result<Outcome, Rejection> {
-        // The receipt names a marker from a later leader epoch. So the marker is not lost: a newer
-        // leader has written it, and this one is deposed.
+        // The coordinator's receipt gives the position of the producer's last marker. If that
+        // position is in a later leader epoch, the marker is not lost: a newer leader has written
+        // it, and this leader is deposed.
         if receipt.is_some_and(|receipt| receipt.marker.epoch > self.epoch) {
             return Err(Rejection::NotLeader);
         }

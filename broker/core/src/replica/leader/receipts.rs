@@ -10,8 +10,8 @@ use crate::transaction::{
     CommitRun, Decision, Position, Producer, Receipt, Serial, TransactionOutcome,
 };
 
-/// A position before every batch. A receipt with this marker position decides the outcome of no
-/// batch.
+/// A position before every batch, for a receipt that refers to no stored marker. A receipt gives
+/// the outcome only of batches before its marker, so such a receipt applies to no batch.
 const NO_MARKER: Position = Position {
     epoch: LeaderEpoch(0),
     offset: Offset::ZERO,
@@ -61,9 +61,9 @@ pub(super) fn lost_marker(
             recorded.or(is_fenced.then_some((Serial(0), TransactionOutcome::Abort)))?;
         (open.producer_epoch, serial, outcome)
     } else {
-        // The transaction has no batches here. Write a marker anyway. It records the transaction's
-        // serial, so that a delayed copy of the lost marker is ignored and cannot end the next
-        // transaction.
+        // The transaction has no batches here. Write a marker anyway, because it stores the
+        // transaction's serial (a number that grows with each transaction). A delayed copy of the
+        // lost marker is then recognised as a repeat, and cannot end the next transaction.
         let lost = receipt.filter(|receipt| lacks_serial(log, producer.id, receipt))?;
         (0, lost.serial, TransactionOutcome::Abort)
     };
@@ -75,11 +75,12 @@ pub(super) fn lost_marker(
     planted::substitute(Bug::LostMarkerIgnored, Some(decision), None)
 }
 
-/// Returns the offset from which the producer's next marker applies.
+/// Returns the first offset of the transaction that the producer's next marker ends.
 ///
-/// If the producer's previous marker is damaged, the replay of the log has skipped it, and the
-/// previous transaction's batches look open. The abort index already has their outcome, so the new
-/// marker must apply only from the previous marker on.
+/// That is normally `open.first_offset`. But if the producer's previous marker is damaged, the
+/// log's replay has skipped that marker, so `open` also covers the previous transaction's batches.
+/// The new marker must not change the outcome of those batches. The result is therefore never below
+/// the previous marker's offset, which the receipt `previous` gives.
 pub(super) fn first_offset(log: &Log, open: &OpenTransaction, previous: Option<Receipt>) -> Offset {
     let stored = previous.filter(|receipt| has_marker(log, receipt));
     stored.map_or(open.first_offset, |receipt| {
@@ -110,8 +111,8 @@ pub(super) fn issue(
 }
 
 /// Returns the receipt for a marker that a read-only partition does not write. The receipt has the
-/// new serial but the previous marker's position. So at the producer's next transaction, the leader
-/// finds that the marker is missing, and writes it.
+/// new transaction's serial number, but the previous marker's position. At the producer's next
+/// transaction, the leader thus finds no marker with that serial number, and writes one.
 pub(super) fn issue_skipped(log: &Log, marker: &Marker, previous: Option<Receipt>) -> Receipt {
     let serial = Serial(marker.serial);
     previous

@@ -2,10 +2,13 @@
 //!
 //! 1. The leader truncates the records that another leader may have replaced, or resets its log to
 //!    the tier's end if that is higher.
-//! 2. It reports its log end in a reservation. The quorum records the gap from there to the limit.
-//! 3. It appends fillers up to the gap's end, and serves reads once they are committed.
+//! 2. It reports its log end to the quorum. The lost records may have used any offset from there to
+//!    the end of the granted offsets, so the quorum records that range as a gap, to be skipped.
+//! 3. It covers the gap with fillers (batches that take up offsets but hold no data), and serves
+//!    reads once the fillers are committed.
 //!
-//! Each step follows from the metadata and the log, so any later leader continues where one stopped.
+//! The metadata and the log alone determine the next step, so a later leader can finish an
+//! interrupted recovery.
 
 use headwater_log::LogError;
 use headwater_record::limits::FILLER_OFFSETS_MAX;
@@ -28,25 +31,30 @@ impl Leader {
         bounds.is_some_and(|bounds| bounds.pending_loss.is_some())
     }
 
-    /// Whether the log ends below its own commit mark or below a recorded deletion, although no loss
-    /// explains that.
+    /// Whether the disk has lost committed records without the metadata recording a loss. The log
+    /// then ends below the highest high watermark that this replica has stored, or below the offset
+    /// of a deletion that the metadata has recorded.
     pub(super) fn lacks_committed_records(&self, local: &LocalLog) -> bool {
         let end = local.log.end().max(self.reservations.gap_end());
         let is_short = local.committed.exceeds(end) || end < self.reservations.deleted_end();
         is_short && self.reservations.rules().must_reserve && !self.is_loss_pending()
     }
 
-    /// Whether readers can be served: the high watermark is not below any that an earlier leader has
-    /// served, and no deleted record is readable.
+    /// Whether the leader may serve readers. Its high watermark must have passed the offsets that
+    /// were skipped after a loss, because an earlier leader may have served them. It must also have
+    /// applied every recorded deletion of records.
     pub(super) fn has_recovered(&self, local: &LocalLog) -> bool {
         !self.is_recovering(local)
             && local.high_watermark >= self.reservations.gap_end()
             && local.log.log_start() >= self.reservations.deleted_end()
     }
 
-    /// Returns the end of the last gap, if its fillers may be committed below the minimum ISR size.
-    /// Otherwise the only replica after a restore would serve no reads. That needs every record before
-    /// the gap to be committed, and no other replica that may lead without the fillers.
+    /// After a loss, the leader covers the skipped offsets (the gap) with filler batches, and
+    /// serves reads only once the fillers are committed. A restored partition has one replica, so
+    /// it would serve no reads if the fillers needed the minimum ISR size.
+    ///
+    /// Returns the gap's end if the fillers may be committed with a smaller ISR. They may if all
+    /// records before the gap are committed, and no other replica can be elected without a loss.
     pub(super) fn committable_gap_end(&self, local: &LocalLog) -> Option<Offset> {
         let gap = self.reservations.bounds()?.gaps.last()?;
         let is_only_complete = self.successors.as_ref().is_some_and(Vec::is_empty);
@@ -54,13 +62,15 @@ impl Leader {
             .then_some(gap.end)
     }
 
-    /// Returns the end of the records that cannot conflict with committed ones.
+    /// Returns the offset up to which this log agrees with the leader epochs in the metadata.
+    /// Beyond that offset, another leader may have committed different records.
     pub(super) fn agreed_end(&self, local: &LocalLog) -> Offset {
         let log = &local.log;
         let Some(bounds) = self.reservations.bounds() else {
             return log.end();
         };
-        // Compaction relies only on committed records.
+        // Compaction reads only committed records, so the records that it has relied on (those
+        // below `referenced_end`) are known to be committed too.
         let committed = local.committed.last_known_end().max(log.referenced_end());
         let end = bounds.agreed_end(log.epochs(), log.end(), committed);
         end.max(log.local_start())
@@ -76,13 +86,15 @@ impl Leader {
         (end < local.log.end()).then_some(end)
     }
 
-    /// Runs the first step. Blocking.
+    /// Runs the first step of a recovery: truncates the records that may conflict with committed
+    /// ones, and resets the log to the tier's end if that is higher. Blocking.
     pub(in crate::replica) fn truncate(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
         if let Some(end) = self.conflict_start(local).filter(|_| !local.failed) {
             match local.log.truncate(end) {
-                // The batch at `end` starts below the local start, so it cannot be removed. Such a
-                // log has deleted records that an earlier gap has replaced. Its remaining records lie
-                // in that gap too, where no other record can have their offsets.
+                // The batch at `end` starts below the local log start, so it cannot be removed.
+                // This happens if the log start lies within a gap (the offsets skipped after an
+                // earlier loss) that this replica has missed. Keeping the remaining records is
+                // safe: they lie in that gap too, so no other record can have their offsets.
                 Err(LogError::OutOfRange { .. }) => self.keeps_conflict = true,
                 result => result?,
             }
@@ -93,7 +105,9 @@ impl Leader {
         Ok(())
     }
 
-    /// Runs the last step. On a full disk it stops, and the next tick tries again.
+    /// Runs the last step of a recovery: appends fillers (batches that take up offsets but hold no
+    /// data) up to the end of the skipped offsets. Stops if the disk is full, and the next tick
+    /// tries again.
     pub(super) fn fill_gap(
         &self,
         local: &mut LocalLog,
@@ -113,7 +127,8 @@ impl Leader {
         }
     }
 
-    /// Whether the last batch that the log has of this batch's producer lies before the last gap.
+    /// Whether the producer of `batch` has stored nothing since the partition last skipped offsets
+    /// after a loss. False if the log has no batch of that producer.
     pub(super) fn precedes_gap(&self, local: &LocalLog, batch: &Batch) -> bool {
         let producer = batch.header().producer;
         let last = producer.and_then(|producer| local.log.last_batch_of(producer.id));

@@ -1,8 +1,9 @@
-//! A leader appends only at offsets that the quorum has granted, under an epoch that the quorum has
-//! recorded. After a loss, the metadata then shows which offsets may have been used, and which log
-//! the committed records came from.
+//! A leader appends only at offsets that the quorum has granted, and only after the quorum has
+//! recorded the leader's epoch. If records are lost later, the metadata thus shows which offsets
+//! may have been used, and which leaders wrote the committed records.
 //!
-//! A leader reserves when it first needs to, so the failover of an idle partition costs no command.
+//! A leader reserves offsets only when it first needs them, so the failover of an idle partition
+//! costs no metadata command.
 
 use std::collections::VecDeque;
 
@@ -18,7 +19,8 @@ use crate::replica::local::LocalLog;
 use crate::replica::messages::{Append, OffsetRules, Output, Rejection};
 use crate::step::StepContext;
 
-/// An append can write this many markers beside its own batch, to replace lost ones.
+/// Before it appends a batch, the leader may write this many transaction markers to replace lost
+/// ones. They need offsets too.
 const EXTRA_MARKERS_MAX: u64 = 1;
 
 /// Traffic is averaged over at least this time, so that a single burst does not count as a rate.
@@ -28,12 +30,14 @@ const TRAFFIC_SAMPLE_MS_MIN: u64 = 1_000;
 #[derive(Debug, Default)]
 pub(super) struct Reservations {
     rules: OffsetRules,
-    /// The number of offsets that the last request has reserved for the expected traffic.
+    /// The number of offsets that the leader expects to use in `RESERVED_TRAFFIC_MS`, as estimated
+    /// at its last request.
     traffic_count: u64,
     last_request: Option<Sample>,
-    /// Whether a request is on its way. It is sent again at the next tick.
+    /// Whether a request for offsets is in flight. Each tick clears this flag, so that a lost
+    /// request is sent again.
     is_requested: bool,
-    /// Set while the first of the held appends waits for the quorum.
+    /// Set while the first queued append waits for the quorum to grant its offsets.
     blocked: Option<Blocked>,
 }
 
@@ -73,7 +77,8 @@ impl Reservations {
             log_end,
             monotonic_ms: now_ms,
         };
-        // The offsets of a new gap are no traffic.
+        // Skipping offsets after a loss also advances the log end, but is not traffic. So ignore a
+        // previous sample from before the end of the skipped offsets (`gap_end`).
         let last = self.last_request.replace(sample);
         if let Some(last) = last.filter(|it| (self.gap_end()..log_end).contains(&it.log_end)) {
             let elapsed_ms = now_ms.saturating_sub(last.monotonic_ms);
@@ -100,8 +105,9 @@ impl Leader {
     ) {
         local.loss_epoch = rules.loss_epoch;
         if !rules.must_reserve {
-            // Without reservations, new records take the offsets that the disk has lost. The commit
-            // mark must not cover them.
+            // If leaders do not reserve offsets, new records reuse the offsets of any records that
+            // the disk has lost. Lower the stored high watermark to the log end, so that the new
+            // records do not count as committed.
             local.lower_commit_to_end();
         }
         self.reservations.rules = rules;
@@ -114,14 +120,18 @@ impl Leader {
         bounds.is_some_and(|bounds| bounds.epochs.last() == Some(self.epoch))
     }
 
-    /// Whether the records in this log may be committed. They must follow the recorded epochs, or a
-    /// later election with a loss would prefer a log that has other records at their offsets.
+    /// Whether the records in this log may be committed. The log must first agree with the leader
+    /// epochs in the metadata, because an election that loses records ranks logs by those epochs.
+    /// With outdated epochs, it would prefer a log that has different records at the committed
+    /// offsets.
     pub(super) fn may_commit(&self, local: &LocalLog) -> bool {
         !self.is_recovering(local)
             && (self.is_epoch_recorded() || self.agreed_end(local) == local.log.end())
     }
 
-    /// Returns whether the batch can be written now. If not, requests what it has to wait for.
+    /// Returns whether the batch can be written now. It cannot until the quorum has granted its
+    /// offsets and the leader's epoch is durable. Notes how many offsets the batch waits for, and
+    /// starts the write of the epoch if necessary.
     pub(super) fn prepare_append(
         &mut self,
         local: &mut LocalLog,
@@ -162,11 +172,14 @@ impl Leader {
             || (self.is_epoch_recorded() && self.reservations.bounds().is_some_and(fits))
     }
 
-    /// Whether the leader needs the quorum to go on, or soon will.
+    /// Whether the leader must send the quorum a reservation: to get more offsets before it runs
+    /// out, or to have its epochs, a loss or a deletion recorded.
     fn needs_reservation(&self, local: &LocalLog) -> bool {
         let reservations = &self.reservations;
         let Some(bounds) = reservations.bounds() else {
-            // Until the first reservation, a loss could only guess which offsets were used.
+            // The metadata does not know yet which offsets this partition has used, so after a loss
+            // it would have to guess how many to skip. Reserve at once, if the feature level
+            // allows.
             return reservations.rules.must_reserve;
         };
         let next = local.log.end().max(bounds.gap_end());
@@ -181,7 +194,8 @@ impl Leader {
         lacks_offsets || !self.may_commit(local) || self.deleted_end(local) > bounds.deleted_end
     }
 
-    /// Returns the offset of the requested deletions that this log has applied.
+    /// Returns the offset for the metadata to record as deleted: the highest offset of a pending
+    /// delete-records request that this log has durably applied, or 0.
     fn deleted_end(&self, local: &LocalLog) -> Offset {
         if self.records_deletions(local) {
             self.deletions.applied_end(local.durable_log_start)
@@ -190,12 +204,13 @@ impl Leader {
         }
     }
 
-    /// Whether a tick has to repeat a request, or the write of a gap's fillers.
+    /// Whether the next tick has work to do: to request offsets from the quorum again, or to append
+    /// the missing filler batches for offsets that were skipped after a loss.
     pub(in crate::replica) fn awaits_offsets(&self, local: &LocalLog) -> bool {
         self.needs_reservation(local) || local.log.end() < self.reservations.gap_end()
     }
 
-    /// Proposes a reservation if one is needed and none is on its way.
+    /// Asks the quorum for offsets, if the leader needs a reservation and no request is in flight.
     pub(super) fn request_offsets(
         &mut self,
         local: &LocalLog,
@@ -228,8 +243,8 @@ impl Leader {
         }));
     }
 
-    /// Lets the request be sent again, because it may have been lost. Fails the held appends once
-    /// they have waited too long, since they hold memory.
+    /// Allows the request for offsets to be sent again, because it may have been lost. Fails the
+    /// queued appends once they have waited too long for offsets, because they hold memory.
     pub(super) fn retry_reservation(
         &mut self,
         local: &mut LocalLog,

@@ -17,7 +17,7 @@ const KEY: PartitionKey = PartitionKey {
     index: 0,
 };
 
-/// A cluster that still changes after this many rounds of messages is in a cycle.
+/// If the cluster still changes after this many rounds of messages, it is assumed to loop forever.
 const ROUNDS_MAX: usize = 30;
 
 /// Brokers are numbered from 1, and broker 1 leads first. No message arrives unless a test asks for it.
@@ -99,7 +99,7 @@ impl Cluster {
         self.apply(Command::UnfenceBroker(peer(&self.image, id)));
     }
 
-    /// Unfences the broker, and elects it with a loss.
+    /// Unfences the broker, and makes it the leader in an unclean election.
     pub(super) fn elect_unclean(&mut self, id: u32) {
         self.unfence(id);
         self.apply(Command::ElectUncleanLeader {
@@ -108,7 +108,8 @@ impl Cluster {
         });
     }
 
-    /// Registers a new process of the broker. A disk that may have lost writes loses all unsynced ones.
+    /// Restarts the broker and registers its new process. If `lost_writes` says that writes may be
+    /// lost, the disk drops all unsynced writes.
     pub(super) fn restart(&mut self, id: u32, lost_writes: LostWrites) {
         let mut register = registration(id.into(), &[100 + u128::from(self.image.revision().0)]);
         let previous = self.image.broker(BrokerId(id)).unwrap().incarnation;
@@ -135,7 +136,7 @@ impl Cluster {
         self.bounds().limit.get()
     }
 
-    /// Returns the start and the end of each recorded gap.
+    /// Returns the start and the end of each range of offsets that was skipped after a loss.
     pub(super) fn gaps(&self) -> Vec<(u64, u64)> {
         let gaps = self.bounds().gaps.iter();
         gaps.map(|gap| (gap.start.get(), gap.end.get())).collect()
@@ -182,7 +183,8 @@ impl Cluster {
         self.responses.drain(..).map(|(_, it)| it).collect()
     }
 
-    /// Lets the first of `ids`, which leads, commit a batch. Returns the batch's base offset.
+    /// Commits a batch of `count` records among the brokers `ids`. The first of them must be the
+    /// leader. Returns the batch's base offset.
     pub(super) fn commit(&mut self, ids: &[u32], count: usize) -> u64 {
         self.settle(ids);
         self.write(ids[0], count);

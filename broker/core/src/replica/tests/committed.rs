@@ -321,7 +321,8 @@ fn rejoin_after_loss(starts_at_snapshot: bool, leader_start: u64) -> (Fetch, Log
 
 #[test]
 fn a_log_that_starts_at_a_lost_snapshot_is_copied_again_before_it_counts() {
-    // The follower cannot tell whether the leader's snapshot at the same offset is the same one.
+    // The follower's log starts at a snapshot at offset 3. Even if the leader's log starts there
+    // too, the follower cannot tell whether the two snapshots are equal.
     for leader_start in [0, 3] {
         let (fetch, log_match) = rejoin_after_loss(true, leader_start);
         assert_eq!(log_match, LogMatch::MustCopyAgain);

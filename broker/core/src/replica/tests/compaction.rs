@@ -318,8 +318,8 @@ fn ended_while_away(outcome: TransactionOutcome) -> (Harness, Harness) {
     (leader, follower)
 }
 
-/// Compacts the leader's log. Returns a follower that has copied the filler that replaced the
-/// aborted batch, but not yet the abort marker.
+/// Compacts the leader's log, which replaces the aborted batch with a filler (a batch without
+/// data). Returns a follower that has copied the filler, but not yet the abort marker.
 fn unfinished_copy(leader: &mut Harness) -> Harness {
     leader.compact();
     let mut copy = compacted_replica();
@@ -344,7 +344,8 @@ fn rejoin(follower: &mut Harness, epoch: u32) -> Fetch {
     follower.run(follow).0.unwrap()
 }
 
-/// Returns the replica that replaces a discarded one, once it has caught up with the leader of epoch 2.
+/// Returns a new, empty replica after it has caught up with the leader of epoch 2. It stands for a
+/// replica that has discarded its log.
 fn copy_after_loss(leader: &mut Harness) -> Harness {
     let mut copy = compacted_replica();
     let fetch = rejoin(&mut copy, 2);
@@ -373,7 +374,7 @@ fn a_transaction_that_is_open_at_a_loss_is_copied_from_the_leader() {
 fn a_log_compacted_with_a_lost_marker_is_copied_again() {
     for outcome in [TransactionOutcome::Abort, TransactionOutcome::Commit] {
         let (mut former, mut elected) = ended_while_away(outcome);
-        // The marker is in the active segment, beyond the pass's limit.
+        // The marker is in the active segment, which the compaction pass does not cover.
         former.compact();
         elected.lead(2, &[]);
         let fetch = rejoin(&mut former, 2);
@@ -537,7 +538,8 @@ fn a_leader_does_not_resign_for_a_compacted_log_from_before_a_loss() {
     assert_eq!(elected.proposed, None);
     assert_eq!(successor.replica.log_match(), LogMatch::MustCopyAgain);
 
-    // That log can only lead after another loss, and the open transaction is then copied again.
+    // The compacted log of `successor` can lead only after another loss. `elected`, whose log has
+    // the open transaction, must then discard its log and copy the leader's.
     successor.lead(3, &[]);
     let (fetch, _) = elected.run(Input::Follow {
         epoch: LeaderEpoch(3),
@@ -562,7 +564,8 @@ fn a_follower_that_has_compacted_is_copied_again_once_after_a_loss() {
     catch_up(&mut leader, &mut follower, fetch);
     assert_eq!(follower.replica.log_match(), LogMatch::MustCopyAgain);
 
-    // The copy has no batch from after the loss, so only its commit mark shows that it is current.
+    // The new replica has no batch from after the loss. Only the epoch that it stores with its high
+    // watermark (the commit mark) shows that its log was copied after the loss.
     let mut copy = copy_after_loss(&mut leader);
     copy.compact();
     copy.tick_after(COMMIT_MARK_INTERVAL_MS);

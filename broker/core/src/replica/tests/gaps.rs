@@ -1,4 +1,5 @@
-//! A loss turns the offsets up to the limit into fillers.
+//! Tests that a leader skips all granted offsets after a loss of records. The skipped range is
+//! called a gap, and the leader covers it with fillers (batches that hold no data).
 
 use headwater_log::CommitMark;
 
@@ -7,8 +8,9 @@ use super::support::at;
 use super::*;
 use crate::metadata::{GAPS_LEVEL, LostWrites};
 
-/// Broker 3 is elected with the records 0 to 2, although brokers 1 and 2 have also committed 3 and 4.
-/// It has not learned of the election yet. Also returns the limit.
+/// Elects broker 3, which has the records 0 to 2, although brokers 1 and 2 have also committed the
+/// records 3 and 4. Broker 3 has not learned of the election yet. Returns the cluster, and the end
+/// of the offsets that the quorum has granted so far.
 fn lose_two_records(min_in_sync: usize) -> (Cluster, u64) {
     let mut cluster = Cluster::new(3, min_in_sync);
     cluster.commit(&[1, 2, 3], 3);
@@ -142,7 +144,8 @@ fn a_follower_that_leads_right_after_its_truncation_has_no_commit_mark_beyond_it
     cluster.fence(3);
     cluster.elect_unclean(1);
     cluster.reconcile(1);
-    // In a partition without gaps, a higher mark would make the leader report one loss after another.
+    // The stored high watermark (the commit mark) must not exceed the log end. In a topic that
+    // reuses lost offsets, the leader would otherwise report a new loss again and again.
     assert_eq!(cluster.broker(1).replica.log().commit_mark().end, at(3));
 }
 
@@ -171,7 +174,8 @@ fn a_deposed_leader_gives_up_the_tail_that_its_successor_has_replaced() {
 fn a_leader_records_its_epochs_before_it_commits_an_older_tail() {
     let mut cluster = Cluster::new(3, 1);
     cluster.commit(&[1, 2, 3], 3);
-    // Offset 3 gets a record of broker 1, which broker 3 copies, and then another one on broker 2.
+    // Broker 1 writes a record at offset 3, and broker 3 copies it. Broker 2 then becomes the
+    // leader, and writes a different record at offset 3.
     cluster.write(1, 1);
     cluster.fetch(3, 1);
     cluster.fence(1);
@@ -203,15 +207,15 @@ fn the_power_cut_of_an_only_replica_leaves_a_gap_and_a_plain_restart_does_not() 
     assert_eq!(cluster.commit(&[1], 1), limit);
     assert_eq!(cluster.gaps(), [(3, limit)]);
 
-    // The fillers were not synced either.
+    // A second power cut also loses the batches that covered the gap, because they were unsynced.
     let limit = cluster.limit();
     cluster.restart(1, LostWrites::Unsynced);
     assert_eq!(cluster.commit(&[1], 1), limit);
     assert_eq!(cluster.gaps(), [(3, limit)]);
 }
 
-/// Restarts broker 1 without its records from offset 3 on, but with a commit mark of 5. The broker
-/// reports no lost writes, as after a fault of its volume.
+/// Restarts broker 1 without its records from offset 3 on, but with a stored high watermark (commit
+/// mark) of 5. The broker does not report lost writes, as if its volume had dropped them silently.
 fn restart_below_commit_mark(cluster: &mut Cluster) {
     let log = &mut cluster.broker(1).replica.local.log;
     log.truncate(at(3)).unwrap();

@@ -1,4 +1,4 @@
-//! A deletion that has succeeded holds under every later leader.
+//! Tests that no later leader undoes a successful delete-records request.
 
 use super::cluster::Cluster;
 use super::support::{at, delete_before};
@@ -27,7 +27,7 @@ fn a_deletion_succeeds_only_once_the_quorum_has_recorded_it() {
 
 #[test]
 fn a_deletion_holds_across_a_loss_and_spares_the_new_records() {
-    // The second deletion reaches beyond the log of the next leader.
+    // In the second case, the deletion's offset is beyond the next leader's log end.
     for (before, kept) in [(2, vec![2]), (4, vec![])] {
         let mut cluster = Cluster::new(2, 1);
         cluster.commit(&[1, 2], 3);

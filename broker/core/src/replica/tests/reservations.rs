@@ -25,7 +25,8 @@ fn a_leader_reserves_at_its_first_append_which_waits_for_the_quorum() {
 fn a_leader_renews_at_half_for_a_minute_of_its_traffic_and_stops_at_its_limit() {
     let mut cluster = Cluster::new(1, 1);
     cluster.commit(&[1], 1);
-    // The minimum of 16, the waiting record, and one marker that an append may have to write.
+    // The leader has reserved 18 offsets: the configured minimum of 16, one for the waiting record,
+    // and one for a transaction marker that an append may have to write.
     assert_eq!(cluster.limit(), 18);
     cluster.broker(1).now.monotonic_ms += 6_000;
     cluster.write(1, 9);
@@ -40,7 +41,8 @@ fn a_leader_renews_at_half_for_a_minute_of_its_traffic_and_stops_at_its_limit() 
 
     cluster.settle(&[1]);
     assert_eq!(appended_range(&cluster.take_results()[0]).0, 17);
-    // The leader had written 11 records in 6 seconds when it asked.
+    // The leader had written 11 records in 6 seconds when it asked for more offsets. A minute at
+    // that rate needs 110 offsets.
     assert_eq!(cluster.limit(), 11 + 110);
 }
 

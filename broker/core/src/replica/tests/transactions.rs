@@ -253,8 +253,8 @@ fn a_transaction_is_aborted_only_after_all_coordinators_have_confirmed_that_they
     }
 }
 
-/// Returns a leader whose log has a marker, and two batches of a transaction. The first of those is
-/// damaged.
+/// Returns a leader whose log has a marker, and two batches of a transaction. The first of the two
+/// batches is damaged.
 fn leader_with_replayed_damage(absent: Vec<BrokerId>, has_intact_peer: bool) -> Harness {
     let mut harness = Harness::new(Durability::Fsync);
     harness.append(marker(0, 1));

@@ -8,8 +8,9 @@ use headwater_record::LeaderEpoch;
 use crate::names::TransactionalId;
 use crate::transaction::{Participant, Phase, Producer, Receipt};
 
-/// Each participant with its loss epoch at the time it was added. That is `None` if the feature
-/// level was below 14.
+/// Each participant of a transaction, with the leader epoch of its last loss of records at the time
+/// it was added. A higher epoch at the commit shows that the participant has lost records since.
+/// The epoch is `None` if the feature level was below 14.
 pub(crate) type Participants = BTreeMap<Participant, Option<LeaderEpoch>>;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -19,7 +20,8 @@ pub(crate) enum Change {
     PartitionsAdded(TransactionalId, Participants),
     Forgotten(TransactionalId),
     Barrier,
-    /// The new receipts of a producer id.
+    /// A producer id, and the new receipts for its markers. A receipt tells where a partition's
+    /// leader has stored a marker.
     Receipts(i64, Vec<(PartitionKey, Receipt)>),
 }
 

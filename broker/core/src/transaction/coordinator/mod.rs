@@ -34,8 +34,8 @@ pub(crate) struct TransactionCoordinator<'a> {
 
 /// The coordinator's view of which partitions have lost records.
 pub(crate) trait LossEpochs {
-    /// Returns the leader epoch of the participant's last loss, or 0 if it has had none. Returns
-    /// `None` below feature level 14.
+    /// Returns the leader epoch in which the participant last lost committed records, or 0 if it
+    /// never has. Returns `None` below feature level 14.
     fn loss_epoch(&self, participant: Participant) -> Option<LeaderEpoch>;
 }
 
@@ -64,8 +64,9 @@ impl From<TransactionError> for Rejection {
 }
 
 impl TransactionCoordinator<'_> {
-    /// Retires the producer ids whose latest state may have been in lost records. Otherwise the
-    /// coordinator would issue epochs and serials that it has issued before.
+    /// Retires the producer ids whose latest state may have been in lost records of the
+    /// coordinator's log. If those ids stayed in use, the coordinator could issue the same producer
+    /// epochs and transaction serial numbers twice.
     pub(crate) fn recover_from_loss(&mut self) {
         for id in std::mem::take(&mut self.state.lost_ids) {
             self.retire_producer(&id);

@@ -325,8 +325,8 @@ impl TransactionCoordinator<'_> {
         self.repeat_end(id, protocol)
     }
 
-    /// Whether a participant has had a loss since it was added, which may have taken a part of the
-    /// transaction.
+    /// Whether a participant has lost committed records since it was added to the transaction. The
+    /// lost records may include a part of the transaction.
     fn has_participant_lost_records(&self, state: &IdState) -> bool {
         let has_lost = state.participants.iter().any(|(participant, when_added)| {
             when_added.is_some() && self.losses.loss_epoch(*participant) > *when_added

@@ -82,8 +82,9 @@ impl State {
         self.ids.bytes()
     }
 
-    /// Returns the memory of the receipts. They have a limit of their own, so that they never cause
-    /// a request to be rejected.
+    /// Returns the memory of the receipts, which tell where each producer's last markers are
+    /// stored. Receipts have a limit of their own, so that they never cause a request to be
+    /// rejected.
     pub(crate) fn receipt_bytes(&self) -> usize {
         self.receipts.bytes()
     }

@@ -1,4 +1,4 @@
-//! Reservations of offsets, and the gaps that losses leave.
+//! Tests how leaders reserve offsets, and how a partition skips offsets after a loss of records.
 
 use headwater_log::{Epochs, PartitionKey};
 use headwater_record::Offset;
@@ -21,8 +21,8 @@ fn epochs(entries: &[(u32, u64)]) -> Epochs {
     Epochs::from_entries(&entries.iter().map(entry).collect::<Vec<_>>()).unwrap()
 }
 
-/// The first reservation of the current leader, for 100 offsets. Its log ends at `end`, and has the
-/// `earlier` epochs.
+/// Returns the current leader's first request for offsets, which asks for 100. The leader's log
+/// ends at `end`, and has the epochs `earlier` before the leader's own epoch.
 fn reservation(image: &Image, key: PartitionKey, earlier: &[(u32, u64)], end: u64) -> Reservation {
     let leader_epoch = image.partition(key).unwrap().leader_epoch;
     Reservation {
@@ -222,7 +222,8 @@ fn a_partition_from_an_older_level_gets_the_margin_until_its_first_reservation()
         if has_reserved {
             reserve(&mut image, &[], 50);
         }
-        // The second loss must not replace the margin of the first.
+        // The first loss skips extra offsets (its margin). A second loss must not reset that
+        // margin.
         lose_writes(&mut image);
         lose_writes(&mut image);
         reserve(&mut image, &[], 40);
@@ -334,7 +335,8 @@ fn a_log_counts_as_far_as_it_agrees_with_the_recorded_epochs() {
         (&[(4, 20)], 35, 30),
         (&[(4, 20), (5, 28)], 60, 28),
         (&[(6, 30), (9, 42)], 60, 40),
-        // Without a common epoch, the commit mark decides, unless the log has missed a gap below it.
+        // These logs share no epoch with the metadata, so they count up to the committed offset 17.
+        // The second log also predates the gap of epoch 2, so it counts only up to the gap's start.
         (&[(3, 15)], 19, 17),
         (&[(1, 0)], 19, 8),
     ];

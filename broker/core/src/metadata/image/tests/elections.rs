@@ -166,7 +166,7 @@ fn the_only_broker_is_never_fenced() {
     let mut lossy = registration(1, &[1, 2]);
     lossy.lost_writes = LostWrites::Any;
     image.apply(&lossy.into()).unwrap();
-    // The loss and the restart each start an epoch.
+    // The leader epoch rises twice: once for the loss of records, and once for the restart.
     assert_eq!(
         partition_state(&image),
         "led by 1 under 2, in sync [1], eligible []"

@@ -14,7 +14,7 @@ const ORDERS: TopicId = topic_id(1);
 const PAYMENTS: TopicId = topic_id(2);
 const GROUPS: TopicId = topic_id(3);
 
-/// Also checks that a follower and a restarted broker get the same image.
+/// Applies a command, and checks that a follower and a restarted broker get the same image.
 fn apply(image: &mut Image, command: Command) -> Applied {
     let before = image.clone();
     let result = image.apply(&command);
@@ -57,7 +57,8 @@ fn lose_writes(image: &mut Image) {
     restart(image, LostWrites::Any);
 }
 
-/// A single broker with two topics. It has lost their records from offset 100 on.
+/// Returns a single broker with two topics, whose partitions have lost the records from offset 100
+/// on.
 fn after_a_loss(partitions: u32) -> Image {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, partitions);

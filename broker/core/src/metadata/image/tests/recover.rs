@@ -58,7 +58,8 @@ fn a_second_disaster_continues_beyond_the_gap_of_the_first() {
     let recovered = first.into_recovered(BrokerId(2)).unwrap();
     assert_eq!([&restored, &recovered].map(next), [2 * RECOVERY_GAP; 2]);
 
-    // A survivor learns a higher limit from the bucket's snapshot.
+    // A surviving broker with old metadata learns the higher offset limit from a newer snapshot,
+    // such as the one in the bucket.
     let mut survivor = three_brokers();
     survivor.catch_up(&recovered);
     let survivor = survivor.into_recovered(BrokerId(2)).unwrap();
