@@ -64,7 +64,8 @@ impl AppendTimeMarker {
 pub(crate) struct AppendTimes {
     /// Reference-counted, so that a `LogView` can share the markers without copying them.
     markers: Arc<Vec<AppendTimeMarker>>,
-    /// Additional markers for the latest appends, at shorter intervals. They are not persisted.
+    /// Additional markers (pairs of an offset and its append time) for the latest appends. They are
+    /// closer together than the stored markers, and are kept only in memory.
     recent: Arc<Vec<AppendTimeMarker>>,
     /// Upper bound on the append time of all records.
     latest_ms: Option<i64>,
@@ -116,8 +117,8 @@ impl AppendTimes {
     /// marker. If a marker was added, also returns the file write that stores it.
     ///
     /// A follower that catches up appends records later than its leader did, so `wall_ms` is only
-    /// an upper bound of their real append time. If it passes `leader_markers`, the leader's
-    /// markers up to `offset` are added instead of a marker with `wall_ms`.
+    /// an upper bound of their real append time. So a follower can pass its leader's markers in
+    /// `leader_markers`. Those up to `offset` are then added instead of a marker with `wall_ms`.
     pub(crate) fn record_append(
         &mut self,
         offset: Offset,
@@ -208,9 +209,9 @@ impl AppendTimes {
             .max(floor(&self.recent, offset).map(|mark| mark.ms))
     }
 
-    /// Returns the markers that a follower needs to know when `offsets` were appended. It needs
-    /// none if they were all appended within a minute, because one upper bound on their append time
-    /// is then precise enough.
+    /// Returns the markers that tell a follower when the records at `offsets` were appended. The
+    /// result is empty if they were all appended within a minute, because a single upper bound on
+    /// their append time is then precise enough.
     pub(crate) fn markers_to_copy(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
         let bounds = self
             .estimate(offsets.start)

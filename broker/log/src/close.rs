@@ -78,8 +78,8 @@ impl Log {
         self.sync_all()?;
         self.retry_start_producers()?;
         self.active().seal_index(&self.env);
-        // Write no snapshot if producers were evicted. The next start then replays the log, and
-        // finds them again.
+        // If producers were evicted for lack of memory, a producer snapshot would omit them. So
+        // write none: the next start then replays the log, and finds those producers again.
         if !self.producers.is_empty() && !self.has_evicted_producers() {
             self.write_producer_snapshot();
         }

@@ -50,12 +50,12 @@ pub const APPEND_MARKER_MS_MIN: i64 = 60 * 1000;
 /// memory.
 pub(crate) const RECENT_MARKER_MS_MIN: i64 = 1000;
 
-/// Maximum recent append time markers per partition (2 KiB). With them, the time by which a
-/// consumer lags is known to the second, if that time is short.
+/// Maximum number of append time markers that a partition keeps in memory for its latest appends
+/// (2 KiB). With these markers, a short consumer lag can be measured to the second.
 pub(crate) const RECENT_MARKERS_MAX: usize = 128;
 
-/// Maximum append time markers per partition (32 KiB). At the limit, old ones are downsampled,
-/// which can delay retention but never makes it early.
+/// Maximum number of append time markers per partition (32 KiB). At the limit, some old markers are
+/// removed. Retention may then delete records later than configured, but never earlier.
 pub(crate) const APPEND_MARKERS_MAX: usize = 2048;
 
 /// Maximum size of a small file (epochs, producers, marks, state) that is read into memory. A
@@ -133,11 +133,12 @@ pub const PRODUCERS_ADMITTED_MIN: usize = 8;
 /// client never has more in flight.
 pub(crate) const PRODUCER_BATCHES_RESERVED: usize = 5;
 
-/// Memory of one producer in one partition, with its reserved batches.
+/// Memory of one producer in one partition, including `PRODUCER_BATCHES_RESERVED` remembered
+/// batches.
 pub const PRODUCER_BYTES: usize = 160 + PRODUCER_BATCHES_RESERVED * PRODUCER_BATCH_BYTES;
 /// Memory of each remembered batch of a producer.
 pub(crate) const PRODUCER_BATCH_BYTES: usize = 40;
-/// Memory of a producer's last marker.
+/// Memory for remembering a producer's last transaction marker.
 pub(crate) const LAST_MARKER_BYTES: usize = 100;
 
 /// Maximum number of batches that are skipped in search of the next record. For each live producer,

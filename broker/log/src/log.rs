@@ -465,9 +465,10 @@ impl Log {
         LogError::io("write", &segment.log_path())(source)
     }
 
-    /// Exchanges `markers` with the leader's append time markers that this log uses for its
-    /// appends. A follower calls this before it appends fetched batches, with the markers from
-    /// [`crate::LogView::copy_append_markers`], and again afterwards to take them out.
+    /// Exchanges `markers` with the append time markers (offsets with their append times) that this
+    /// log holds from its leader. While the log holds any, its appends record the leader's times. A
+    /// follower calls this twice: before it appends fetched batches, with the markers from
+    /// [`crate::LogView::copy_append_markers`], and afterwards to take the markers out again.
     pub fn swap_leader_markers(&mut self, markers: &mut Vec<(Offset, i64)>) {
         std::mem::swap(&mut self.leader_markers, markers);
     }

@@ -115,10 +115,10 @@ pub enum Bug {
     LostWritesStayEligible,
     /// A repaired replica returns under the leader epoch in which it reported its discarded log.
     RepairKeepsEpoch,
-    /// A move removes in-sync replicas before any target replica has proved that its broker is
-    /// running.
+    /// A move of a partition removes in-sync replicas before any of the new replicas has reported,
+    /// so the brokers of the new replicas may all be down.
     MoveTrustsStoredIsr,
-    /// An unclean election does not compare the copies on live disks.
+    /// An unclean election picks a leader without comparing the logs that the running brokers have.
     LiveCopiesIgnored,
     /// The owner object of a retired broker is attributed to a copy of the cluster.
     RetiredOwnerIsForeign,
@@ -175,8 +175,8 @@ pub enum Bug {
     ClassicCommitUnchecked,
     /// A classic group's generation is sent to its members before it is persisted.
     ClassicGenerationUnwritten,
-    /// The tombstone removal offset ignores the replicas outside the ISR, and one that has missed
-    /// tombstones is not copied again.
+    /// Tombstones are removed without waiting for the replicas outside the ISR. A replica that has
+    /// missed tombstones then keeps its log, instead of copying the partition again.
     TombstoneRemovalIgnoresAbsent,
     /// A tombstone is removed as soon as every replica has stored it and the leader has compacted it.
     TombstoneRemovalFromStored,
@@ -200,8 +200,8 @@ pub enum Bug {
     TierPassSkipsStep,
     /// A leader appends a transaction's first batch without asking the coordinator.
     NoVerification,
-    /// A leader accepts the verification of a transaction although its log already has that
-    /// transaction's marker.
+    /// A leader appends a transactional batch because the coordinator has confirmed that the
+    /// transaction is open, although the log already has the marker that ends the transaction.
     VerificationSerialIgnored,
     /// A leader writes a marker again, and so ends the producer's next transaction.
     MarkerSerialIgnored,
@@ -225,7 +225,8 @@ pub enum Bug {
     RewriteForgetsTransactions,
     /// Markers are sent before the decision is committed.
     MarkersBeforeDecision,
-    /// A transaction whose marker was lost becomes a part of its producer's next one.
+    /// After a transaction's marker was lost, its records stay open, and get the outcome of the
+    /// producer's next transaction.
     LostMarkerIgnored,
     /// A coordinator continues with its producer ids and members after its log has lost records.
     CoordinatorIgnoresLoss,
@@ -233,7 +234,8 @@ pub enum Bug {
     ConsumerEpochReleases,
     /// A partition that was granted and revoked between two heartbeats waits for a report.
     ConsumerUnseenStaysRevoking,
-    /// A repeated request hashes its keys with the topic's current partition count.
+    /// A retried produce request maps its keys to partitions with the topic's current partition
+    /// count, instead of the count that the first attempt used.
     RepeatUsesNewPartitions,
     /// A delayed `Poll` moves a committed offset back.
     CommitConditionIgnored,
@@ -256,37 +258,46 @@ pub enum Bug {
     MirrorOverwritesCommit,
     /// A queue confirms an acknowledgement before it is committed.
     QueueRespondsBeforeCommit,
-    /// A failed record is done although its dead letter was not written.
+    /// A queue marks a failed record as done, although the record was not written to the
+    /// dead-letter topic.
     QueueDoneBeforeDeadLetter,
     /// A rewrite of the coordinator's log keeps only a queue's start offsets, and drops the states
     /// of its records.
     QueueRewriteForgetsRanges,
-    /// An earlier delivery can acknowledge a record that another worker holds.
+    /// A worker whose delivery of a record has ended can still acknowledge the record, although
+    /// another worker now holds it.
     QueueAcceptsStaleReceipt,
     /// A queue keeps the state of offsets whose records were lost, although new records reuse those
     /// offsets.
     QueueIgnoresLoss,
-    /// A follower accepts a transfer object without comparing its checksum.
+    /// A follower accepts a transfer object (batches that are replicated through the bucket)
+    /// without comparing its checksum.
     TransferChecksumIgnored,
     /// A fetch waits for a transfer object without a timeout.
     TransferNeverTimesOut,
-    /// A response references a transfer object that the follower is still downloading.
+    /// A fetch response tells a follower to take its batches from a transfer object that the
+    /// follower is still downloading.
     TransferReferencedEarly,
-    /// A response references batches that were packed in an earlier leader epoch.
+    /// A fetch response tells a follower to take batches from a transfer object that was filled in
+    /// an earlier leader epoch.
     TransferOfEarlierEpoch,
     /// The transfer objects of a broker's earlier processes are never deleted.
     TransferOrphansKept,
-    /// A leader appends beyond the offsets that the quorum has granted.
+    /// A leader appends beyond the range of offsets that the metadata quorum has reserved for it.
     OffsetLimitIgnored,
-    /// After a loss, a leader keeps records at offsets where another leader has committed others.
+    /// After a partition has lost records, its new leader keeps records at offsets where an earlier
+    /// leader had committed different records.
     ConflictingLogLeads,
-    /// After a loss, new records take the offsets of the lost ones.
+    /// After a partition has lost records, new records reuse the offsets of the lost records,
+    /// instead of skipping those offsets.
     LossLeavesNoGap,
-    /// After a loss, a follower keeps a log that compaction has derived from lost records.
+    /// After a partition has lost records, a follower keeps its compacted log, although the lost
+    /// records caused compaction to remove older records from that log.
     FollowerIgnoresLoss,
-    /// Deleting records succeeds without a record of it in the metadata.
+    /// A request to delete records succeeds, although the metadata does not store the new log
+    /// start.
     DeletionUnrecorded,
-    /// A transaction commits although one of its participants has lost records.
+    /// A transaction commits although a partition or a group that it wrote to has lost records.
     CommitIgnoresLoss,
 }
 

@@ -92,8 +92,9 @@ impl ProducerMemory {
 
     /// Returns the total usage above which producers of the largest tenants are evicted. As a
     /// leader, this broker rejects new producers before the usage gets this high. As a follower, it
-    /// must store every producer that other leaders have accepted, and only those can cause an
-    /// eviction. The threshold does not depend on the number of partitions.
+    /// must store every producer that the partition's leader has accepted. So only the partitions
+    /// that it follows can push the usage past this threshold. The threshold does not depend on the
+    /// number of partitions.
     fn eviction_bytes(&self) -> usize {
         self.limit_bytes.saturating_add(self.limit_bytes / 3)
     }
@@ -256,8 +257,9 @@ impl Log {
         self.account_producers();
     }
 
-    /// Reports the size of the producer state, and shrinks it if it is over the limit. It can grow
-    /// past the limit because a follower or a replay cannot reject a producer.
+    /// Reports the size of the producer state, and shrinks it if it is over the limit. Only a
+    /// leader can reject a new producer, so the state can grow past the limit on a follower, and
+    /// while the log is replayed.
     pub(crate) fn account_producers(&mut self) {
         let Some(account) = &mut self.producer_account else {
             return;
@@ -266,8 +268,9 @@ impl Log {
         let memory = &account.share.memory;
         let used = account.share.tenant_bytes.load(Relaxed);
         let limit = memory.limit_of(used);
-        // A leader rejects new producers at the limit. Drop the older batches of known producers
-        // only when the usage exceeds the limit by a sixteenth, so that rejecting comes first.
+        // There are two ways to limit the memory. At the tenant's limit, a leader rejects new
+        // producers. Only when the usage is a sixteenth above that limit does the log also forget
+        // the older batches of known producers.
         let excess = used.saturating_sub(limit + limit / 16);
         if excess == 0 {
             return;

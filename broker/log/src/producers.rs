@@ -117,7 +117,8 @@ pub(crate) struct Producers {
     /// Producers whose newest batch is below this offset have been trimmed to that one batch.
     /// `trim_history` resumes from here.
     trimmed_below: Offset,
-    /// Number of remembered batches beyond each producer's reserved ones.
+    /// The total number of remembered batches that may be forgotten to free memory: those beyond
+    /// the `PRODUCER_BATCHES_RESERVED` that a producer keeps even when memory is short.
     unreserved_batch_count: usize,
     /// The offset in `by_recency` at which the next `shrink_history_by` resumes.
     shrunk_below: Offset,
@@ -425,9 +426,9 @@ impl Producers {
         }
     }
 
-    /// Frees `bytes` by forgetting the older batches of the least recently active producers, down
-    /// to the reserved number for each. The `spared` most recently active producers keep all their
-    /// batches. A retry of a forgotten batch is rejected as out of order.
+    /// Frees `bytes` by forgetting the older batches of the least recently active producers, but
+    /// leaves each producer `PRODUCER_BATCHES_RESERVED` batches. The `spared` most recently active
+    /// producers keep all their batches. A retry of a forgotten batch is rejected as out of order.
     pub(crate) fn shrink_history_by(&mut self, bytes: usize, spared: usize) {
         let count_max = self
             .unreserved_batch_count

@@ -97,8 +97,8 @@ impl Log {
         let disk = &*self.env.disk;
         self.shared
             .write_epochs(disk, self.key, self.epochs_version, &bytes)?;
-        // Clear the epochs only after the write has succeeded. If it fails, views still need them
-        // to verify the old records.
+        // Clear the epochs only after the write has succeeded. If the write fails, readers still
+        // need the epochs to verify the old records.
         self.epochs = Arc::default();
         Ok(())
     }

@@ -158,10 +158,10 @@ impl Log {
         self.segments.len() > 1 && first.is_some_and(|first| first.end_offset() <= start)
     }
 
-    /// Before segments are deleted, syncs the producer snapshot that preserves their producer
-    /// state. Usually the snapshot was already synced when the log start moved. It was not if the
-    /// log start moved into the active segment, and that segment then rolled at exactly the new log
-    /// start.
+    /// Syncs the producer snapshot that preserves the producer state of the segments that are about
+    /// to be deleted. Usually there is nothing to do, because moving the log start has already
+    /// synced that snapshot. The snapshot is still unsynced in one case: the log start moved into
+    /// the active segment, and that segment then rolled at exactly the new log start.
     fn sync_start_producers(&self) -> Result<(), LogError> {
         let base = self.first_base_from(self.durable_local_start());
         let pending = &self.shared.start_producers;

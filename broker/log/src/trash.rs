@@ -49,7 +49,8 @@ pub struct Trash {
     topics: VecDeque<Uuid>,
     /// Replicas whose directory has been renamed. They are deleted before topics.
     replicas: VecDeque<PartitionKey>,
-    /// Replicas whose directory has been renamed, and stays until it is released.
+    /// Deleted replicas whose directory has been renamed, but must not be unlinked until `release`
+    /// allows it.
     kept: Vec<PartitionKey>,
 }
 
@@ -131,7 +132,9 @@ impl Trash {
             self.replicas.retain(|it| *it != key);
         }
         if self.kept.contains(&key) {
-            // The kept log may have more records than this one, so both stay.
+            // An earlier deleted copy of this replica is still being kept, and may have more
+            // records than this copy. Keep both, by moving this copy's directory into the earlier
+            // one.
             let name = unused_name(disk, &deleted, "later")?;
             disk.rename(&dir, &deleted.join(name))
                 .map_err(io_error("rename", &dir))?;
@@ -163,8 +166,9 @@ impl Trash {
         Ok(())
     }
 
-    /// Makes `step` skip the deleted replicas that `is_needed` selects. This is not stored, so the
-    /// caller repeats it after [`Trash::open`].
+    /// Postpones the unlinking of the deleted replicas for which `is_needed` is true: `step` skips
+    /// them. This choice is not stored on disk, so the caller must call this again after
+    /// [`Trash::open`].
     pub fn keep(&mut self, is_needed: impl Fn(PartitionKey) -> bool) {
         let (kept, others): (Vec<_>, Vec<_>) =
             self.replicas.drain(..).partition(|it| is_needed(*it));
@@ -177,8 +181,8 @@ impl Trash {
         !self.kept.is_empty()
     }
 
-    /// Lets `step` unlink the kept replicas that `is_needed` no longer selects. Returns whether there
-    /// were any.
+    /// Ends the postponement that `keep` began, for each replica for which `is_needed` is now
+    /// false. `step` then unlinks those replicas. Returns whether there were any.
     pub fn release(&mut self, is_needed: impl Fn(PartitionKey) -> bool) -> bool {
         let count = self.replicas.len();
         let released = self.kept.extract_if(.., |key| !is_needed(*key));
@@ -196,8 +200,9 @@ impl Trash {
         Ok(name)
     }
 
-    /// Removes the journal data and the sync mark before a replica's directory moves. Otherwise,
-    /// after a crash, they could be applied to a future log of this partition.
+    /// Removes a replica's journal data and its sync mark (the record of how far its log is synced)
+    /// before its directory moves. Otherwise, after a crash, they could be applied to a future log
+    /// of this partition.
     fn forget_replica(&self, key: PartitionKey) -> Result<(), LogError> {
         let env = &self.env;
         env.files.invalidate_dir(&partition_dir(key));
@@ -286,8 +291,8 @@ impl Trash {
         })
     }
 
-    /// Moves an entry to quarantine, and returns its unique name there. A topic's sync marks stay, in
-    /// case it is moved back.
+    /// Moves an entry to quarantine, and returns its unique name there. A topic's sync marks (the
+    /// records of how far its logs are synced) are kept, in case the topic is moved back.
     fn quarantine(&self, from: &Path, name: &str) -> Result<String, LogError> {
         let disk = &*self.env.disk;
         let quarantine = Path::new(QUARANTINE_DIR);

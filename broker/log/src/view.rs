@@ -234,7 +234,7 @@ impl LogView {
         !self.0.shared.damaged().is_empty()
     }
 
-    /// Returns the end of the known damage, or 0.
+    /// Returns the offset after the last range that is known to be damaged, or 0 if there is none.
     pub fn damage_end(&self) -> Offset {
         let ends = self.damaged().into_iter().map(|range| range.end);
         ends.max().unwrap_or_default()

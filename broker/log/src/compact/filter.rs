@@ -37,8 +37,9 @@ pub struct Filter {
     /// For each producer, the offset from which its markers stay.
     markers: BTreeMap<i64, Offset>,
     aborted: AbortedTransactions,
-    /// The records below this offset are deleted, so an unreadable batch there does not hold back
-    /// the removal of tombstones.
+    /// The records below this offset are deleted. An unreadable batch normally prevents the removal
+    /// of later tombstones, because it may hold an old value of any key. Below this offset it does
+    /// not.
     deleted_end: Offset,
     result: PassResult,
 }

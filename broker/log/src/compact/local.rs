@@ -57,10 +57,11 @@ impl Log {
         self.compaction.swap_count
     }
 
-    /// Returns the end of the records that compaction has relied on. A record below it may have
-    /// caused the removal of an earlier record with its key, and an abort marker below it may have
-    /// caused the removal of its transaction's batches. If the partition loses such a record,
-    /// truncating cannot make this log match the other replicas.
+    /// Returns the end offset of the records that compaction has relied on. Compaction removes a
+    /// record because a later record has the same key, and removes a transaction's batches because
+    /// a later marker aborts them. If the partition then loses that later record or marker, the
+    /// removed records should exist again. Truncating this log cannot bring them back, so it would
+    /// differ from the other replicas.
     pub fn referenced_end(&self) -> Offset {
         self.compaction.stored.referenced_end
     }
@@ -100,9 +101,10 @@ impl Log {
         };
     }
 
-    /// An empty follower inherits its leader's tombstone removal offset, but the next leader's log
-    /// may not be compacted that far. This lowers the inherited offset to the new leader's. If that
-    /// changes anything, the next append needs a new [`Log::begin_epoch`].
+    /// Lowers the tombstone removal offset that this follower took over from an earlier leader
+    /// while its log was empty. The new leader's log may not be compacted that far, so the caller
+    /// passes the new leader's offset. If that changes anything, the next append needs a new
+    /// [`Log::begin_epoch`].
     pub fn lower_inherited_tombstone_removal_offset(&mut self, tombstone_removal_offset: Offset) {
         let first_dirty_offset = tombstone_removal_offset.max(self.end());
         if first_dirty_offset < self.compaction().first_dirty_offset {

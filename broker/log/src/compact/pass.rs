@@ -107,8 +107,9 @@ enum Position {
         next: Offset,
         filtered_end: Offset,
     },
-    /// Copies the damaged bytes below [`Input::readable_start`] unchanged. A filler must not
-    /// replace them: a new replica skips damage, but would take a filler to mean that the records
+    /// Copies the damaged bytes below [`Input::readable_start`] unchanged. They must not be
+    /// replaced with a filler (a batch that stands for removed offsets). A new replica skips
+    /// damaged bytes when it copies this log, but it would take a filler to mean that the records
     /// were compacted.
     CopyDamage {
         size_bytes: u64,

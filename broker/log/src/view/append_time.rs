@@ -13,8 +13,8 @@ impl LogView {
         self.0.append_times.estimate(offset)
     }
 
-    /// Advances `offset` past fillers and transaction markers. Stops early at an unreadable batch,
-    /// or after a limited number of batches. Blocking.
+    /// Advances `offset` past fillers (batches without records) and transaction markers. Stops
+    /// early at an unreadable batch, or after a limited number of batches. Blocking.
     pub fn skip_to_records(&self, mut offset: Offset) -> Offset {
         let view = &*self.0;
         for _ in 0..SKIPPED_BATCHES_MAX {
